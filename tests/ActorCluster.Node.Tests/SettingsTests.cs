@@ -68,6 +68,7 @@ public class SettingsTests
     }
 
     [Theory]
+    [InlineData("SyncInterval", "51ms", "0s to 50ms")] // above a tick
     [InlineData("ElectionTicksMin", "5", "HeartbeatTicks")] // below three heartbeats
     [InlineData("GracePeriod", "10ms", "1s")]
     [InlineData("Http", "127.0.0.1:4050", "another port")]

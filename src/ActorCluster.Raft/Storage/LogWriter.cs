@@ -18,6 +18,9 @@ public sealed record LogWriterOptions(
     /// full disk is tried again.
     /// </summary>
     public TimeSpan Housekeeping { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>While batches have more than one write, they begin at least so far apart. Zero: each begins as soon as it can.</summary>
+    public TimeSpan SyncInterval { get; init; }
 }
 
 /// <summary>
@@ -58,6 +61,11 @@ public sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
     int _lastWrites;
 
     int _writesBefore;
+
+    /// <summary>When the last batch began.</summary>
+    long _batchAt;
+
+    volatile bool _isResting;
 
     // Of the batch that steps back (see Gather).
     bool _steppedBack;
@@ -109,6 +117,9 @@ public sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
     /// <summary>Queues work behind what is ready to run: that of the actors.</summary>
     internal Action<IThreadPoolWorkItem> QueueBehindOthers { get; init; } = static work => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
+    /// <summary>It waits for the end of <see cref="LogWriterOptions.SyncInterval"/>.</summary>
+    internal bool IsResting => _isResting;
+
     /// <summary>Syncs so far that covered something.</summary>
     public long Batches => Volatile.Read(ref _batches);
 
@@ -127,7 +138,7 @@ public sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
             if (_queuedBytes == 0) NoteProgress();
             Volatile.Write(ref _queuedBytes, queued);
             _queue.Add(new Pending(write, onDurable, bytes));
-            if (_queue.Count == 1) Monitor.Pulse(_gate);
+            if (_isResting ? queued >= _options.MaxBatchBytes : _queue.Count == 1) Monitor.Pulse(_gate);
         }
     }
 
@@ -173,6 +184,7 @@ public sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
     {
         lock (_gate)
         {
+            var hasRested = Rest();
             while (_queue.Count == 0 && !_keepHouse)
             {
                 keepHouse = false;
@@ -180,12 +192,32 @@ public sealed class LogWriter : ILogWriter, IThreadPoolWorkItem, IDisposable
                 Monitor.Wait(_gate);
             }
 
-            Gather();
+            if (!hasRested) Gather();
+            _batchAt = _time.GetTimestamp();
             (_queue, _taken) = (_taken, _queue);
             keepHouse = _keepHouse;
             _keepHouse = false;
             return true;
         }
+    }
+
+    /// <summary>
+    /// Writes that come one by one cost a sync each, and so does all that follows it: acknowledgements, their frames, the threads that wake for them.
+    /// A lone writer has nobody to share with, and a full batch nothing to wait for.
+    /// </summary>
+    /// <returns>Whether it has waited.</returns>
+    bool Rest()
+    {
+        if (Math.Max(_lastWrites, _writesBefore) <= 1) return false;
+        while (!_stopping && _queuedBytes < _options.MaxBatchBytes && _options.SyncInterval - _time.GetElapsedTime(_batchAt) is { Ticks: > 0 } left)
+        {
+            _isResting = true;
+            Monitor.Wait(_gate, (int)Math.Ceiling(left.TotalMilliseconds));
+        }
+
+        var hasRested = _isResting;
+        _isResting = false;
+        return hasRested;
     }
 
     /// <summary>

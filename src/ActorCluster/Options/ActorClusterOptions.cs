@@ -284,6 +284,12 @@ public sealed class ActorClusterOptions
         }
     }
 
+    /// <summary>
+    /// While writes come side by side, the log is synced at most once in this time: each waits a little longer, and all cost less processor time.
+    /// Nothing is acknowledged before it is synced. Zero: a sync begins as soon as it can.
+    /// </summary>
+    public TimeSpan SyncInterval { get; set; }
+
     /// <summary>The unit of Raft's timers.</summary>
     public TimeSpan Tick
     {

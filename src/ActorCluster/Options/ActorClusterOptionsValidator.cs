@@ -60,6 +60,8 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         if (options.MergeAfter != TimeSpan.Zero) Time(problems, nameof(options.MergeAfter), options.MergeAfter, TimeSpan.FromSeconds(1));
         Time(problems, nameof(options.PlacementInterval), options.PlacementInterval, TimeSpan.FromMilliseconds(10));
         Time(problems, nameof(options.Tick), options.Tick, TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(1));
+        // A leader whose log stands still for 20 ticks steps down.
+        Time(problems, nameof(options.SyncInterval), options.SyncInterval, TimeSpan.Zero, options.Tick > TimeSpan.Zero ? options.Tick : TimeSpan.Zero);
         Number(problems, nameof(options.HeartbeatTicks), options.HeartbeatTicks, 1, 100);
         CheckElection(options, problems);
         Number(problems, nameof(options.MaxClockDriftPercent), options.MaxClockDriftPercent, 1, 100);

@@ -72,6 +72,7 @@ public static class ActorClusterSettings
         Integer("CacheMegabytes", "--cache-megabytes", Text(Defaults.CacheMegabytes), "MiB of memory for what is read of the state on disk; 0 is an eighth of the node's memory", (o, v) => o.CacheMegabytes = v),
         Integer("SnapshotEntries", "--snapshot-entries", Text(Defaults.SnapshotEntries), "applied entries between snapshots of a group", (o, v) => o.SnapshotEntries = v),
         Integer("MaxLogMegabytes", "--max-log-megabytes", Text(Defaults.MaxLogMegabytes), "MiB that the log of this node is held to", (o, v) => o.MaxLogMegabytes = v),
+        Duration("SyncInterval", "--sync-interval", Defaults.SyncInterval, "shortest time between syncs of the log while writes come side by side; they wait for it", (o, v) => o.SyncInterval = v),
         Duration("ReplicaCheckInterval", "--replica-check-interval", Defaults.ReplicaCheckInterval, "time between comparisons of a group's replicas; 0s: never", (o, v) => o.ReplicaCheckInterval = v),
         Duration("LeaveTimeout", "--leave-timeout", Defaults.LeaveTimeout, "with OnStop = leave: how long a node that stops waits until no group needs it; then it stops as a member", (o, v) => o.LeaveTimeout = v),
         Duration("LeaderBalanceAfter", "--leader-balance-after", Defaults.LeaderBalanceAfter, "how long a node must have been well before it is handed the partitions that it should lead", (o, v) => o.LeaderBalanceAfter = v),

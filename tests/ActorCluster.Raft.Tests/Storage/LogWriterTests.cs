@@ -10,6 +10,7 @@ namespace ActorCluster.Raft.Tests.Storage;
 public class LogWriterTests
 {
     static readonly TimeSpan Hang = TimeSpan.FromSeconds(30); // Only a broken writer takes this long.
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
     [Fact]
     public async Task Completions_come_in_order_and_only_after_the_sync()
@@ -255,7 +256,8 @@ public class LogWriterTests
     {
         var log = new HeldLog();
         var others = new BlockingCollection<IThreadPoolWorkItem>();
-        using var writer = new LogWriter(log) { QueueBehindOthers = others.Add, MostGathering = Hang };
+        var options = new LogWriterOptions { SyncInterval = Interval };
+        using var writer = new LogWriter(log, options, new ManualTime()) { QueueBehindOthers = others.Add, MostGathering = Hang };
         for (ulong i = 1; i <= 20; i++)
         {
             var durable = Completion();
@@ -266,6 +268,50 @@ public class LogWriterTests
         Assert.All(log.Batches, count => Assert.Equal(1, count));
         Assert.Equal(20, log.Syncs);
         Assert.Empty(others);
+    }
+
+    [Fact]
+    public async Task Writes_that_come_side_by_side_wait_for_the_sync_interval()
+    {
+        var (log, time) = (new HeldLog(), new ManualTime());
+        using var writer = await RestingWriterAsync(log, time);
+        var durable = Completion();
+        writer.Submit(Append(G1, Entries(3, 3, 1)), () => { });
+        time.Advance(Interval / 2);
+        writer.Submit(Append(G1, Entries(4, 4, 1)), () => { });
+        writer.Submit(Append(G1, Entries(5, 5, 1)), durable.SetResult);
+        Assert.True(writer.IsResting);
+        time.Advance(Interval / 2);
+        await durable.Task.WaitAsync(Hang);
+        Assert.Equal([1, 2, 3], log.Batches);
+    }
+
+    [Fact]
+    public async Task A_full_batch_does_not_wait_for_the_sync_interval()
+    {
+        using var writer = await RestingWriterAsync(new HeldLog(), new ManualTime());
+        var durable = Completion();
+        writer.Submit(Append(G1, Entries(3, 1000, 1)), durable.SetResult);
+        await durable.Task.WaitAsync(Hang);
+    }
+
+    [Fact]
+    public async Task A_writer_that_stops_does_not_wait_for_the_sync_interval()
+    {
+        var writer = await RestingWriterAsync(new HeldLog(), new ManualTime());
+        var durable = Completion();
+        writer.Submit(Append(G1, Entries(3, 3, 1)), durable.SetResult);
+        await Task.Run(writer.Dispose).WaitAsync(Hang);
+        Assert.True(durable.Task.IsCompleted);
+    }
+
+    /// <summary>It has just written a batch of two, and the time stands still.</summary>
+    static async Task<LogWriter> RestingWriterAsync(HeldLog log, ManualTime time)
+    {
+        var writer = new LogWriter(log, new LogWriterOptions(MaxBatchBytes: 10_000) { SyncInterval = Interval }, time);
+        await WriteTogetherAsync(writer, log, writes: 2);
+        Assert.True(SpinWait.SpinUntil(() => writer.IsResting, Hang));
+        return writer;
     }
 
     /// <summary>One write alone, then so many in one batch.</summary>
