@@ -21,6 +21,7 @@ public sealed class DiskRows : IDisposable
 
     /// <summary>To load the library takes half a second, which a node without large tables is spared.</summary>
     readonly Lazy<DbOptions> _options;
+    bool _isPrepared;
 
     /// <param name="directory">Of this object alone, on the disk that the snapshots are on: they share files.</param>
     /// <param name="cacheBytes">For what is read.</param>
@@ -36,6 +37,17 @@ public sealed class DiskRows : IDisposable
     public long FewBytes { get; init; } = MiB;
 
     internal DbOptions Options => _options.Value;
+
+    /// <summary>
+    /// A store has begun to fill: the library is loaded now, mostly while a load still rises, and not by the first snapshot at its height. What goes
+    /// wrong, <see cref="Lazy{T}"/> keeps for that snapshot.
+    /// </summary>
+    internal void Prepare()
+    {
+        if (Interlocked.Exchange(ref _isPrepared, true)) return;
+        _ = Task.Factory.StartNew(() => Options, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            .ContinueWith(static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+    }
 
     /// <summary>An empty store, of a replica of this group.</summary>
     public IRowStore NewStore(GroupId group) => new DiskRowStore(this, group);

@@ -47,7 +47,7 @@ sealed class RaftGroupActor : IActor
 
         // What everybody reads.
         var divergence = new OwnDivergence(core);
-        var growth = new SnapshotGrowth(host.Options, core.Snapshot);
+        var growth = new SnapshotGrowth(host.Options, core.Snapshot, core.Group, core.Self);
         var refusals = new Refusals(core, handle);
 
         // What waits or is under way.
