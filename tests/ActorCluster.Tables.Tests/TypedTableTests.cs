@@ -107,6 +107,10 @@ public class TypedTableTests
         var many = Enumerable.Range(1, 250).Select(n => new Order("eve", n, n)).ToArray();
         await orders.PutAllAsync(many);
         Assert.Equal(many, await orders.GetAllAsync([.. many.Select(o => orders[o.Customer, o.Number])]));
+        // They are more than a first page has.
+        Assert.Equal(many, await orders.QueryAsync("eve").ToListAsync());
+        Assert.Equal(many[200..], await orders.QueryAsync("eve", options: new TableReadOptions { Filter = "total > :least", Values = new { least = 200 } }).ToListAsync());
+        Assert.Equal(many, (await orders.ScanAsync().ToListAsync()).Where(o => o.Customer == "eve"));
         Assert.Empty(await orders.GetAllAsync([]));
         await orders.PutAllAsync([]);
     }

@@ -35,6 +35,12 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     /// <exception cref="TableCallException">Of some there is no result.</exception>
     public async Task WriteAllAsync(TableDefinition table, IReadOnlyList<ItemWrite> writes, Action<IReadOnlyList<int>, ItemsWritten> written, CancellationToken ct)
     {
+        if (HaveOneRoute(table, writes))
+        {
+            written([.. Enumerable.Range(0, writes.Count)], await WriteAsync(table, writes, ct));
+            return;
+        }
+
         var isDone = new bool[writes.Count];
         await AskAllAsync(
             async (_, end) =>
@@ -199,6 +205,14 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
 
     /// <summary>Whether nothing was done, for a split has given some of what is meant to another partition.</summary>
     static bool IsMoved(TableCallException e) => e.Failure is { Code: ErrorCode.WrongPartition, Outcome: OutcomeKind.NotExecuted };
+
+    /// <summary>Then no split can come between them.</summary>
+    static bool HaveOneRoute(TableDefinition table, IReadOnlyList<ItemWrite> writes)
+    {
+        if (writes.Count <= 1) return writes.Count == 1;
+        var route = TableKeys.NumberOf(table, KeyOf(writes[0]));
+        return writes.Skip(1).All(write => TableKeys.NumberOf(table, KeyOf(write)) == route);
+    }
 
     static TableRef RefTo(TableDefinition table) => new() { Id = table.Id, Version = table.Version };
 

@@ -16,6 +16,9 @@ public sealed class Table<T>
     /// <summary>Items that a partition takes with one request.</summary>
     const int MostAtOnce = 100;
 
+    /// <summary>Items that the first page of a query or scan looks at, for its reader may stop early. Each further page has eight times as many.</summary>
+    const int FirstPage = 128;
+
     readonly Func<CancellationToken, ValueTask<TableConnection>> _connect;
     readonly ItemMapper _mapper;
     readonly TypedKeys _keys;
@@ -233,10 +236,12 @@ public sealed class Table<T>
     async IAsyncEnumerable<T> ReadAsync(TableReadOptions options, ReadPage read, [EnumeratorCancellation] CancellationToken ct)
     {
         var left = options.Limit;
+        var size = FirstPage;
         Item? after = null;
         do
         {
-            var page = await PageAsync(options, after, limit: 0, read, ct);
+            var page = await PageAsync(options, after, size, read, ct);
+            size = Math.Min(8 * size, (int)TableRanges.MaxPageBytes); // no page has more items than bytes
             foreach (var item in page.Items)
             {
                 yield return _mapper.ToObject<T>(item);
