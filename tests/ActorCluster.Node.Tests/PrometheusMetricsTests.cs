@@ -34,6 +34,30 @@ public class PrometheusMetricsTests
         Assert.DoesNotContain("at=\"7\"", metrics.Write(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Measurements_are_told_apart_by_the_names_and_texts_of_all_their_tags()
+    {
+        using var metrics = new PrometheusMetrics(["Tags.Test"]);
+        using var meter = new Meter("Tags.Test");
+        var counter = meter.CreateCounter<long>("calls");
+        var changing = new System.Text.StringBuilder();
+        for (var round = 0; round < 2; round++)
+        {
+            counter.Add(1, new("route", "/a"), new("status", 200));
+            counter.Add(10, new("route", "/a"), new("status", 503));
+            counter.Add(100, new("route", "/a"), new("code", 200));
+            counter.Add(1000, new("route", "/a"), new("status", "200"));
+            counter.Add(7, new KeyValuePair<string, object?>("route", changing.Append('x')));
+        }
+
+        Assert.Equal(
+            [
+                "calls_total{route=\"/a\",code=\"200\"} 200", "calls_total{route=\"/a\",status=\"200\"} 2002", "calls_total{route=\"/a\",status=\"503\"} 20",
+                "calls_total{route=\"x\"} 7", "calls_total{route=\"xx\"} 7",
+            ],
+            metrics.Write().Split('\n').Where(line => line.StartsWith("calls", StringComparison.Ordinal)));
+    }
+
     /// <summary>
     /// Who alarms on a rise would miss the first event of a counter that is not there before. Of all that the runtime counts, wherever it is defined.
     /// </summary>

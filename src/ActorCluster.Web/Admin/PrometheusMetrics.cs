@@ -71,13 +71,13 @@ public sealed class PrometheusMetrics : IDisposable
     void Listen<T>(Func<T, double> number) where T : struct => _listener.SetMeasurementEventCallback<T>((instrument, value, tags, state) =>
     {
         var metric = (Metric)state!;
-        // What is measured often has one label: its text is made once.
-        var only = !metric.IsObserved && instrument.Meter.Tags is null && tags is [{ Value: string text } tag] ? (tag.Key, text) : default;
-        if (only.Key is not null)
+        // What is measured often has its text made once.
+        var isOften = !metric.IsObserved && instrument.Meter.Tags is null && TagsComparer.CanKeep(tags);
+        if (isOften)
         {
             lock (_gate)
             {
-                if (metric.Often.TryGetValue(only, out var known))
+                if (metric.Often.GetAlternateLookup<ReadOnlySpan<KeyValuePair<string, object?>>>().TryGetValue(tags, out var known))
                 {
                     metric.Add(known, number(value));
                     return;
@@ -101,7 +101,7 @@ public sealed class PrometheusMetrics : IDisposable
             }
 
             metric.Add(series, number(value));
-            if (only.Key is not null) metric.Often[only] = series;
+            if (isOften && metric.Often.Count < MaxSeries) metric.Often[tags.ToArray()] = series;
         }
     });
 
@@ -164,8 +164,8 @@ public sealed class PrometheusMetrics : IDisposable
     {
         public SortedDictionary<string, Series> Series { get; } = new(StringComparer.Ordinal);
 
-        /// <summary>Those with one label, by its name and value.</summary>
-        public Dictionary<(string Key, string Value), Series> Often { get; } = [];
+        /// <summary>By the tags that measurements come with.</summary>
+        public Dictionary<KeyValuePair<string, object?>[], Series> Often { get; } = new(new TagsComparer());
 
         /// <summary>
         /// Labels of the meters that have counted nothing yet: they are shown as 0, for who watches for a rise would miss the first event otherwise.

@@ -1,0 +1,37 @@
+using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
+
+namespace ActorCluster.Web.Admin;
+
+/// <summary>Finds the tags of a measurement among those that were kept, without a copy.</summary>
+sealed class TagsComparer : IEqualityComparer<Tag[]>, IAlternateEqualityComparer<ReadOnlySpan<Tag>, Tag[]>
+{
+    /// <summary>Whether no value can change, and equal ones have the same text.</summary>
+    public static bool CanKeep(ReadOnlySpan<Tag> tags)
+    {
+        foreach (var tag in tags)
+            if (tag.Value is not (null or string or int or uint or long or ulong or bool)) return false;
+        return true;
+    }
+
+    public Tag[] Create(ReadOnlySpan<Tag> alternate) => alternate.ToArray();
+
+    public bool Equals(Tag[]? x, Tag[]? y) => Equals(x.AsSpan(), y!);
+
+    public bool Equals(ReadOnlySpan<Tag> alternate, Tag[] other)
+    {
+        if (alternate.Length != other.Length) return false;
+        for (var i = 0; i < other.Length; i++)
+            if (alternate[i].Key != other[i].Key || !Equals(alternate[i].Value, other[i].Value)) return false;
+        return true;
+    }
+
+    public int GetHashCode(Tag[] obj) => GetHashCode(obj.AsSpan());
+
+    /// <remarks>The series of a metric mostly have the same keys.</remarks>
+    public int GetHashCode(ReadOnlySpan<Tag> alternate)
+    {
+        var hash = new HashCode();
+        foreach (var tag in alternate) hash.Add(tag.Value?.GetHashCode() ?? 0);
+        return hash.ToHashCode();
+    }
+}
