@@ -14,6 +14,9 @@ public sealed record S3Options
     public string Region { get; init; } = "us-east-1";
     public string AccessKey { get; init; } = "";
     public string SecretKey { get; init; } = "";
+
+    /// <summary>For the upload of a module, or the removal of a function's, with the SDK's repeats.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 }
 
 /// <summary>Artifacts in a bucket of storage that speaks S3. Nodes get them from there, by links that are good for 15 minutes.</summary>
@@ -30,18 +33,18 @@ public sealed class S3Artifacts(S3Options options, TimeProvider time) : IArtifac
         ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
     });
 
-    public async Task PutAsync(string functionId, string hash, ReadOnlyMemory<byte> module, CancellationToken ct)
+    public Task PutAsync(string functionId, string hash, ReadOnlyMemory<byte> module, CancellationToken ct) => InTimeAsync(async end =>
     {
         using var content = new MemoryStream(module.ToArray(), writable: false);
-        await _s3.PutObjectAsync(new PutObjectRequest { BucketName = options.Bucket, Key = KeyOf(functionId, hash), InputStream = content }, ct);
-    }
+        await _s3.PutObjectAsync(new PutObjectRequest { BucketName = options.Bucket, Key = KeyOf(functionId, hash), InputStream = content }, end);
+    }, ct);
 
-    public async Task DeleteAsync(string functionId)
+    public Task DeleteAsync(string functionId) => InTimeAsync(async end =>
     {
         var all = new ListObjectsV2Request { BucketName = options.Bucket, Prefix = $"{functionId}/" };
-        await foreach (var module in _s3.Paginators.ListObjectsV2(all).S3Objects)
-            await _s3.DeleteObjectAsync(options.Bucket, module.Key);
-    }
+        await foreach (var module in _s3.Paginators.ListObjectsV2(all).S3Objects.WithCancellation(end))
+            await _s3.DeleteObjectAsync(options.Bucket, module.Key, end);
+    }, CancellationToken.None);
 
     public async Task<IResult> GetAsync(string functionId, string hash, CancellationToken ct)
     {
@@ -62,6 +65,22 @@ public sealed class S3Artifacts(S3Options options, TimeProvider time) : IArtifac
     }
 
     public void Dispose() => _s3.Dispose();
+
+    /// <summary>The SDK leaves timeouts of asynchronous calls to their callers (its reference of <see cref="ClientConfig.Timeout"/>).</summary>
+    /// <exception cref="AmazonServiceException">The storage fails, or does not answer in time.</exception>
+    async Task InTimeAsync(Func<CancellationToken, Task> call, CancellationToken ct)
+    {
+        using var timeout = new CancellationTokenSource(options.Timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
+        try
+        {
+            await call(either.Token);
+        }
+        catch (OperationCanceledException e) when (timeout.IsCancellationRequested)
+        {
+            throw new AmazonServiceException($"{options.Endpoint!.Authority} has not answered within {options.Timeout.TotalSeconds} s", e);
+        }
+    }
 
     static string KeyOf(string functionId, string hash) => $"{functionId}/{hash}.wasm";
 }
