@@ -8,6 +8,7 @@ namespace EdgeControlPlane.Tests;
 public sealed class RowSimulationTests
 {
     const int Nodes = 20;
+    const int Devices = 10;
     const int Changes = 6;
 
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ROW_SEEDS") ?? "4", CultureInfo.InvariantCulture);
@@ -25,6 +26,66 @@ public sealed class RowSimulationTests
             var listed = await tables.Of("nodes", NodeTables.Nodes).ScanAsync().ToListAsync();
             Assert.Equal(Enumerable.Repeat($"name {Changes}", Nodes / 2), listed.Select(node => node.Name));
         }, Seeds);
+    }
+
+    /// <summary>A turn that fails may have written its rows, or may write them late. Here the device then brings other values for the same places.</summary>
+    [Fact]
+    public void No_row_of_a_failed_turn_hides_or_doubles_acknowledged_telemetry()
+    {
+        TableClient tables = null!;
+        GrainSimulation.Check((_, client) => new GrainKinds().Add("device", () => Grains.Device(tables = client)), async cluster =>
+        {
+            var acknowledged = await Task.WhenAll(Enumerable.Range(0, Devices).Select(number => MeasureAsync(cluster, $"d{number}")));
+            await cluster.HealAsync();
+            await Task.Delay(TimeSpan.FromSeconds(30), cluster.Time);
+            for (var number = 0; number < Devices; number++)
+            {
+                var kept = (await Grains.Telemetry(tables).PageAsync($"d{number}", RecordPlace.Before(default), DateTimeOffset.MaxValue, 100, default)).Data;
+                Assert.Equal(Enumerable.Range(0, 3 * Changes).Select(TimeOf), kept.Select(record => record.Timestamp));
+                Assert.Subset(kept.ToHashSet(), acknowledged[number]);
+            }
+        }, Seeds);
+    }
+
+    [Fact]
+    public void Of_equal_versions_the_last_turn_s_stays_in_whatever_order_they_are_written()
+    {
+        TableClient tables = null!;
+        GrainSimulation.Check((_, client) => new GrainKinds().Add("device", () => Grains.Device(tables = client)), async cluster =>
+        {
+            await cluster.HealAsync();
+            await cluster.Time.UntilDoneAsync(() => ((IGrainCaller)cluster.Client()).Device("d").Show());
+            var (store, noon) = (Grains.Telemetry(tables), TimeOf(180));
+            // The second failed before the first; the third was superseded, and its clock is ahead.
+            foreach (var (value, before, second) in new[] { (1, 16, 1), (2, 16, 0), (3, 9, 2) })
+                await store.AddAsync("d", [new TelemetryRecord("t", noon, "celsius", value)], before, noon.AddSeconds(second));
+            Assert.Equal(1, Assert.Single(await store.FindAsync("d", [new RecordPlace(noon, "t")])).Value);
+        }, seeds: 1);
+    }
+
+    static DateTimeOffset TimeOf(int record) => DateTimeOffset.UnixEpoch.AddMinutes(4 * record);
+
+    static async Task<HashSet<TelemetryRecord>> MeasureAsync(GrainCluster cluster, string id)
+    {
+        var device = ((IGrainCaller)cluster.Client()).Device(id);
+        await cluster.Time.UntilDoneAsync(async () =>
+        {
+            await device.Register(new RegisterDevice(id, "sensor", "roof"), "hash");
+            return true;
+        });
+        var (acknowledged, attempts) = (new HashSet<TelemetryRecord>(), 0);
+        for (var batch = 0; batch < Changes; batch++)
+        {
+            acknowledged.UnionWith(await cluster.Time.UntilDoneAsync(async () =>
+            {
+                attempts++;
+                TelemetryRecord[] records = [.. Enumerable.Range(3 * batch, 3).Select(i => new TelemetryRecord("t", TimeOf(i), "celsius", attempts))];
+                var reply = await device.Take("hash", new TelemetryBatch(id, records));
+                return records.Where((_, i) => reply!.Errors?.ContainsKey($"{i}") != true);
+            }));
+        }
+
+        return acknowledged;
     }
 
     /// <summary>Every second node is gone in the end.</summary>

@@ -30,11 +30,11 @@ public static class DeviceEndpoints
             PartAsync(limit, options => table.ScanPartAsync(options, from, ct), device => device));
         look.MapGet("/{device}", Show);
         look.MapGet("/{device}/telemetry", (
-            string device, DateTimeOffset? since, DateTimeOffset? until, int? limit, string? from, Table<TelemetryRow> table, CancellationToken ct) =>
+            string device, DateTimeOffset? since, DateTimeOffset? until, int? limit, string? from, TelemetryStore telemetry, CancellationToken ct) =>
         {
-            // Places go on behind their times: so until a time means without it.
-            var times = KeyRange.Between(TelemetryRow.TimeOf(since ?? default), TelemetryRow.TimeOf(until ?? DateTimeOffset.MaxValue));
-            return PartAsync(limit, options => table.QueryPartAsync(device, times, options, from, ct), row => row.Record);
+            var first = from is null ? RecordPlace.Before(since ?? default)
+                : RecordPlace.Read(from) ?? throw new InvalidRequestException("from", "is not the next of a page");
+            return telemetry.PageAsync(device, first, until ?? DateTimeOffset.MaxValue, Paging.Limit(limit), ct);
         });
         look.MapGet("/{device}/conflicts", (string device, int? limit, string? from, Table<ConflictRow> table, CancellationToken ct) =>
             PartAsync(limit, options => table.QueryPartAsync(device, null, options, from, ct), row => row.Conflict));

@@ -1,9 +1,9 @@
 namespace EdgeControlPlane;
 
 /// <summary>
-/// Decides all about one device, one call after another. What it writes into tables it writes before it answers, and a repeat writes the same again.
+/// Decides all about one device, one call after another. What it writes into tables it writes before it answers, and a repeat does no harm.
 /// </summary>
-public sealed class DeviceGrain(Table<DeviceInfo> devices, Table<TelemetryRow> telemetry, Table<ConflictRow> conflicts, Table<CommandRow> commands)
+public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore telemetry, Table<ConflictRow> conflicts, Table<CommandRow> commands)
     : Grain<DeviceState>, IDevice
 {
     public const int MaxOpenCommands = 50;
@@ -42,13 +42,11 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, Table<TelemetryRow> t
         if (!await Recognize(tokenHash)) return null;
         TelemetryRecord[] sound = [.. batch.Records.Where(r => TelemetryMerge.ProblemOf(r) is null)];
         // Mostly all are newer than what is there, and there is nothing to look for.
-        var places = sound.Where(r => r.Timestamp <= State.NewestRecord).Select(TelemetryRow.PlaceOf).Distinct();
-        var present = await telemetry.GetAllAsync([.. places.Select(place => telemetry[Identity, place])]);
-        var merge = new TelemetryMerge(Identity, present.OfType<TelemetryRow>(), batch.Records, Now);
+        var present = await telemetry.FindAsync(Identity, sound.Where(r => r.Timestamp <= State.NewestRecord).Select(RecordPlace.Of));
+        var merge = new TelemetryMerge(Identity, present, batch.Records, Now);
         // Before what they tell of is overwritten.
         await conflicts.PutAllAsync(merge.Conflicts);
-        // The condition keeps out a turn that was superseded, and is only late.
-        await telemetry.PutAllAsync([.. merge.Written], "attribute_not_exists(version) OR version <= :version", row => new { version = row.Version });
+        await telemetry.AddAsync(Identity, merge.Written, Sync.TotalSyncedRecords, Now);
         State.NewestRecord = sound.Select(r => r.Timestamp).Append(State.NewestRecord).Max();
         Sync = Sync with
         {

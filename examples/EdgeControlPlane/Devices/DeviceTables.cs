@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.AspNetCore.Authentication;
 
 namespace EdgeControlPlane;
@@ -20,19 +19,10 @@ public static class DeviceTables
     {
         services.AddAuthentication().AddScheme<AuthenticationSchemeOptions, DeviceHandler>(DeviceHandler.Name, null);
         return services.AddTable("devices", Devices).AddTable("commands", Commands)
-            .AddTable("telemetry", Telemetry).AddTable("telemetry_conflicts", Conflicts);
+            .AddTable("telemetry_slots", Telemetry).AddSingleton<TelemetryStore>().AddTable("telemetry_conflicts", Conflicts);
     }
 
     public static long GoesAt(DateTimeOffset now) => (now + KeptFor).ToUnixTimeSeconds();
-}
-
-/// <summary>A record, by <see cref="PlaceOf"/>: a device's lie in the order of time.</summary>
-public sealed record TelemetryRow(string DeviceId, string Place, int Version, TelemetryRecord Record, long GoesAt)
-{
-    public static string PlaceOf(TelemetryRecord record) => $"{TimeOf(record.Timestamp)}/{record.SensorId}";
-
-    /// <summary>As text that is ordered as the times are.</summary>
-    public static string TimeOf(DateTimeOffset time) => time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
 }
 
 /// <summary>An overwritten record, by its place and version.</summary>

@@ -28,6 +28,41 @@ public sealed class DeviceTests(ControlPlane plane)
         Assert.Equal((DeviceStatus.Active, 1001, false), (status.Status, status.TotalSyncedRecords, status.LastSyncSuccess));
     }
 
+    /// <summary>Whatever rows they lie in: more than one for a slot, and more slots than are read at once.</summary>
+    [Fact]
+    public async Task Pages_have_each_record_once_and_in_order_however_it_came()
+    {
+        var (id, token) = await RegisterAsync();
+        var zone = TimeSpan.FromMinutes(330);
+        TelemetryRecord[] records =
+        [
+            .. from minutes in Enumerable.Range(0, 200)
+               from sensor in new[] { "a", "b" }
+               select new TelemetryRecord(sensor, Noon.AddMinutes(7 * minutes).AddTicks(1).ToOffset(zone), "°C", minutes / 3.0, sensor == "a" ? null : ""),
+        ];
+        var draws = new Draws(1);
+        foreach (var batch in draws.Shuffled(records.Concat(records[..50])).Chunk(150)) Assert.True((await SendAsync(id, token, batch)).Success);
+
+        var all = await ListAsync(id, "limit=37");
+        Assert.Equal(records, all);
+        Assert.All(all, record => Assert.Equal(zone, record.Timestamp.Offset));
+        Assert.Equal(records[4..18], await ListAsync(id, "limit=3&since=2026-05-01T12:14:00.0000001Z&until=2026-05-01T13:03:00.0000001Z"));
+        Assert.Empty(await ListAsync(id, "since=2026-05-02T00:00:00Z&until=2026-05-01T00:00:00Z"));
+        Assert.Equal(records.Length, (await plane.GetAsync<DeviceSync>($"/api/v1/sync/status/{id}")).TotalSyncedRecords);
+        var wrong = await plane.SendAsync<ErrorBody>(HttpMethod.Get, $"/api/v1/devices/{id}/telemetry?from=noon/a", expected: HttpStatusCode.BadRequest);
+        Assert.Equal("from is not the next of a page", wrong.Error.Message);
+    }
+
+    [Fact]
+    public async Task The_largest_batch_is_taken()
+    {
+        var (id, token) = await RegisterAsync();
+        var (sensor, text) = (new string('s', 100), new string('€', 50));
+        TelemetryRecord[] records = [.. Enumerable.Range(0, 1000).Select(i => new TelemetryRecord(sensor, Noon.AddTicks(i), text, i, text, int.MaxValue))];
+        Assert.Equal(new TelemetryReply(true, 1000, 0), await SendAsync(id, token, records));
+        Assert.Equal(records, await ListAsync(id, "limit=100"));
+    }
+
     [Fact]
     public async Task A_command_is_handed_out_until_it_is_acknowledged_once()
     {
@@ -105,6 +140,19 @@ public sealed class DeviceTests(ControlPlane plane)
 
     Task<TelemetryReply> SendAsync(string id, string token, TelemetryRecord[] records, int pending = 0) =>
         plane.SendAsync<TelemetryReply>(HttpMethod.Post, "/api/v1/sync/telemetry", new TelemetryBatch(id, records, pending), token);
+
+    async Task<List<TelemetryRecord>> ListAsync(string id, string query)
+    {
+        List<TelemetryRecord> all = [];
+        for (var from = ""; from is not null;)
+        {
+            var page = await plane.GetAsync<Page<TelemetryRecord>>($"/api/v1/devices/{id}/telemetry?{query}{from}");
+            all.AddRange(page.Data);
+            from = page.Next is null ? null : $"&from={Uri.EscapeDataString(page.Next)}";
+        }
+
+        return all;
+    }
 
     async Task FailsAsync(HttpStatusCode status, string why, string path, object body, string? token = null)
     {

@@ -35,12 +35,12 @@ public sealed class TelemetryMergeTests
             from minute in Enumerable.Range(0, 3)
             from version in Enumerable.Range(1, 3)
             select new TelemetryRecord(sensor, Now.AddMinutes(minute), "celsius", (100 * minute) + version, Version: version));
-        var (rows, conflicts) = (new Dictionary<string, TelemetryRow>(), new Dictionary<string, TelemetryConflict>());
+        var (rows, conflicts) = (new Dictionary<RecordPlace, TelemetryRecord>(), new Dictionary<string, TelemetryConflict>());
         foreach (var batch in records.Concat(draws.Shuffled(records)).Chunk(1 + draws.Number(7)))
         {
             var merge = new TelemetryMerge("d", rows.Values, batch, Now);
             foreach (var conflict in merge.Conflicts) Assert.True(conflicts.TryAdd(conflict.Place, conflict.Conflict));
-            foreach (var row in merge.Written) rows[row.Place] = row;
+            foreach (var record in merge.Written) rows[RecordPlace.Of(record)] = record;
             Assert.Equal(batch.Length, merge.Reply.Inserted + merge.Reply.Failed);
         }
 

@@ -12,8 +12,8 @@ public sealed class TelemetryMerge
 
     readonly string _device;
     readonly DateTimeOffset _now;
-    readonly Dictionary<string, TelemetryRow> _present;
-    readonly Dictionary<string, TelemetryRow> _written = [];
+    readonly Dictionary<RecordPlace, TelemetryRecord> _present;
+    readonly Dictionary<RecordPlace, TelemetryRecord> _written = [];
     readonly List<ConflictRow> _conflicts = [];
     readonly Dictionary<string, string> _errors = [];
 
@@ -21,15 +21,15 @@ public sealed class TelemetryMerge
     /// <param name="present">What is there at their places.</param>
     /// <param name="records">The new ones.</param>
     /// <param name="now">When they came.</param>
-    public TelemetryMerge(string device, IEnumerable<TelemetryRow> present, IReadOnlyList<TelemetryRecord> records, DateTimeOffset now)
+    public TelemetryMerge(string device, IEnumerable<TelemetryRecord> present, IReadOnlyList<TelemetryRecord> records, DateTimeOffset now)
     {
-        (_device, _now, _present) = (device, now, present.ToDictionary(row => row.Place));
+        (_device, _now, _present) = (device, now, present.ToDictionary(RecordPlace.Of));
         for (var i = 0; i < records.Count; i++)
             if ((ProblemOf(records[i]) ?? Add(records[i])) is { } problem) _errors[i.ToString(CultureInfo.InvariantCulture)] = problem;
         Reply = new TelemetryReply(_errors.Count == 0, records.Count - _errors.Count, _errors.Count, _errors.Count == 0 ? null : _errors);
     }
 
-    public IReadOnlyCollection<TelemetryRow> Written => _written.Values;
+    public IReadOnlyCollection<TelemetryRecord> Written => _written.Values;
 
     public IReadOnlyList<ConflictRow> Conflicts => _conflicts;
 
@@ -50,16 +50,16 @@ public sealed class TelemetryMerge
 
     string? Add(TelemetryRecord record)
     {
-        var row = new TelemetryRow(_device, TelemetryRow.PlaceOf(record), record.Version, record, DeviceTables.GoesAt(_now));
-        if (_present.TryGetValue(row.Place, out var there))
+        var place = RecordPlace.Of(record);
+        if (_present.TryGetValue(place, out var there))
         {
-            if (there.Record == record) return null;
-            if (there.Version >= row.Version) return $"version {there.Version} of it is there already";
-            var conflict = new TelemetryConflict(there.Record, record, _now);
-            _conflicts.Add(new ConflictRow(_device, $"{row.Place}/{there.Version:D10}", conflict, row.GoesAt));
+            if (there == record) return null;
+            if (there.Version >= record.Version) return $"version {there.Version} of it is there already";
+            var conflict = new TelemetryConflict(there, record, _now);
+            _conflicts.Add(new ConflictRow(_device, $"{place}/{there.Version:D10}", conflict, DeviceTables.GoesAt(_now)));
         }
 
-        _present[row.Place] = _written[row.Place] = row;
+        _present[place] = _written[place] = record;
         return null;
     }
 }
