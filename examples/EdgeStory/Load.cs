@@ -8,10 +8,10 @@ namespace EdgeStory;
 /// </summary>
 sealed class Load(Stage stage, int count, int records, TimeSpan length)
 {
-    static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
 
-    /// <summary>Until then code is compiled, and what was registered gets into lists: heartbeats are not measured.</summary>
-    static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(20);
+    /// <summary>The first heartbeat of each agent is not measured: meanwhile the nodes compile their code.</summary>
+    static readonly TimeSpan WarmUp = Period;
 
     /// <summary>So long after the kill a heartbeat counts as one of the fail-over.</summary>
     static readonly TimeSpan Failover = TimeSpan.FromSeconds(10);
@@ -28,14 +28,15 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
         await stage.UntilAsync("all are listed", () => http.GetStringAsync("/metrics", ct), text => text.Contains($"edge_nodes{{status=\"online\"}} {count}\n"), ct);
 
         var start = _clock.Elapsed;
-        var killing = KillAsync(start + WarmUp + ((length - WarmUp) / 2), ct);
+        var killing = KillAsync(start + WarmUp, start + WarmUp + ((length - WarmUp) / 2), ct);
         await Task.WhenAll(agents.Select((agent, i) => agent.LiveAsync(_clock, start + (Period * i / count), Period, start + length, ct)));
-        var killed = await killing;
+        var (killed, machine) = await killing;
 
         var beats = agents.SelectMany(a => a.Beats).ToArray();
         stage.Say($"{beats.Length:N0} heartbeats and {agents.Sum(a => a.Records):N0} records of telemetry were acknowledged");
-        Tell("Heartbeats before the kill", [.. beats.Where(b => b.At >= start + WarmUp && b.At < killed)]);
-        Tell("In the 10 s after it", [.. beats.Where(b => b.At >= killed && b.At <= killed + Failover)]);
+        Tell("Heartbeats before the kill", [.. beats.Where(b => b.At >= start + WarmUp && b.At + b.Took < killed)]);
+        if (machine is not null) stage.Say(machine);
+        Tell("In the 10 s after it", [.. beats.Where(b => b.At + b.Took >= killed && b.At <= killed + Failover)]);
         Tell("While the node starts again", [.. beats.Where(b => b.At > killed + Failover)]);
 
         await ForAllAsync(agents, agent => agent.CheckAsync(stage.Api, ct), ct);
@@ -51,15 +52,19 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
         double At(double share) => took[(int)(share * (took.Length - 1))];
     }
 
-    async Task<TimeSpan> KillAsync(TimeSpan at, CancellationToken ct)
+    /// <returns>When it was, and how quiet the machine was from the warm-up until then.</returns>
+    async Task<(TimeSpan Killed, FormattableString? Machine)> KillAsync(TimeSpan warm, TimeSpan at, CancellationToken ct)
     {
-        await Task.Delay(at - _clock.Elapsed, ct);
+        await Task.Delay(warm - _clock.Elapsed, ct);
+        var before = ProcessorTimes.Read();
+        await Task.Delay(at - warm, ct);
+        var machine = ProcessorTimes.Read()?.Since(before!);
         var (victim, killed) = (stage.ControlPlane[^1], _clock.Elapsed);
         await victim.KillAsync();
         stage.Say($"kill -9 {victim.Name}, a node of the control plane");
         await Task.Delay(TimeSpan.FromSeconds(5), ct);
         victim.Start();
-        return killed;
+        return (killed, machine);
     }
 
     static Task ForAllAsync<T>(IEnumerable<T> all, Func<T, Task> act, CancellationToken ct) =>

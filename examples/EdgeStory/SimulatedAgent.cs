@@ -16,6 +16,7 @@ sealed class SimulatedAgent
     readonly RegisteredDevice _device;
     readonly int _batchSize;
     readonly List<Beat> _beats = [];
+    readonly DateTimeOffset _firstRecord = DateTimeOffset.UtcNow.AddSeconds(-Random.Shared.Next(3600));
 
     SimulatedAgent(Api api, RegisteredNode node, RegisteredDevice device, int batchSize) =>
         (_api, _node, _token, _device, _batchSize) = (api, node.Node.Id, node.Token, device, batchSize);
@@ -50,7 +51,8 @@ sealed class SimulatedAgent
         }
     }
 
-    static TelemetryRecord RecordOf(int number) => new("t1", DateTimeOffset.UnixEpoch.AddSeconds(number), "celsius", number);
+    /// <summary>Measured at even intervals, from a time on that differs from device to device.</summary>
+    TelemetryRecord RecordOf(int number) => new("t1", _firstRecord + (Load.Period * number / _batchSize), "celsius", number);
 
     /// <exception cref="StoryException">Something that was acknowledged is not there.</exception>
     public async Task CheckAsync(Api api, CancellationToken ct)

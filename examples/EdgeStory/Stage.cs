@@ -24,8 +24,10 @@ sealed class Stage : IDisposable
         var ports = Places.FreePorts(2 * Count);
         var seeds = string.Join(',', ports[..Count].Select(port => $"127.0.0.1:{port}"));
         Api = new Api([.. ports[Count..].Select(port => new Uri($"http://127.0.0.1:{port}"))]);
-        ControlPlane = [.. Enumerable.Range(0, Count).Select(i => new ServerProcess(Places.Program("EdgeControlPlane"), $"n{i + 1}", directory,
+        var program = Places.Program("EdgeControlPlane");
+        ControlPlane = [.. Enumerable.Range(0, Count).Select(i => new ServerProcess(program, $"n{i + 1}", directory,
         [
+            $"--contentRoot={Path.GetDirectoryName(program)}", "--Logging:LogLevel:Default=Information", // its own appsettings.json, and more in its log
             $"--Urls={Api.Nodes[i]}", $"--ActorCluster:Name=n{i + 1}", $"--ActorCluster:Listen=127.0.0.1:{ports[i]}",
             $"--ActorCluster:Seeds={seeds}", $"--ActorCluster:Expect={Count}",
             $"--ActorCluster:DataDirectory={Path.Combine(directory, $"n{i + 1}")}", Quiet, Unwatched,

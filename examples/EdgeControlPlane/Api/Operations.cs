@@ -19,7 +19,7 @@ public static class Operations
     public static IServiceCollection AddOperations(this IServiceCollection services)
     {
         services.AddSingleton(_ => new PrometheusMetrics([Meter.Name, "Microsoft.AspNetCore.Hosting"])).AddHealthChecks().AddActorCluster(NodeCheck);
-        return services.AddSingleton<Opening>().AddDescription();
+        return services.AddSingleton<Opening>().AddHostedService<BackgroundCollections>().AddDescription();
     }
 
     public static void MapOperations(this WebApplication app)
@@ -43,10 +43,10 @@ public static class Operations
 
         app.MapOpenApi();
         app.MapOpenApi("/openapi.yaml");
-        app.UseSwaggerUI(page =>
+        app.UseWhen(http => http.Request.Path.StartsWithSegments("/docs"), docs => docs.UseSwaggerUI(page =>
         {
             (page.RoutePrefix, page.DocumentTitle) = ("docs", "Edge control plane");
             page.SwaggerEndpoint("/openapi/v1.json", "v1");
-        });
+        }));
     }
 }

@@ -45,7 +45,7 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
 
     /// <summary>
     /// Each is committed, though mostly only its time is new: the reply says that the node was heard, and that must stay true when the node
-    /// of the grain is lost a moment later. It costs little: telemetry is most of the load.
+    /// of the grain is lost a moment later.
     /// </summary>
     public Task<HeartbeatReply?> Heartbeat(string tokenHash, Heartbeat beat, long revision)
     {
