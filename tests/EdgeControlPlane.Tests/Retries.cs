@@ -15,11 +15,14 @@ static class Retries
             {
                 return await call();
             }
-            catch (RequestFailedException e) when (e.Error != ErrorCode.GrainFailed)
+            catch (RequestFailedException e) when (e.Error != ErrorCode.GrainFailed || IsOfOwnCall(e))
             {
                 if (e.Error == ErrorCode.Refused) return default!;
                 await Task.Delay(TimeSpan.FromMilliseconds(100), time);
             }
         }
     }
+
+    /// <summary>The grain failed because a call of its own had no answer. Agents get a 500 for it, and come again.</summary>
+    static bool IsOfOwnCall(RequestFailedException e) => e.Message.Contains("CallException: ", StringComparison.Ordinal);
 }
