@@ -1,8 +1,8 @@
 namespace EdgeControlPlane;
 
 /// <summary>
-/// Keeps the collector's background thread alive while there is work. .NET 10 ends it after 20 s without a full collection. If its successor is slow to
-/// start, the next one stops the process, here for 200 to 400 ms (https://github.com/dotnet/runtime/pull/119383).
+/// Keeps the collector's background thread alive while there is work. .NET 10 ends it after 20 s without a full collection (seen on 10.0.12). If its
+/// successor is slow to start, the next one stops the process, here for 200 to 400 ms (https://github.com/dotnet/runtime/pull/119383).
 /// </summary>
 public sealed class BackgroundCollections(TimeProvider time) : BackgroundService
 {

@@ -22,14 +22,14 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
 
     public Task Register(RegisterDevice device, string tokenHash)
     {
-        State.TokenHash = tokenHash;
+        State.Give(tokenHash);
         var info = new DeviceInfo(Identity, device.DeviceName, device.DeviceType, device.Location, Now);
-        State.Sync ??= new DeviceSync { Device = info, LastSeenAt = Now }; // a repeat changes the token only
+        State.Sync ??= new DeviceSync { Device = info, LastSeenAt = Now }; // a repeat only gets another token
         Send(me => me.Device(Identity).List());
         return Task.CompletedTask;
     }
 
-    public Task<bool> Recognize(string tokenHash) => Task.FromResult(State.Sync is not null && State.TokenHash == tokenHash);
+    public Task<bool> Recognize(string tokenHash) => Task.FromResult(State.Sync is not null && State.Show(tokenHash));
 
     public Task<DeviceSync?> Show() => Task.FromResult(State.Sync is not { } sync ? null : sync with
     {

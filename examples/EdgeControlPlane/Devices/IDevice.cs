@@ -7,7 +7,7 @@ public interface IDevice : IGrain
     /// <param name="tokenHash">Of the token that it shows from now on.</param>
     Task Register(RegisterDevice device, string tokenHash);
 
-    [ReadOnly]
+    /// <summary>Whether a token is the device's own.</summary>
     Task<bool> Recognize(string tokenHash);
 
     [ReadOnly]
@@ -36,12 +36,10 @@ public interface IDevice : IGrain
     Task List();
 }
 
-public sealed record DeviceState
+public sealed record DeviceState : TokenHolder
 {
     /// <summary>Null: there is no such device.</summary>
     public DeviceSync? Sync { get; set; }
-
-    public string TokenHash { get; set; } = "";
 
     /// <summary>Of the newest record that was taken: later ones can be in no one's way.</summary>
     public DateTimeOffset NewestRecord { get; set; }

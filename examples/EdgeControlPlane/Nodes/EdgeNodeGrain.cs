@@ -17,8 +17,8 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
 
     public Task<NodeInfo> Register(RegisterNode node, string tokenHash)
     {
-        (State.TokenHash, State.OldTokenHash) = (tokenHash, null);
-        if (State.Info is { } known) return Task.FromResult(known); // a repeat changes the token only
+        State.Give(tokenHash);
+        if (State.Info is { } known) return Task.FromResult(known); // a repeat only gets another token
         Info = new NodeInfo
         {
             Id = Identity,
@@ -39,7 +39,7 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
 
     public Task ChangeToken(string tokenHash)
     {
-        (State.OldTokenHash, State.TokenHash) = (State.OldTokenHash ?? State.TokenHash, tokenHash);
+        State.Give(tokenHash);
         return Task.CompletedTask;
     }
 
@@ -163,13 +163,7 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
 
     public Task Record(SyncRow sync) => syncs.PutAsync(sync);
 
-    /// <summary>The first use of a new token ends the one before.</summary>
-    bool IsOwn(string tokenHash)
-    {
-        if (State.Info is null) return false;
-        if (tokenHash == State.TokenHash) State.OldTokenHash = null;
-        return tokenHash == State.TokenHash || tokenHash == State.OldTokenHash;
-    }
+    bool IsOwn(string tokenHash) => State.Info is not null && State.Show(tokenHash);
 
     void SendList() => Send(me => me.EdgeNode(Identity).List(Info));
 

@@ -1,14 +1,9 @@
 namespace EdgeControlPlane;
 
-public sealed record EdgeNodeState
+public sealed record EdgeNodeState : TokenHolder
 {
     /// <summary>Null: there is no such node.</summary>
     public NodeInfo? Info { get; set; }
-
-    public string TokenHash { get; set; } = "";
-
-    /// <summary>Good until the new one is shown. Null: it was.</summary>
-    public string? OldTokenHash { get; set; }
 
     /// <summary>What the node has, as far as syncs tell.</summary>
     public PresentState Present { get; set; } = new(0, []);
