@@ -181,15 +181,40 @@ public sealed class GrainSimulationTests
         Assert.Contains("does not hold that nobody has more than 2", found.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Code_that_leaves_the_thread_is_named()
+    /// <summary>The other thread comes when the grain waits for it. A real timer may be over before that, and then nothing leaves the thread.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Code_that_leaves_the_thread_is_named(bool afterTheCallHasFailed)
     {
+        var (waits, gate) = (new TaskCompletionSource(), new TaskCompletionSource());
         var found = Assert.Throws<GrainSimulationException>(() => GrainSimulation.Check(
-            _ => new GrainKinds().Add("sleepy", () => new SleepyGrain(TimeProvider.System)),
-            cluster => cluster.Client().CallAsync<StringValue>("sleepy", "a", new Duration { Nanos = 100_000_000 }),
+            new GrainKinds().Add("gated", () => new GatedGrain(waits, gate.Task)),
+            async cluster =>
+            {
+                var call = cluster.Client().CallAsync<Empty>("gated", "a", new Empty());
+                while (!(afterTheCallHasFailed ? call.IsCompleted : waits.Task.IsCompleted)) await Task.Delay(TimeSpan.FromMilliseconds(10), cluster.Time);
+                var other = new Thread(() =>
+                {
+                    if (afterTheCallHasFailed) Thread.Sleep(50); // mostly the run has ended by then; it is named either way
+                    gate.SetResult();
+                });
+                other.Start();
+                if (!afterTheCallHasFailed) other.Join();
+                await call;
+            },
             seeds: 1,
             new GrainSimulationOptions { Faults = [] }));
         Assert.Contains("another thread", found.Message, StringComparison.Ordinal);
+    }
+
+    sealed class GatedGrain : ReplicatedGrain<Int64Value>
+    {
+        public GatedGrain(TaskCompletionSource waits, Task gate) => On<Empty>(async _ =>
+        {
+            waits.TrySetResult();
+            await gate;
+        });
     }
 
     [Fact]
