@@ -15,7 +15,7 @@ static class Retries
             {
                 return await call();
             }
-            catch (RequestFailedException e) when (e.Error != ErrorCode.GrainFailed || IsOfOwnCall(e))
+            catch (RequestFailedException e) when (e.Error != ErrorCode.GrainFailed || IsOfLateCall(e))
             {
                 if (e.Error == ErrorCode.Refused) return default!;
                 await Task.Delay(TimeSpan.FromMilliseconds(100), time);
@@ -23,6 +23,6 @@ static class Retries
         }
     }
 
-    /// <summary>The grain failed because a call of its own had no answer. Agents get a 500 for it, and come again.</summary>
-    static bool IsOfOwnCall(RequestFailedException e) => e.Message.Contains("CallException: ", StringComparison.Ordinal);
+    /// <summary>The grain failed because a call of its own had no answer in time. Agents get a 500 for it, and come again.</summary>
+    static bool IsOfLateCall(RequestFailedException e) => e.Message.Contains("CallException: not carried out before the deadline", StringComparison.Ordinal);
 }

@@ -5,19 +5,37 @@ using Amazon.Runtime;
 namespace EdgeControlPlane.Tests;
 
 /// <summary>Storage that takes connections and never answers holds nobody for ever.</summary>
-public sealed class SilentStorageTests
+public sealed class SilentStorageTests : IDisposable
 {
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_call_ends_with_the_name_of_the_storage_and_the_timeout(bool isUpload)
+    readonly TcpListener _silent = new(IPAddress.Loopback, 0);
+
+    public SilentStorageTests() => _silent.Start();
+
+    string Endpoint => $"http://{_silent.LocalEndpoint}";
+
+    string Silence => $"{_silent.LocalEndpoint} has not answered within 0.2 s";
+
+    public void Dispose() => _silent.Dispose();
+
+    [Fact]
+    public async Task An_upload_is_answered_with_503_the_name_of_the_storage_and_the_timeout()
     {
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
-        var options = new S3Options { Endpoint = new Uri($"http://{silent.LocalEndpoint}"), AccessKey = "a", SecretKey = "s", Timeout = TimeSpan.FromSeconds(0.2) };
+        string[] settings = [$"Endpoint={Endpoint}", "AccessKey=a", "SecretKey=s", "Timeout=00:00:00.2"];
+        var plane = new ControlPlane { Settings = [.. settings.Select(setting => $"--Artifacts:S3:{setting}")] };
+        await plane.InitializeAsync();
+        using var http = plane.Http;
+        var made = await plane.CreateAsync<RegisteredFunction>("/api/v1/functions/register", new RegisterFunction { Name = "f" });
+        var module = new ByteArrayContent(Modules.Hello);
+        var answer = await plane.SendAsync<ErrorBody>(HttpMethod.Post, made.UploadUrl, module, expected: HttpStatusCode.ServiceUnavailable);
+        Assert.EndsWith(Silence, answer.Error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_removal_ends_too()
+    {
+        var options = new S3Options { Endpoint = new Uri(Endpoint), AccessKey = "a", SecretKey = "s", Timeout = TimeSpan.FromSeconds(0.2) };
         using var artifacts = new S3Artifacts(options, TimeProvider.System);
-        var call = isUpload ? artifacts.PutAsync("f", "hash", Modules.Hello, CancellationToken.None) : artifacts.DeleteAsync("f");
-        var failure = await Assert.ThrowsAsync<AmazonServiceException>(() => call.WaitAsync(TimeSpan.FromSeconds(60)));
-        Assert.Equal($"{silent.LocalEndpoint} has not answered within 0.2 s", failure.Message);
+        var failure = await Assert.ThrowsAsync<AmazonServiceException>(() => artifacts.DeleteAsync("f").WaitAsync(TimeSpan.FromSeconds(60)));
+        Assert.Equal(Silence, failure.Message);
     }
 }
