@@ -28,14 +28,15 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
         await stage.UntilAsync("all are listed", () => http.GetStringAsync("/metrics", ct), text => text.Contains($"edge_nodes{{status=\"online\"}} {count}\n"), ct);
 
         var start = _clock.Elapsed;
-        var killing = KillAsync(start + WarmUp, start + WarmUp + ((length - WarmUp) / 2), ct);
+        var middle = start + WarmUp + ((length - WarmUp) / 2);
+        var (watching, killing) = (WatchMachineAsync(start + WarmUp, middle, ct), KillAsync(middle, ct));
         await Task.WhenAll(agents.Select((agent, i) => agent.LiveAsync(_clock, start + (Period * i / count), Period, start + length, ct)));
-        var (killed, machine) = await killing;
+        var killed = await killing;
 
         var beats = agents.SelectMany(a => a.Beats).ToArray();
         stage.Say($"{beats.Length:N0} heartbeats and {agents.Sum(a => a.Records):N0} records of telemetry were acknowledged");
         Tell("Heartbeats before the kill", [.. beats.Where(b => b.At >= start + WarmUp && b.At + b.Took < killed)]);
-        if (machine is not null) stage.Say(machine);
+        if (await watching is { } machine) stage.Say(machine);
         Tell("In the 10 s after it", [.. beats.Where(b => b.At + b.Took >= killed && b.At <= killed + Failover)]);
         Tell("While the node starts again", [.. beats.Where(b => b.At > killed + Failover)]);
 
@@ -52,19 +53,24 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
         double At(double share) => took[(int)(share * (took.Length - 1))];
     }
 
-    /// <returns>When it was, and how quiet the machine was from the warm-up until then.</returns>
-    async Task<(TimeSpan Killed, FormattableString? Machine)> KillAsync(TimeSpan warm, TimeSpan at, CancellationToken ct)
+    /// <returns>How quiet it was; null: that cannot be known here.</returns>
+    async Task<FormattableString?> WatchMachineAsync(TimeSpan from, TimeSpan until, CancellationToken ct)
     {
-        await Task.Delay(warm - _clock.Elapsed, ct);
+        await Task.Delay(from - _clock.Elapsed, ct);
         var before = ProcessorTimes.Read();
-        await Task.Delay(at - warm, ct);
-        var machine = ProcessorTimes.Read()?.Since(before!);
+        await Task.Delay(until - from, ct);
+        return ProcessorTimes.Read()?.Since(before!);
+    }
+
+    async Task<TimeSpan> KillAsync(TimeSpan at, CancellationToken ct)
+    {
+        await Task.Delay(at - _clock.Elapsed, ct);
         var (victim, killed) = (stage.ControlPlane[^1], _clock.Elapsed);
         await victim.KillAsync();
         stage.Say($"kill -9 {victim.Name}, a node of the control plane");
         await Task.Delay(TimeSpan.FromSeconds(5), ct);
         victim.Start();
-        return (killed, machine);
+        return killed;
     }
 
     static Task ForAllAsync<T>(IEnumerable<T> all, Func<T, Task> act, CancellationToken ct) =>

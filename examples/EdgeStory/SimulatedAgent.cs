@@ -15,11 +15,11 @@ sealed class SimulatedAgent
     readonly string _token;
     readonly RegisteredDevice _device;
     readonly int _batchSize;
+    readonly DateTimeOffset _firstRecord;
     readonly List<Beat> _beats = [];
-    readonly DateTimeOffset _firstRecord = DateTimeOffset.UtcNow.AddSeconds(-Random.Shared.Next(3600));
 
-    SimulatedAgent(Api api, RegisteredNode node, RegisteredDevice device, int batchSize) =>
-        (_api, _node, _token, _device, _batchSize) = (api, node.Node.Id, node.Token, device, batchSize);
+    SimulatedAgent(Api api, RegisteredNode node, RegisteredDevice device, int batchSize, DateTimeOffset firstRecord) =>
+        (_api, _node, _token, _device, _batchSize, _firstRecord) = (api, node.Node.Id, node.Token, device, batchSize, firstRecord);
 
     public IReadOnlyList<Beat> Beats => _beats;
 
@@ -31,7 +31,7 @@ sealed class SimulatedAgent
         var region = $"region-{number % 10}";
         var node = await api.PostAsync<RegisteredNode>("nodes/register", new RegisterNode($"agent-{number:D5}", region), ct);
         var device = await api.PostAsync<RegisteredDevice>("devices/register", new RegisterDevice($"device-{number:D5}", "simulated", region), ct);
-        return new SimulatedAgent(api.OfAgent(number), node, device, batchSize);
+        return new SimulatedAgent(api.OfAgent(number), node, device, batchSize, DateTimeOffset.UnixEpoch.AddSeconds(number));
     }
 
     public async Task LiveAsync(Stopwatch clock, TimeSpan first, TimeSpan period, TimeSpan end, CancellationToken ct)
