@@ -38,7 +38,7 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     {
         var existed = _recent.Set(key, value, out var previous);
         _recentBytes += existed ? value.Length - (previous?.Length ?? 0) : OverheadBytes + key.Length + value.Length;
-        if (_recentBytes > disk.FewBytes / 4) disk.Prepare();
+        if (_recentBytes > disk.FewBytes / 4) disk.BeginLoadingLibrary();
     }
 
     public void Remove(byte[] key)

@@ -21,7 +21,7 @@ public sealed class DiskRows : IDisposable
 
     /// <summary>To load the library takes half a second, which a node without large tables is spared.</summary>
     readonly Lazy<DbOptions> _options;
-    bool _isPrepared;
+    bool _isLoading;
 
     /// <param name="directory">Of this object alone, on the disk that the snapshots are on: they share files.</param>
     /// <param name="cacheBytes">For what is read.</param>
@@ -42,9 +42,9 @@ public sealed class DiskRows : IDisposable
     /// A store has begun to fill: the library is loaded now, mostly while a load still rises, and not by the first snapshot at its height. What goes
     /// wrong, <see cref="Lazy{T}"/> keeps for that snapshot.
     /// </summary>
-    internal void Prepare()
+    internal void BeginLoadingLibrary()
     {
-        if (Interlocked.Exchange(ref _isPrepared, true)) return;
+        if (Volatile.Read(ref _isLoading) || Interlocked.Exchange(ref _isLoading, true)) return;
         _ = Task.Factory.StartNew(() => Options, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
             .ContinueWith(static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
     }

@@ -35,6 +35,6 @@ public sealed class LateRegistrationTests
         var state = new DeviceState();
         for (var given = 0; given < 100; given++) state.Give($"{given}");
         Assert.InRange(state.OlderTokenHashes.Count, 1, 8);
-        Assert.True(state.Show("0"));
+        Assert.True(state.Accept("0"));
     }
 }

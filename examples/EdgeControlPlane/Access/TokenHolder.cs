@@ -21,8 +21,9 @@ public abstract record TokenHolder
         TokenHash = tokenHash;
     }
 
+    /// <summary>A token is shown: if it is good, those before it end.</summary>
     /// <returns>Whether it is good.</returns>
-    public bool Show(string tokenHash)
+    public bool Accept(string tokenHash)
     {
         var before = tokenHash == TokenHash ? OlderTokenHashes.Count : OlderTokenHashes.IndexOf(tokenHash);
         if (before > 0) OlderTokenHashes.RemoveRange(0, before);

@@ -29,7 +29,7 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
         return Task.CompletedTask;
     }
 
-    public Task<bool> Recognize(string tokenHash) => Task.FromResult(State.Sync is not null && State.Show(tokenHash));
+    public Task<bool> Recognize(string tokenHash) => Task.FromResult(State.Sync is not null && State.Accept(tokenHash));
 
     public Task<DeviceSync?> Show() => Task.FromResult(State.Sync is not { } sync ? null : sync with
     {

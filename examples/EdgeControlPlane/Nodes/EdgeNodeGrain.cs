@@ -163,7 +163,7 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
 
     public Task Record(SyncRow sync) => syncs.PutAsync(sync);
 
-    bool IsOwn(string tokenHash) => State.Info is not null && State.Show(tokenHash);
+    bool IsOwn(string tokenHash) => State.Info is not null && State.Accept(tokenHash);
 
     void SendList() => Send(me => me.EdgeNode(Identity).List(Info));
 

@@ -11,13 +11,14 @@ public sealed class TelemetryStore(Table<TelemetryRow> rows)
 
     /// <param name="device">Whose they are.</param>
     /// <param name="records">Of any times.</param>
-    /// <param name="before">How many the device has had acknowledged: a turn that was superseded knows no higher number.</param>
+    /// <param name="acknowledged">How many the device has had acknowledged: a turn that was superseded knows no higher number.</param>
     /// <param name="now">When they came.</param>
-    public Task AddAsync(string device, IEnumerable<TelemetryRecord> records, long before, DateTimeOffset now) => rows.PutAllAsync(
+    public Task AddAsync(string device, IEnumerable<TelemetryRecord> records, long acknowledged, DateTimeOffset now) => rows.PutAllAsync(
     [
         .. from slot in records.GroupBy(record => TelemetryRow.SlotOf(record.Timestamp))
            from some in slot.Chunk(TelemetryRow.MaxRecords)
-           select new TelemetryRow(device, $"{slot.Key}/{before:x12}/{Guid.CreateVersion7(now):N}", TelemetryRow.Pack(some), DeviceTables.GoesAt(now)),
+           let place = $"{slot.Key}/{acknowledged:x12}/{Guid.CreateVersion7(now):N}"
+           select new TelemetryRow(device, place, TelemetryRow.Pack(some), DeviceTables.GoesAt(now)),
     ]);
 
     /// <summary>What a device has at these places.</summary>
