@@ -79,6 +79,25 @@ public sealed class AccessTests(ControlPlane plane)
     }
 
     [Fact]
+    public async Task A_late_attempt_of_making_or_rotating_a_key_ends_no_secret_that_was_answered()
+    {
+        Task<MadeApiKey> AttemptToMakeAsync() => plane.CreateAsync<MadeApiKey>("/api/v1/keys", ControlPlane.Named("late", new NewApiKey("late")));
+        var (made, madeLate) = (await AttemptToMakeAsync(), await AttemptToMakeAsync());
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(HttpMethod.Get, "nodes", made.Key));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(HttpMethod.Get, "nodes", madeLate.Key));
+
+        Task<MadeApiKey> AttemptToRotateAsync() =>
+            plane.SendAsync<MadeApiKey>(HttpMethod.Post, $"/api/v1/keys/{made.Info.Id}/rotate", ControlPlane.Named("turn", new { }));
+        var rotated = await AttemptToRotateAsync();
+        await AttemptToRotateAsync();
+        await plane.SendAsync<ErrorBody>(HttpMethod.Post, "/api/v1/keys", ControlPlane.Named("late", new NewApiKey("late")), expected: HttpStatusCode.Conflict);
+
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(HttpMethod.Get, "nodes", rotated.Key));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(HttpMethod.Get, "nodes", made.Key));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(HttpMethod.Get, "nodes", madeLate.Key));
+    }
+
+    [Fact]
     public async Task Too_many_requests_of_a_key_are_refused_until_the_next_minute()
     {
         var key = (await MakeAsync(new NewApiKey("often", PerMinute: 2))).Key;

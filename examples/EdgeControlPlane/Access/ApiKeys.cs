@@ -11,17 +11,17 @@ public sealed class ApiKeys(IGrainCaller grains, TimeProvider time)
 {
     const string Prefix = "edge_";
 
-    public async Task<MadeApiKey> MakeAsync(string id, NewApiKey wanted)
+    public async Task<MadeApiKey> MakeAsync(string id, string request, NewApiKey wanted)
     {
         var key = $"{Prefix}{id}_{RandomNumberGenerator.GetHexString(64, lowercase: true)}";
-        return new MadeApiKey(key, await grains.ApiKey(id).Set(HashOf(key), wanted));
+        return new MadeApiKey(key, await grains.ApiKey(id).Set(request, HashOf(key), wanted));
     }
 
     /// <returns>Null: it is none of ours.</returns>
     public async Task<ApiKeyInfo?> ReadAsync(string key)
     {
         if (key.Split('_') is not ["edge", var id, _] || !Rules.IsName(id) || await grains.ApiKey(id).Find() is not { } known) return null;
-        return Same(known.Hash, HashOf(key)) ? known.Info : null;
+        return known.Has(hash => Same(hash, HashOf(key))) ? known.Info : null;
     }
 
     /// <summary>Reads <c>{id}:{seconds since 1970}:{signature}</c>.</summary>
@@ -34,7 +34,7 @@ public sealed class ApiKeys(IGrainCaller grains, TimeProvider time)
         request.EnableBuffering();
         var body = await SHA256.HashDataAsync(request.Body, request.HttpContext.RequestAborted);
         request.Body.Position = 0;
-        return Same(signature, Sign(known.Hash, seconds, request.Method, $"{request.Path}{request.QueryString}", body)) ? known.Info : null;
+        return known.Has(hash => Same(signature, Sign(hash, seconds, request.Method, $"{request.Path}{request.QueryString}", body))) ? known.Info : null;
     }
 
     /// <summary>What a key's owner sends in the place of the key.</summary>

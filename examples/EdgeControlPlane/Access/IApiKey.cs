@@ -3,8 +3,11 @@ namespace EdgeControlPlane;
 /// <summary>One API key, under its id.</summary>
 public interface IApiKey : IGrain
 {
-    /// <summary>Makes the key, or gives it another secret. Only the hash is kept.</summary>
-    Task<ApiKeyInfo> Set(string hash, NewApiKey key);
+    /// <summary>Makes the key, or gives it another secret in the place of those before. Only the hash is kept.</summary>
+    /// <param name="request">The same for each attempt. Their secrets hold together, for the one that is answered need not be the last to arrive.</param>
+    /// <param name="hash">Of the secret.</param>
+    /// <param name="key">What it may do.</param>
+    Task<ApiKeyInfo> Set(string request, string hash, NewApiKey key);
 
     /// <returns>Null: there is no such key.</returns>
     [ReadOnly]
@@ -44,11 +47,20 @@ public sealed record ApiKeyInfo(string Id, string Name, ApiRole Role, IReadOnlyL
 /// <param name="Info">What is known of it.</param>
 public sealed record MadeApiKey(string Key, ApiKeyInfo Info);
 
-public sealed record KnownKey(string Hash, ApiKeyInfo Info);
+public sealed record KnownKey(string Hash, ApiKeyInfo Info)
+{
+    /// <summary>Of the secrets that other attempts of the same request drew.</summary>
+    public IReadOnlyList<string> OtherHashes { get; init; } = [];
+
+    public bool Has(Func<string, bool> hash) => hash(Hash) || OtherHashes.Any(hash);
+}
 
 public sealed record ApiKeyState
 {
     public KnownKey? Known { get; set; }
+
+    /// <summary>The last ones that made or rotated it, the oldest first.</summary>
+    public List<string> Requests { get; init; } = [];
 
     /// <summary>For good: no late repeat of making or rotating it brings it back.</summary>
     public bool IsRevoked { get; set; }
@@ -56,9 +68,14 @@ public sealed record ApiKeyState
 
 public sealed class ApiKeyGrain(Table<ApiKeyInfo> keys) : Grain<ApiKeyState>, IApiKey
 {
-    public Task<ApiKeyInfo> Set(string hash, NewApiKey key)
+    const int MaxKept = 16;
+
+    public Task<ApiKeyInfo> Set(string request, string hash, NewApiKey key)
     {
         if (State.IsRevoked) throw new GrainRefusedException($"key {Identity} was revoked");
+        if (State.Requests.Contains(request)) return Task.FromResult(Repeat(request, hash));
+        State.Requests.Add(request);
+        if (State.Requests.Count > MaxKept) State.Requests.RemoveAt(0);
         State.Known = new KnownKey(hash, new ApiKeyInfo(Identity, key.Name, key.Role, key.Projects ?? [], key.PerMinute, Now));
         Send(me => me.ApiKey(Identity).List(State.Known.Info));
         return Task.FromResult(State.Known.Info);
@@ -75,4 +92,12 @@ public sealed class ApiKeyGrain(Table<ApiKeyInfo> keys) : Grain<ApiKeyState>, IA
     }
 
     public Task List(ApiKeyInfo? row) => keys.ShowAsync(Identity, row);
+
+    ApiKeyInfo Repeat(string request, string hash)
+    {
+        if (request != State.Requests[^1]) throw new GrainRefusedException($"key {Identity} was rotated since");
+        if (State.Known!.OtherHashes.Count == MaxKept) throw new GrainRefusedException($"the request was repeated {MaxKept} times: rotate key {Identity}");
+        State.Known = State.Known with { OtherHashes = [.. State.Known.OtherHashes, hash] };
+        return State.Known.Info;
+    }
 }

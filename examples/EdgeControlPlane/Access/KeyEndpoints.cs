@@ -8,15 +8,16 @@ public static class KeyEndpoints
         keys.MapPost("/", async (NewApiKey key, HttpRequest request, ApiKeys all) =>
         {
             key.Check().Throw();
-            var made = await all.MakeAsync(request.NewId(), key);
+            var id = request.NewId();
+            var made = await all.MakeAsync(id, request: id, key);
             return TypedResults.Created($"/api/v1/keys/{made.Info.Id}", made);
         });
         keys.MapGet("/", (int? limit, string? from, Table<ApiKeyInfo> table, CancellationToken ct) =>
             Paging.PageAsync(limit, options => table.ScanPartAsync(options, from, ct)));
-        keys.MapPost("/{id}/rotate", async (string id, ApiKeys all, IGrainCaller grains) =>
+        keys.MapPost("/{id}/rotate", async (string id, HttpRequest request, ApiKeys all, IGrainCaller grains) =>
         {
             var info = (await grains.ApiKey(id).Find() ?? throw new NotFoundException($"key {id}")).Info;
-            return await all.MakeAsync(id, new NewApiKey(info.Name, info.Role, info.Projects, info.PerMinute));
+            return await all.MakeAsync(id, request.NewId(), new NewApiKey(info.Name, info.Role, info.Projects, info.PerMinute));
         });
         keys.MapDelete("/{id}", async (string id, IGrainCaller grains) =>
             await grains.ApiKey(id).Revoke() ? TypedResults.NoContent() : throw new NotFoundException($"key {id}"));
