@@ -13,10 +13,15 @@ public abstract class ClusterRequestException(ErrorCode code, string message, Ex
     /// <inheritdoc/>
     public override OutcomeKind Outcome => this is OutcomeUnknownException ? OutcomeKind.Unknown : OutcomeKind.NotExecuted;
 
+    /// <inheritdoc/>
+    public override ErrorCode Cause => ToldCause;
+
+    ErrorCode ToldCause { get; init; }
+
     internal static ClusterRequestException From(Failure failure) =>
         failure.Outcome == OutcomeKind.Unknown
             ? new OutcomeUnknownException(failure.Code, failure.Message)
-            : new NotExecutedException(failure.Code, failure.Message);
+            : new NotExecutedException(failure.Code, failure.Message) { ToldCause = failure.Cause };
 }
 
 /// <summary>The request had no effect and never will have one: sending it again is safe.</summary>

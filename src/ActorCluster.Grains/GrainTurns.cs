@@ -215,7 +215,7 @@ public sealed class GrainTurns
     /// <summary>The user's code threw: whatever it is, it is the answer, and what the turn changed is thrown away.</summary>
     internal TurnResult Failed(GrainRequest request, Exception e) => e is GrainRefusedException refused
         ? Fail(Failures.NotExecuted(ErrorCode.Refused, refused.Message))
-        : Fail(Failures.NotExecuted(ErrorCode.GrainFailed, $"{_grain.Kind}/{_grain.Identity} failed on {request.MessageType}: {e.GetType().Name}: {e.Message}"));
+        : Fail(Failures.OfHandler(_grain.Kind, _grain.Identity, request.MessageType, e));
 
     /// <summary>Why a call is refused whose chain names a turn that is over.</summary>
     internal Failure Ended() => Failures.NotExecuted(ErrorCode.TurnEnded, $"the turn of {_grain.Kind}/{_grain.Identity} that waited for this call is over");

@@ -11,4 +11,12 @@ public abstract class RequestFailedException(string message, Exception? inner = 
 
     /// <summary>What went wrong.</summary>
     public abstract ErrorCode Error { get; }
+
+    /// <summary>
+    /// Of <see cref="ErrorCode.GrainFailed"/>: how a request of the grain's own failed, if that ended its turn. Otherwise <see cref="ErrorCode.None"/>.
+    /// </summary>
+    public virtual ErrorCode Cause => ErrorCode.None;
+
+    /// <summary>The same request may end better later: it, or a request that its grain made, met a cluster that could not answer.</summary>
+    public bool IsTransient => Failures.IsTransient(Error) || Failures.IsTransient(Cause);
 }

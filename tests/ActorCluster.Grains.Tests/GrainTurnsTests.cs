@@ -72,6 +72,16 @@ public class GrainTurnsTests
     }
 
     [Fact]
+    public void The_cause_of_a_failure_passes_through_a_chain_of_grains()
+    {
+        var error = new Actors.GrainCallException(Failures.Unknown(ErrorCode.NoQuorum, "as planned"));
+
+        for (var grains = 0; grains < 3; grains++) error = new Actors.GrainCallException(New().Failed(Request(new Empty()), error).Failure!);
+
+        Assert.Equal((OutcomeKind.NotExecuted, ErrorCode.GrainFailed, ErrorCode.NoQuorum, true), (error.Outcome, error.Error, error.Cause, error.IsTransient));
+    }
+
+    [Fact]
     public void A_state_over_the_limit_is_refused()
     {
         var turns = New();

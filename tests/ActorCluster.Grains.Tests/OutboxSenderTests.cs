@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
@@ -41,6 +42,26 @@ public class OutboxSenderTests
         sender.Delivered(orders[0], Failures.Unknown(ErrorCode.DeadlineExceeded, ""), 1);
         Assert.Empty(sender.Next(2));
         Assert.Equal(1ul, Assert.Single(sender.Next(sender.WakeAtMs!.Value).Cast<OutboxOrder.Deliver>()).Message.Sequence);
+    }
+
+    [Theory]
+    [InlineData(ErrorCode.NoQuorum, false)]
+    [InlineData(ErrorCode.DeadlineExceeded, false)]
+    [InlineData(ErrorCode.Overloaded, false)]
+    [InlineData(ErrorCode.InvalidArgument, true)]
+    [InlineData(ErrorCode.GrainFailed, true)]
+    public void A_message_is_not_given_up_because_its_handler_cannot_reach_what_it_calls(ErrorCode ofItsCall, bool isGivenUp)
+    {
+        var failure = Failures.OfHandler("k", "a", "m", new GrainCallException(Failures.NotExecuted(ofItsCall, "as planned")));
+        var limits = new DeliveryLimits();
+        var sender = new OutboxSender(0, limits, _ => false);
+        sender.Begin([Message(1, "a", 1)]);
+        sender.Opened(Assert.IsType<OutboxOrder.Open>(Assert.Single(sender.Next(0))), 77, 0);
+
+        foreach (var now in new[] { 0, limits.PatienceMs })
+            sender.Delivered(Assert.IsType<OutboxOrder.Deliver>(Assert.Single(sender.Next(now))), failure, now);
+
+        Assert.Equal(isGivenUp, Assert.Single(sender.Next(2 * limits.PatienceMs)) is OutboxOrder.Close);
     }
 
     /// <summary>The state is read beside the actor, which hears of new messages meanwhile.</summary>

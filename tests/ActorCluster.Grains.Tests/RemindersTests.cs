@@ -88,6 +88,20 @@ public class RemindersTests
     }
 
     [Fact]
+    public void A_tick_is_not_given_up_because_its_handler_cannot_reach_what_it_calls()
+    {
+        var failure = Failures.OfHandler("k", "a", "r", new Actors.GrainCallException(Failures.Unknown(ErrorCode.DeadlineExceeded, "as planned")));
+        var clock = new ReminderClock(new DeliveryLimits { PatienceMs = 1_000 });
+        clock.Set(10);
+        clock.TryLook(10, out _);
+        clock.Looked([new DueReminder(new TickId(10, "k/a", "r"), "k", "a", new ReminderState { Name = "r", DueMs = 10 })], ulong.MaxValue, 10);
+
+        for (ulong now = 10; now < 10_000; now = clock.WakeAtMs) clock.Ended(Assert.Single(clock.Next(now)).Due.Id, failure, now);
+
+        Assert.Empty(clock.TakeGivenUp());
+    }
+
+    [Fact]
     public void A_grain_gets_one_tick_at_a_time_and_one_that_fails_holds_no_other_back()
     {
         var clock = new ReminderClock(new DeliveryLimits());

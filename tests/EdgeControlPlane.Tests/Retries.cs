@@ -15,14 +15,11 @@ static class Retries
             {
                 return await call();
             }
-            catch (RequestFailedException e) when (e.Error != ErrorCode.GrainFailed || IsOfLateCall(e))
+            catch (RequestFailedException e) when (e.IsTransient || e.Error != ErrorCode.GrainFailed)
             {
                 if (e.Error == ErrorCode.Refused) return default!;
                 await Task.Delay(TimeSpan.FromMilliseconds(100), time);
             }
         }
     }
-
-    /// <summary>The grain failed because a call of its own had no answer in time. Agents get a 500 for it, and come again.</summary>
-    static bool IsOfLateCall(RequestFailedException e) => e.Message.Contains("CallException: not carried out before the deadline", StringComparison.Ordinal);
 }

@@ -29,7 +29,7 @@ public static class Errors
         ForbiddenException e => (403, new ErrorInfo("FORBIDDEN", e.Message)),
         NotFoundException e => (404, new ErrorInfo("NOT_FOUND", e.Message)),
         RequestFailedException { Error: ErrorCode.Refused or ErrorCode.Conflict } e => (409, new ErrorInfo("CONFLICT", e.Message)),
-        RequestFailedException { Error: not ErrorCode.GrainFailed } e => (503, new ErrorInfo("UNAVAILABLE", e.Message, Retryable: true)),
+        RequestFailedException e when e.IsTransient || e.Error != ErrorCode.GrainFailed => (503, new ErrorInfo("UNAVAILABLE", e.Message, Retryable: true)),
         AmazonServiceException or HttpRequestException =>
             (503, new ErrorInfo("UNAVAILABLE", $"the storage of modules fails: {error.Message}", Retryable: true)),
         _ => (500, new ErrorInfo("INTERNAL", "this went wrong here: the log says more, under the request's id")),

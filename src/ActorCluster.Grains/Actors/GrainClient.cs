@@ -15,6 +15,9 @@ public sealed class GrainCallException(Failure failure) : RequestFailedException
     /// <inheritdoc/>
     public override ErrorCode Error => Failure.Code;
 
+    /// <inheritdoc/>
+    public override ErrorCode Cause => Failure.Cause;
+
     /// <summary>How it ended: NotExecuted (a repeat is safe) or Unknown, with a code.</summary>
     public Failure Failure { get; } = failure;
 }

@@ -22,8 +22,11 @@ sealed record DeliveryLimits
     /// <summary>For so long a message is tried again although its receiver refuses it.</summary>
     public long PatienceMs { get; init; } = 60_000;
 
-    /// <summary>Whether it is the receiver's own answer, which another node or another time may not change; otherwise it was not reached, or is busy.</summary>
-    public static bool IsRefusal(ErrorCode code) => code
+    /// <summary>
+    /// Whether it is the receiver's own answer, which another node or another time may not change. Otherwise the receiver, or what it calls, was not
+    /// reached or is busy.
+    /// </summary>
+    public static bool IsRefusal(Failure failure) => !Failures.IsTransient(failure.Cause) && failure.Code
         is ErrorCode.GrainFailed
         or ErrorCode.ActivationFailed
         or ErrorCode.UnknownKind

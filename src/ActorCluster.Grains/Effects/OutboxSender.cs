@@ -184,7 +184,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
                 // An earlier leader closed the sequence and could not say so.
                 GiveUp(channel, line, line.Reason ?? failure.Message);
                 return;
-            case { } code when DeliveryLimits.IsRefusal(code):
+            case not null when DeliveryLimits.IsRefusal(failure):
                 line.Reason = failure.Message;
                 line.RefusedSinceMs ??= nowMs;
                 line.IsGivenUp = nowMs - line.RefusedSinceMs >= limits.PatienceMs;

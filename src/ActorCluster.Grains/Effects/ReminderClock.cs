@@ -113,7 +113,7 @@ sealed class ReminderClock(DeliveryLimits limits)
             return;
         }
 
-        if (DeliveryLimits.IsRefusal(failure.Code))
+        if (DeliveryLimits.IsRefusal(failure))
         {
             active.RefusedSinceMs ??= nowMs;
             if (nowMs - active.RefusedSinceMs >= (ulong)limits.PatienceMs)

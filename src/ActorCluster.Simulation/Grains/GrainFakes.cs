@@ -34,7 +34,7 @@ sealed class GrainFakes
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
             // As when a handler throws.
-            reply = new GrainReply { Failure = Failures.NotExecuted(ErrorCode.GrainFailed, $"{call.Kind}/{call.Identity} failed on {call.Call.MessageType}: {e.GetType().Name}: {e.Message}") };
+            reply = new GrainReply { Failure = Failures.OfHandler(call.Kind, call.Identity, call.Call.MessageType, e) };
         }
 
         if (reply is not null) answer = new LinkMessage { GrainReply = reply };

@@ -52,6 +52,20 @@ public sealed partial class TypedGrainTests(TypedGrainTests.Bank bank) : IClassF
     }
 
     [Fact]
+    public async Task Who_calls_a_grain_learns_how_its_own_call_failed()
+    {
+        await using var client = await ActorClusterClient.ConnectAsync([bank.Address]);
+        foreach (var caller in new IGrainCaller[] { bank.Grains, client })
+        {
+            var ofCall = await Assert.ThrowsAnyAsync<RequestFailedException>(() => caller.Account("uma").PayAsync(new Payment { To = "" }));
+            var ofCode = await Assert.ThrowsAnyAsync<RequestFailedException>(() => caller.Account("uma").WithdrawAsync(new Amount { Cents = 1 }));
+
+            Assert.Equal((ErrorCode.GrainFailed, ErrorCode.InvalidArgument, false), (ofCall.Error, ofCall.Cause, ofCall.IsTransient));
+            Assert.Equal((ErrorCode.GrainFailed, ErrorCode.None, false), (ofCode.Error, ofCode.Cause, ofCode.IsTransient));
+        }
+    }
+
+    [Fact]
     public async Task An_interface_and_records_do_without_proto_files()
     {
         await using var client = await ActorClusterClient.ConnectAsync([bank.Address]);
