@@ -45,6 +45,7 @@ public static class ActorClusterServices
         services.TryAddSingleton(MakeTables);
         services.TryAddSingleton<NodeApi>();
         services.TryAddSingleton(static provider => provider.GetRequiredService<ClusterNode>().GrpcApi);
+        services.AddHostedService<BackgroundCollections>();
         return services.AddHostedService<HttpService>().AddHostedService<ClusterNodeService>().AddHostedService<OlderService>();
     }
 

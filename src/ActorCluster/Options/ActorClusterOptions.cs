@@ -290,6 +290,12 @@ public sealed class ActorClusterOptions
     /// </summary>
     public TimeSpan SyncInterval { get; set; }
 
+    /// <summary>
+    /// While the process allocates, a full garbage collection runs in the background at least every 18 s: .NET then does not stop the process for
+    /// one. It takes a node that <c>AddActorCluster</c> has added.
+    /// </summary>
+    public bool BackgroundCollections { get; set; }
+
     /// <summary>The unit of Raft's timers.</summary>
     public TimeSpan Tick
     {

@@ -73,6 +73,7 @@ public static class ActorClusterSettings
         Integer("SnapshotEntries", "--snapshot-entries", Text(Defaults.SnapshotEntries), "applied entries between snapshots of a group", (o, v) => o.SnapshotEntries = v),
         Integer("MaxLogMegabytes", "--max-log-megabytes", Text(Defaults.MaxLogMegabytes), "MiB that the log of this node is held to", (o, v) => o.MaxLogMegabytes = v),
         Duration("SyncInterval", "--sync-interval", Defaults.SyncInterval, "shortest time between syncs of the log while writes come side by side; they wait for it", (o, v) => o.SyncInterval = v),
+        Flag("BackgroundCollections", "--background-collections", Defaults.BackgroundCollections, "under load, collect all garbage in the background every 18 s, so that no full collection stops the process", (o, v) => o.BackgroundCollections = v),
         Duration("ReplicaCheckInterval", "--replica-check-interval", Defaults.ReplicaCheckInterval, "time between comparisons of a group's replicas; 0s: never", (o, v) => o.ReplicaCheckInterval = v),
         Duration("LeaveTimeout", "--leave-timeout", Defaults.LeaveTimeout, "with OnStop = leave: how long a node that stops waits until no group needs it; then it stops as a member", (o, v) => o.LeaveTimeout = v),
         Duration("LeaderBalanceAfter", "--leader-balance-after", Defaults.LeaderBalanceAfter, "how long a node must have been well before it is handed the partitions that it should lead", (o, v) => o.LeaderBalanceAfter = v),
