@@ -49,6 +49,28 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
             Assert.Empty(Covered.Concat(plan.Seeds >= 2 * DefaultSeeds ? Rare : []).Where(c => !summary.Coverage.Counts.TryGetValue(c, out var times) || times == 0));
     }
 
+    /// <summary>A condition that did not hold may hold later, before its client's next write. Drawn runs come to that once in thousands.</summary>
+    [Fact]
+    public void A_write_that_its_condition_forbade_has_no_effect_later_on_a_network_that_repeats_and_delays()
+    {
+        for (var seed = 1UL; seed <= 30; seed++)
+        {
+            var report = GroupSimulation.Run(SwarmOptions.Draw(seed) with
+            {
+                Nodes = 1,
+                Voters = 1,
+                Groups = 1,
+                Keys = 2,
+                Clients = 4,
+                OperationsPerClient = 40,
+                Moves = [],
+                ClientsWithoutSession = 0,
+                Network = NetworkFaults.None with { Duplicate = 0.9, Straggle = 0.5, MaxStraggleMicros = 1_000_000 },
+            });
+            if (report.Failure is not null) Assert.Fail(FailureReport.Of(report));
+        }
+    }
+
     [Fact]
     public void The_same_seed_gives_the_same_trace()
     {

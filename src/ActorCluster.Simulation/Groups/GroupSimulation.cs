@@ -118,8 +118,9 @@ public class GroupSimulation
         var arrived = false;
         Network.Send(Options.Nodes + client, node, () =>
         {
-            // Clients use connections, which do not deliver twice; with a session a repeat must do no harm all the same.
-            if (arrived && request.Session == 0) return;
+            // Clients use connections, which do not deliver twice; with a session a copy must do no harm all the same.
+            // But a session keeps no refusal: that a forbidden write stays undone rests on the connection (guarantee G6).
+            if (arrived && (request.Session == 0 || request.Kind == OperationKind.CompareAndSet)) return;
             arrived = true;
             Trace("request client operation attempt", to, request.Group, (ulong)client, request.Operation, (ulong)request.Attempt);
             to.Receive(request);
