@@ -131,7 +131,7 @@ public class FormingTests
 
     /// <summary>
     /// Random schedules with loss, repetition, reordering, crashes at any moment and wiped disks. A second cluster id may
-    /// appear only when no node that took part in forming the first is left with its disk.
+    /// appear only among nodes of which none formed the first. Without more nodes than are expected, all of those must have lost their disks for that.
     /// </summary>
     [Theory]
     [InlineData(2, 2)]
@@ -173,6 +173,26 @@ public class FormingTests
         Assert.True(formedRuns > Seeds / 3, $"only {formedRuns} of {Seeds} runs formed anything: the schedules are too hostile to show something");
     }
 
+    /// <summary>The limit of <c>--expect</c>: so many blank nodes cannot know of a cluster whose members they do not reach.</summary>
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public void TwoWipedNodesAndASpareOne_FormAnotherClusterOnlyWhileTheSurvivorIsAway(bool survivorRuns, int clusters)
+    {
+        var world = new FormingWorld(1, nodes: 4, expect: 3);
+        foreach (var node in world.Nodes[..3]) world.Start(node);
+        RunUntil(world, () => world.Nodes[..3].All(n => n.ClusterId.Length > 0));
+        world.DropMessages();
+        if (!survivorRuns) world.Crash(world.Nodes[0]);
+        foreach (var node in world.Nodes[1..3]) world.Wipe(node);
+
+        foreach (var node in world.Nodes[1..]) world.Start(node);
+        RunUntil(world, () => world.Nodes.All(n => n.ClusterId.Length > 0));
+
+        Assert.Equal(clusters, world.Nodes.Select(n => n.ClusterId).Distinct().Count());
+        Check(world, 1);
+    }
+
     /// <summary>After any mix of crashes (no wipes) everybody comes back, and the cluster forms.</summary>
     [Fact]
     public void CrashesInTheMiddle_BlockNothing()
@@ -203,7 +223,7 @@ public class FormingTests
         {
             var second = world.Reports.FirstOrDefault(r => r.Cluster.ClusterId != cluster.ClusterId).Cluster;
             if (second is null) return;
-            Assert.True(cluster.Members.All(m => world.Wiped.Contains(m.Uid)) || second.Members.All(m => world.Wiped.Contains(m.Uid)),
+            Assert.False(cluster.Members.IntersectBy(second.Members.Select(m => m.Uid), m => m.Uid).Any(),
                 $"seed {seed}: {cluster.ClusterId} (reported by {uid}) and {second.ClusterId}");
         }
     }

@@ -29,8 +29,6 @@ sealed class FormingWorld
     /// <summary>Every value that some node reported as formed, by the uid that reported it.</summary>
     public List<(ulong Uid, FormedCluster Cluster)> Reports { get; } = [];
 
-    public HashSet<ulong> Wiped { get; } = [];
-
     public double Loss { get; set; }
 
     public int LostDisks { get; private set; }
@@ -59,7 +57,6 @@ sealed class FormingWorld
     public void Wipe(Node node)
     {
         Crash(node);
-        Wiped.Add(node.Uid);
         LostDisks++;
         node.Disk = null;
         node.ClusterId = "";
