@@ -49,14 +49,20 @@ public static class ActorClusterBuilderExtensions
         [ResourceName] string name,
         int nodes = 3,
         int? port = null,
-        Action<IResourceBuilder<ExecutableResource>>? configure = null) =>
-        builder.Add(name, nodes, port, configure, node =>
+        Action<IResourceBuilder<ExecutableResource>>? configure = null)
+    {
+        var fetch = new ToolFetch(TimeProvider.System);
+        ExecutableResource? first = null;
+        return builder.Add(name, nodes, port, configure, node =>
         {
             var tool = builder.AddExecutable(node, "dotnet", ".", "tool", "exec", "actorcluster-node", "--version", Version(), "--yes").WithHttpEndpoint();
+            if (first is null) first = tool.Resource;
+            else tool.OnBeforeResourceStarted((_, _, ct) => fetch.WaitAsync(first.GetEndpoint(Endpoint), ct));
             return tool
                 .WithEnvironment("ActorCluster__Http", $"127.0.0.1:{tool.GetEndpoint("http").Property(EndpointProperty.TargetPort)}")
                 .WithOtlpExporter();
         });
+    }
 
     static IResourceBuilder<ActorClusterResource> Add<T>(
         this IDistributedApplicationBuilder builder, string name, int nodes, int? port, Action<IResourceBuilder<T>>? configure, Func<string, IResourceBuilder<T>> add)

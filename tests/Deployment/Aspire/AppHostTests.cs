@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
@@ -46,9 +47,16 @@ public sealed class AppHostTests : IDisposable
         var store = builder.AddActorCluster("store", configure: node => node.WithWorkingDirectory(folder).WithEnvironment("NUGET_PACKAGES", Path.Combine(folder, "fetched")));
         builder.AddProject<Projects.Web>("caller").WithHttpEndpoint().WithReference(store, connectionName: "shop").WaitFor(store);
         await using var app = await builder.BuildAsync(Soon);
+        var wasFetched = new ConcurrentQueue<bool>();
+        builder.Eventing.Subscribe<BeforeResourceStartedEvent>(builder.Resources.Single(resource => resource.Name == "store-3"), (_, _) =>
+        {
+            wasFetched.Enqueue(Directory.Exists(Path.Combine(folder, "fetched", "actorcluster-node")));
+            return Task.CompletedTask;
+        });
         await app.StartAsync(Soon);
 
         using var web = await WritesAndReadsAsync(app, "caller", "store");
+        Assert.True(Assert.Single(wasFetched), "nodes that fetch the tool side by side fail at times");
     }
 
     async Task<IDistributedApplicationTestingBuilder> ExampleAsync()
