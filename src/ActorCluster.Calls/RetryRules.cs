@@ -6,10 +6,8 @@ namespace ActorCluster.Calls;
 /// <summary>What a failed attempt means for the request. Pure.</summary>
 static class RetryRules
 {
-    /// <summary>Whether another attempt may end better.</summary>
-    public static bool MayEndBetter(ErrorCode code, bool waitsForRoom) => code is ErrorCode.Overloaded
-        ? waitsForRoom
-        : PlaceIsWrong(code) || code is ErrorCode.DeadlineExceeded; // of the attempt, not of the request
+    /// <summary>Whether another attempt may end better. A deadline that passed is the attempt's, not the request's.</summary>
+    public static bool MayEndBetter(ErrorCode code, bool waitsForRoom) => code is ErrorCode.Overloaded ? waitsForRoom : Failures.IsTransient(code);
 
     /// <summary>Whether who answered is not the right one, or is so no longer.</summary>
     public static bool PlaceIsWrong(ErrorCode code) => code
