@@ -11,7 +11,7 @@ builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.Convert
 builder.Services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem => problem.ProblemDetails.Detail = problem.Exception?.Message);
 var app = builder.Build();
 // What a grain throws is about the request; everything else says that the cluster did not answer.
-app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = error => error is GrainCallException { Failure.Code: ErrorCode.GrainFailed } ? 400 : 503 });
+app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = error => error is GrainCallException { Error: ErrorCode.GrainFailed, IsTransient: false } ? 400 : 503 });
 
 app.MapPost("/stock/{sku}", (string sku, int count, long cents, IGrainCaller grains) => grains.Stock(sku).FillAsync(new Delivery { Count = count, Cents = cents }));
 app.MapPost("/carts/{customer}/{sku}", (string customer, string sku, int? count, IGrainCaller grains) => grains.Cart(customer).AddAsync(new Line { Sku = sku, Count = count ?? 1 }));
