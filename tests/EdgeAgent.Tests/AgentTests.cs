@@ -61,12 +61,14 @@ public sealed class AgentTests : IAsyncLifetime
         using var folder = new TestFolder();
         await using var agent = await TestAgent.StartAsync(_plane, folder, $"--Agent:ControlPlane={_plane.Address},{next.Address}");
         Assert.True((await _plane.NextAckAsync()).Success);
-        await _plane.GoAwayAsync();
+        // Before the first one is lost: a next one that has nothing yet would tell the agent to run nothing.
         foreach (var (sample, version) in new[] { ("hello", 1), ("hello-2", 2) })
         {
             var module = Wat.Sample(sample);
             next.Deploy(Wat.Describe(module, version: version), module);
         }
+
+        await _plane.GoAwayAsync();
 
         Assert.True((await next.NextAckAsync()).Success);
         Assert.Equal("Hello again, from version 2!\n", await agent.Http.GetStringAsync("/hello/x"));
