@@ -46,7 +46,7 @@ public class LeavingTests
         // One that has failed stops without a leave: it could hand nothing over.
         leaver.System.EventStream.Publish(new HostActorFailed("test", new IOException("a disk failed")));
         await leaver.PrepareStopAsync(Soon);
-        Assert.Equal(MemberState.Up, asked.Membership.Current.Find(leaver.Uid)!.CommittedState);
+        Assert.Equal(MemberState.Up, (await AllDecidedAsync(leaver)).Find(leaver.Uid)!.CommittedState);
     }
 
     [Fact]
@@ -134,6 +134,14 @@ public class LeavingTests
             foreach (var node in cluster.Nodes)
                 if ((await node.Membership.Coordinator!.ProposeAsync(command, Soon)).Value is CoordinatorResult { Ok: true }) return;
         }
+    }
+
+    /// <summary>A node's table lags behind the coordinator. A decision that changes nothing is answered with the view that it has to reach.</summary>
+    static async Task<MembershipSnapshot> AllDecidedAsync(ClusterNode node)
+    {
+        var decided = await node.DecideLeaveAsync("n1", stay: true, Soon);
+        await InProcessCluster.KnowsAsync(node, members => members.View >= decided.View);
+        return node.Membership.Current;
     }
 
     static bool Leads(Raft.Actors.IReplicaGroup group) => group.Status.Role == RaftRole.Leader;
