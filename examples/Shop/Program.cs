@@ -1,7 +1,5 @@
 using System.Text.Json.Serialization;
 using ActorCluster;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Protocol;
 using Shop;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -10,8 +8,7 @@ builder.Services.AddHttpClient<Payments>(http => (http.BaseAddress, http.Timeout
 builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.Converters.Add(new JsonStringEnumConverter()));
 builder.Services.AddProblemDetails(problems => problems.CustomizeProblemDetails = problem => problem.ProblemDetails.Detail = problem.Exception?.Message);
 var app = builder.Build();
-// What a grain throws is about the request; everything else says that the cluster did not answer.
-app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = error => error is GrainCallException { Error: ErrorCode.GrainFailed, IsTransient: false } ? 400 : 503 });
+app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = Errors.StatusOf });
 
 app.MapPost("/stock/{sku}", (string sku, int count, long cents, IGrainCaller grains) => grains.Stock(sku).FillAsync(new Delivery { Count = count, Cents = cents }));
 app.MapPost("/carts/{customer}/{sku}", (string customer, string sku, int? count, IGrainCaller grains) => grains.Cart(customer).AddAsync(new Line { Sku = sku, Count = count ?? 1 }));

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
+using ActorCluster.Grains.Actors;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Protocol;
 using ActorCluster.Simulation.Grains;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -59,6 +61,13 @@ public sealed class ShopTests
             shop.Kill();
         }
     }
+
+    [Theory]
+    [InlineData(ErrorCode.NoQuorum, ErrorCode.None, 503)]
+    [InlineData(ErrorCode.GrainFailed, ErrorCode.NoQuorum, 503)]
+    [InlineData(ErrorCode.GrainFailed, ErrorCode.None, 400)]
+    public void A_customer_is_not_blamed_when_a_grain_could_not_reach_another(ErrorCode code, ErrorCode cause, int status) =>
+        Assert.Equal(status, Errors.StatusOf(new GrainCallException(new Failure { Code = code, Cause = cause })));
 
     [Fact]
     public async Task An_order_that_nobody_pays_for_ends_after_half_an_hour_and_its_goods_stay()
