@@ -16,6 +16,9 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
     /// <summary>So long after the kill a heartbeat counts as one of the fail-over.</summary>
     static readonly TimeSpan Failover = TimeSpan.FromSeconds(10);
 
+    /// <summary>For 99 % of the heartbeats before the kill. Missing it fails no run: it depends on the machine.</summary>
+    static readonly TimeSpan Goal = TimeSpan.FromMilliseconds(50);
+
     readonly Stopwatch _clock = Stopwatch.StartNew();
 
     public async Task RunAsync(CancellationToken ct)
@@ -35,7 +38,8 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
 
         var beats = agents.SelectMany(a => a.Beats).ToArray();
         stage.Say($"{beats.Length:N0} heartbeats and {agents.Sum(a => a.Records):N0} records of telemetry were acknowledged");
-        Tell("Heartbeats before the kill", [.. beats.Where(b => b.At >= start + WarmUp && b.At + b.Took < killed)]);
+        if (Tell("Heartbeats before the kill", [.. beats.Where(b => b.At >= start + WarmUp && b.At + b.Took < killed)]) is { } most)
+            stage.Say($"That {(most < Goal ? "meets" : "MISSES")} the goal of 99 % within {Goal.TotalMilliseconds} ms");
         if (await watching is { } machine) stage.Say(machine);
         Tell("In the 10 s after it", [.. beats.Where(b => b.At + b.Took >= killed && b.At <= killed + Failover)]);
         Tell("While the node starts again", [.. beats.Where(b => b.At > killed + Failover)]);
@@ -44,11 +48,13 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
         stage.Say($"All of it is there");
     }
 
-    void Tell(string what, Beat[] beats)
+    /// <returns>The time within which 99 % were answered; null: there were none.</returns>
+    TimeSpan? Tell(string what, Beat[] beats)
     {
-        if (beats.Length == 0) return;
+        if (beats.Length == 0) return null;
         var took = beats.Select(b => b.Took.TotalMilliseconds).Order().ToArray();
         stage.Say($"{what}: half within {At(0.5):0.0} ms, 99 % within {At(0.99):0.0} ms, all within {took[^1]:0} ms");
+        return TimeSpan.FromMilliseconds(At(0.99));
 
         double At(double share) => took[(int)(share * (took.Length - 1))];
     }
