@@ -8,6 +8,10 @@ public static class EdgeJson
 {
     public static JsonSerializerOptions Options { get; } = Configure(new JsonSerializerOptions(JsonSerializerDefaults.Web));
 
+    /// <summary>A body that says its length. <c>JsonContent</c> is sent in chunks, which cost the server more to read.</summary>
+    public static HttpContent ContentOf(object body) =>
+        new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body, body.GetType(), Options)) { Headers = { ContentType = new("application/json") } };
+
     public static JsonSerializerOptions Configure(JsonSerializerOptions options)
     {
         options.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;

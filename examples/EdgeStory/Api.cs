@@ -16,7 +16,7 @@ sealed class Api(IReadOnlyList<Uri> nodes, HttpClient? shared = null) : IDisposa
 
     bool IsOfAgent { get; init; }
 
-    /// <summary>A real agent never gives up: a busy control plane turns its telemetry away until it has caught up.</summary>
+    /// <summary>A real agent never gives up.</summary>
     TimeSpan Patience => TimeSpan.FromMinutes(IsOfAgent ? 5 : 1);
 
     /// <summary>Calls as an agent does: it stays with a node until that fails, and then waits longer each time.</summary>
@@ -27,8 +27,15 @@ sealed class Api(IReadOnlyList<Uri> nodes, HttpClient? shared = null) : IDisposa
     public Task<T> PostAsync<T>(string path, object? body, CancellationToken ct, string? token = null) =>
         SendAsync<T>(HttpMethod.Post, path, body, token, ct);
 
+    /// <returns>Null: the control plane is busy, and asks for a pause.</returns>
+    public Task<T?> OfferAsync<T>(string path, object body, string token, CancellationToken ct) where T : class =>
+        SendAsync<T>(HttpMethod.Post, path, body, token, canWait: true, ct);
+
     /// <exception cref="StoryException">The answer is an error that stays, or there is none in time.</exception>
-    public async Task<T> SendAsync<T>(HttpMethod method, string path, object? body, string? token, CancellationToken ct)
+    public Task<T> SendAsync<T>(HttpMethod method, string path, object? body, string? token, CancellationToken ct) =>
+        SendAsync<T>(method, path, body, token, canWait: false, ct)!;
+
+    async Task<T?> SendAsync<T>(HttpMethod method, string path, object? body, string? token, bool canWait, CancellationToken ct)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         patience.CancelAfter(Patience);
@@ -44,7 +51,8 @@ sealed class Api(IReadOnlyList<Uri> nodes, HttpClient? shared = null) : IDisposa
             try
             {
                 using var answer = await _http.SendAsync(request, patience.Token);
-                if (answer.IsSuccessStatusCode) return (await answer.Content.ReadFromJsonAsync<T>(EdgeJson.Options, patience.Token))!;
+                if (answer.IsSuccessStatusCode) return await answer.Content.ReadFromJsonAsync<T>(EdgeJson.Options, patience.Token);
+                if (canWait && answer.Headers.RetryAfter is not null) return default;
                 problem = $"{answer.StatusCode} {await answer.Content.ReadAsStringAsync(patience.Token)}";
                 if (answer.StatusCode < HttpStatusCode.InternalServerError) throw new StoryException($"{method} {path}: {problem}");
             }
@@ -69,7 +77,7 @@ sealed class Api(IReadOnlyList<Uri> nodes, HttpClient? shared = null) : IDisposa
     {
         null => null,
         byte[] bytes => new ByteArrayContent(bytes),
-        _ => JsonContent.Create(body, body.GetType(), options: EdgeJson.Options),
+        _ => EdgeJson.ContentOf(body),
     };
 
     public void Dispose() => _http.Dispose();

@@ -10,6 +10,9 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
 {
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
 
+    /// <summary>So long after the end devices may still bring what was put off.</summary>
+    public static readonly TimeSpan LongestBacklog = TimeSpan.FromMinutes(5);
+
     /// <summary>The first heartbeat of each agent is not measured: meanwhile the nodes compile their code.</summary>
     static readonly TimeSpan WarmUp = Period;
 
@@ -38,8 +41,11 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
 
         var beats = agents.SelectMany(a => a.Beats).ToArray();
         stage.Say($"{beats.Length:N0} heartbeats and {agents.Sum(a => a.Records):N0} records of telemetry were acknowledged");
+        var putOff = agents.SelectMany(a => a.PutOff).ToArray();
+        var putOffBefore = putOff.Count(at => at >= start + WarmUp && at < killed);
+        stage.Say($"{putOff.Length:N0} batches of telemetry were put off until the next one, {putOffBefore:N0} of them before the kill");
         if (Tell("Heartbeats before the kill", [.. beats.Where(b => b.At >= start + WarmUp && b.At + b.Took < killed)]) is { } most)
-            stage.Say($"That {(most < Goal ? "meets" : "MISSES")} the goal of 99 % within {Goal.TotalMilliseconds} ms");
+            stage.Say($"That {(most < Goal && putOffBefore == 0 ? "meets" : "MISSES")} the goal: 99 % within {Goal.TotalMilliseconds} ms, and no telemetry put off");
         if (await watching is { } machine) stage.Say(machine);
         Tell("In the 10 s after it", [.. beats.Where(b => b.At + b.Took >= killed && b.At <= killed + Failover)]);
         Tell("While the node starts again", [.. beats.Where(b => b.At > killed + Failover)]);

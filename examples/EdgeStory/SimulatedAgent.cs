@@ -10,6 +10,8 @@ readonly record struct Beat(TimeSpan At, TimeSpan Took);
 /// <summary>Says what an agent and its device say, without running anything.</summary>
 sealed class SimulatedAgent
 {
+    const int LargestBatch = 1000;
+
     readonly Api _api;
     readonly string _node;
     readonly string _token;
@@ -17,6 +19,7 @@ sealed class SimulatedAgent
     readonly int _batchSize;
     readonly DateTimeOffset _firstRecord;
     readonly List<Beat> _beats = [];
+    readonly List<TimeSpan> _putOff = [];
 
     SimulatedAgent(Api api, RegisteredNode node, RegisteredDevice device, int batchSize, DateTimeOffset firstRecord) =>
         (_api, _node, _token, _device, _batchSize, _firstRecord) = (api, node.Node.Id, node.Token, device, batchSize, firstRecord);
@@ -25,6 +28,12 @@ sealed class SimulatedAgent
 
     /// <summary>Of telemetry, that were acknowledged.</summary>
     public int Records { get; private set; }
+
+    /// <summary>When the control plane had no room for a batch.</summary>
+    public IReadOnlyList<TimeSpan> PutOff => _putOff;
+
+    /// <summary>The device measures a batch for each heartbeat.</summary>
+    int Unsent => (_beats.Count * _batchSize) - Records;
 
     public static async Task<SimulatedAgent> RegisterAsync(Api api, int number, int batchSize, CancellationToken ct)
     {
@@ -36,19 +45,31 @@ sealed class SimulatedAgent
 
     public async Task LiveAsync(Stopwatch clock, TimeSpan first, TimeSpan period, TimeSpan end, CancellationToken ct)
     {
-        for (var due = first; due < end; due += period)
+        for (var due = first; due < end || Unsent > 0; due += period)
         {
+            if (due > end + Load.LongestBacklog) throw new StoryException($"device {_device.DeviceId} still has {Unsent} records that nobody takes");
             if (due - clock.Elapsed is var wait && wait > TimeSpan.Zero) await Task.Delay(wait, ct);
-            var sent = clock.Elapsed;
-            // The number of the heartbeat is its message, by which it is found again.
-            await _api.PostAsync<HeartbeatReply>($"nodes/{_node}/heartbeat", new Heartbeat { CpuPercent = _beats.Count + 1 }, ct, _token);
-            _beats.Add(new Beat(sent, clock.Elapsed - sent));
-            if (_batchSize == 0) continue;
-            var batch = new TelemetryBatch(_device.DeviceId, [.. Enumerable.Range(Records, _batchSize).Select(RecordOf)]);
-            var reply = await _api.PostAsync<TelemetryReply>("sync/telemetry", batch, ct, _device.Token);
-            if (!reply.Success) throw new StoryException($"telemetry was refused: {reply.Errors!.First()}");
-            Records += reply.Inserted;
+            if (due < end) await BeatAsync(clock, ct);
+            if (Unsent > 0 && !await OfferRecordsAsync(ct)) _putOff.Add(clock.Elapsed);
         }
+    }
+
+    async Task BeatAsync(Stopwatch clock, CancellationToken ct)
+    {
+        var sent = clock.Elapsed;
+        // The number of the heartbeat is its message, by which it is found again.
+        await _api.PostAsync<HeartbeatReply>($"nodes/{_node}/heartbeat", new Heartbeat { CpuPercent = _beats.Count + 1 }, ct, _token);
+        _beats.Add(new Beat(sent, clock.Elapsed - sent));
+    }
+
+    /// <returns>False: the control plane is busy. The records go with the next ones, which costs it much less than a request of their own.</returns>
+    async Task<bool> OfferRecordsAsync(CancellationToken ct)
+    {
+        var batch = new TelemetryBatch(_device.DeviceId, [.. Enumerable.Range(Records, Math.Min(Unsent, LargestBatch)).Select(RecordOf)]);
+        if (await _api.OfferAsync<TelemetryReply>("sync/telemetry", batch, _device.Token, ct) is not { } reply) return false;
+        if (!reply.Success) throw new StoryException($"telemetry was refused: {reply.Errors!.First()}");
+        Records += reply.Inserted;
+        return true;
     }
 
     /// <summary>Measured at even intervals, from a time on that differs from device to device.</summary>

@@ -33,16 +33,20 @@ public sealed class GuardTests
         Assert.Matches(@"\Anode n cannot run bad 2: trap.{1,300}\z", Assert.Single(log));
     }
 
-    [Fact]
-    public async Task Beyond_those_that_work_and_wait_requests_are_told_to_come_again()
+    [Theory]
+    [InlineData(null)]
+    [InlineData(20)]
+    public async Task Beyond_those_that_work_and_wait_requests_are_told_to_come_again(int? seconds)
     {
-        var (turnstile, work) = (new Turnstile(atOnce: 1, waiting: 1), new TaskCompletionSource<object?>());
-        var request = EndpointFilterInvocationContext.Create(new DefaultHttpContext());
-        var ends = Enumerable.Range(0, 3).Select(_ => turnstile.InvokeAsync(request, _ => new(work.Task)).AsTask()).ToArray();
+        var turnstile = new Turnstile(atOnce: 1, waiting: 1) { RetryAfter = seconds is { } pause ? TimeSpan.FromSeconds(pause) : null };
+        var work = new TaskCompletionSource<object?>();
+        var requests = Enumerable.Range(0, 3).Select(_ => EndpointFilterInvocationContext.Create(new DefaultHttpContext())).ToArray();
+        var ends = requests.Select(request => turnstile.InvokeAsync(request, _ => new(work.Task)).AsTask()).ToArray();
 
         work.SetResult("done");
 
         Assert.Equal(["done", "done", 503], (await Task.WhenAll(ends)).Select(end => (end as IStatusCodeHttpResult)?.StatusCode ?? end));
+        Assert.Equal(["", "", $"{seconds}"], requests.Select(request => request.HttpContext.Response.Headers.RetryAfter.ToString()));
     }
 
     [Fact]

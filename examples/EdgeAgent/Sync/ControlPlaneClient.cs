@@ -61,7 +61,7 @@ public sealed class ControlPlaneClient(HttpClient http)
     string Me => Identity?.NodeId ?? throw new InvalidOperationException("the node is not registered");
 
     static HttpRequestMessage Post(string path, object body) =>
-        new(HttpMethod.Post, path) { Content = JsonContent.Create(body, body.GetType(), options: EdgeJson.Options) };
+        new(HttpMethod.Post, path) { Content = EdgeJson.ContentOf(body) };
 
     Task<T> PostAsync<T>(string path, object body, CancellationToken ct) => ReadAsync<T>(Post(path, body), ct);
 

@@ -15,9 +15,17 @@ public sealed class Turnstile(int atOnce, int waiting) : IEndpointFilter
 
     readonly ConcurrencyLimiter _places = new(new ConcurrencyLimiterOptions { PermitLimit = atOnce, QueueLimit = waiting });
 
+    /// <summary>
+    /// For requests that can wait; null: they may try another node at once. A refusal is work too, so a fleet that
+    /// repeats quickly keeps the nodes busy for ever.
+    /// </summary>
+    public TimeSpan? RetryAfter { get; init; }
+
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         using var place = await _places.AcquireAsync(cancellationToken: context.HttpContext.RequestAborted);
-        return place.IsAcquired ? await next(context) : Busy;
+        if (place.IsAcquired) return await next(context);
+        if (RetryAfter is { } pause) context.HttpContext.Response.Headers.RetryAfter = $"{Math.Ceiling(pause.TotalSeconds)}";
+        return Busy;
     }
 }
