@@ -19,28 +19,22 @@ public sealed class Signatures(ClusterNode node)
     public static Claim ClaimOf(string signed) => new(Claim, signed.Split(':')[^1]);
 
     /// <exception cref="UnauthenticatedException">The signature was used.</exception>
-    public async Task TakeOnceAsync(HttpContext http, RequestDelegate next)
-    {
-        if (http.User.FindFirst(Claim) is { Value: var signature } && !HttpMethods.IsGet(http.Request.Method))
-        {
-            // One whose clock is ahead is good for twice as long.
-            var used = new KeyWrite($"edge/signatures/{signature}", default) { If = KeyCondition.Absent, Ttl = 2 * MaxAge };
-            if (!await TryAsync(used, http.RequestAborted)) throw new UnauthenticatedException();
-        }
+    public Task TakeOnceAsync(HttpContext http, RequestDelegate next) =>
+        http.User.FindFirst(Claim) is { } signature && !HttpMethods.IsGet(http.Request.Method) ? TakeAsync(signature.Value, http, next) : next(http);
 
-        await next(http);
-    }
-
-    async Task<bool> TryAsync(KeyWrite write, CancellationToken ct)
+    async Task TakeAsync(string signature, HttpContext http, RequestDelegate next)
     {
+        // One whose clock is ahead is good for twice as long.
+        var used = new KeyWrite($"edge/signatures/{signature}", default) { If = KeyCondition.Absent, Ttl = 2 * MaxAge };
         try
         {
-            await node.Kv.WriteAsync(write, ct);
-            return true;
+            await node.Kv.WriteAsync(used, http.RequestAborted);
         }
         catch (RequestFailedException e) when (e.Error == ErrorCode.PreconditionFailed)
         {
-            return false;
+            throw new UnauthenticatedException();
         }
+
+        await next(http);
     }
 }

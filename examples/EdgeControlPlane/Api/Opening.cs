@@ -15,13 +15,13 @@ public sealed class Opening(HealthCheckService health) : IMiddleware
 
     volatile bool _isOpen;
 
-    public async Task InvokeAsync(HttpContext context, RequestDelegate next) =>
-        await (_isOpen || !ChecksTokenAttribute.IsAt(context) || await OpensAsync() ? next(context) : NotYet.ExecuteAsync(context));
+    public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
+        _isOpen || !ChecksTokenAttribute.IsAt(context) ? next(context) : OpenAsync(context, next);
 
-    async Task<bool> OpensAsync()
+    async Task OpenAsync(HttpContext context, RequestDelegate next)
     {
         var node = await health.CheckHealthAsync(check => check.Name == Operations.NodeCheck);
         if (node.Status != HealthStatus.Unhealthy) _isOpen = true;
-        return _isOpen;
+        await (_isOpen ? next(context) : NotYet.ExecuteAsync(context));
     }
 }
