@@ -10,6 +10,7 @@ public sealed class RowSimulationTests
     const int Nodes = 20;
     const int Devices = 10;
     const int Changes = 6;
+    const int Batch = 10;
 
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ROW_SEEDS") ?? "4", CultureInfo.InvariantCulture);
 
@@ -40,8 +41,9 @@ public sealed class RowSimulationTests
             await Task.Delay(TimeSpan.FromSeconds(30), cluster.Time);
             for (var number = 0; number < Devices; number++)
             {
-                var kept = (await Grains.Telemetry(tables).PageAsync($"d{number}", RecordPlace.Before(default), DateTimeOffset.MaxValue, 100, default)).Data;
-                Assert.Equal(Enumerable.Range(0, 3 * Changes).Select(TimeOf), kept.Select(record => record.Timestamp));
+                var recent = await cluster.Time.UntilDoneAsync(((IGrainCaller)cluster.Client()).Device($"d{number}").Recent);
+                var kept = (await Grains.Telemetry(tables).PageAsync($"d{number}", recent, RecordPlace.Before(default), DateTimeOffset.MaxValue, 100, default)).Data;
+                Assert.Equal(Enumerable.Range(0, Batch * Changes).Select(TimeOf), kept.Select(record => record.Timestamp));
                 Assert.Subset(kept.ToHashSet(), acknowledged[number]);
             }
         }, Seeds);
@@ -59,7 +61,7 @@ public sealed class RowSimulationTests
             // The second failed before the first; the third was superseded, and its clock is ahead.
             foreach (var (value, before, second) in new[] { (1, 16, 1), (2, 16, 0), (3, 9, 2) })
                 await store.AddAsync("d", [new TelemetryRecord("t", noon, "celsius", value)], before, noon.AddSeconds(second));
-            Assert.Equal(1, Assert.Single(await store.FindAsync("d", [new RecordPlace(noon, "t")])).Value);
+            Assert.Equal(1, Assert.Single(await store.FindAsync("d", [], [new RecordPlace(noon, "t")])).Value);
         }, seeds: 1);
     }
 
@@ -76,10 +78,12 @@ public sealed class RowSimulationTests
         var (acknowledged, attempts) = (new HashSet<TelemetryRecord>(), 0);
         for (var batch = 0; batch < Changes; batch++)
         {
+            // Every third batch is too large to wait in the grain, and takes those before it along into the table.
+            var text = batch % 3 == 1 ? new string('℃', 50) : "celsius";
             acknowledged.UnionWith(await cluster.Time.UntilDoneAsync(async () =>
             {
                 attempts++;
-                TelemetryRecord[] records = [.. Enumerable.Range(3 * batch, 3).Select(i => new TelemetryRecord("t", TimeOf(i), "celsius", attempts))];
+                TelemetryRecord[] records = [.. Enumerable.Range(Batch * batch, Batch).Select(i => new TelemetryRecord("t", TimeOf(i), text, attempts, text))];
                 var reply = await device.Take("hash", new TelemetryBatch(id, records));
                 return records.Where((_, i) => reply!.Errors?.ContainsKey($"{i}") != true);
             }));

@@ -29,12 +29,14 @@ public static class DeviceEndpoints
         look.MapGet("/", (int? limit, string? from, Table<DeviceInfo> table, CancellationToken ct) =>
             PartAsync(limit, options => table.ScanPartAsync(options, from, ct), device => device));
         look.MapGet("/{device}", Show);
-        look.MapGet("/{device}/telemetry", (
-            string device, DateTimeOffset? since, DateTimeOffset? until, int? limit, string? from, TelemetryStore telemetry, CancellationToken ct) =>
+        look.MapGet("/{device}/telemetry", async (
+            string device, DateTimeOffset? since, DateTimeOffset? until, int? limit, string? from,
+            TelemetryStore telemetry, IGrainCaller grains, CancellationToken ct) =>
         {
             var first = from is null ? RecordPlace.Before(since ?? default)
                 : RecordPlace.Read(from) ?? throw new InvalidRequestException("from", "is not the next of a page");
-            return telemetry.PageAsync(device, first, until ?? DateTimeOffset.MaxValue, Paging.Limit(limit), ct);
+            var recent = await grains.Device(device).Recent();
+            return await telemetry.PageAsync(device, recent, first, until ?? DateTimeOffset.MaxValue, Paging.Limit(limit), ct);
         });
         look.MapGet("/{device}/conflicts", (string device, int? limit, string? from, Table<ConflictRow> table, CancellationToken ct) =>
             PartAsync(limit, options => table.QueryPartAsync(device, null, options, from, ct), row => row.Conflict));
@@ -64,7 +66,10 @@ public static class DeviceEndpoints
         {
             batch.Check().Throw();
             return await Own(batch.DeviceId, caller, grains).Take(caller.TokenHash(), batch) ?? throw new UnauthenticatedException();
-        }).AddEndpointFilter(new Turnstile(atOnce: 8 * Environment.ProcessorCount, waiting: 100)); // few, so that heartbeats pass
+        }).AddEndpointFilter(new Turnstile(atOnce: 4 * Environment.ProcessorCount, waiting: 100) // few, so that heartbeats pass
+        {
+            RetryAfter = TimeSpan.FromSeconds(20), // before a device's next batch, with which it can bring this one
+        });
         own.MapGet("/commands/{device}", (string device, ClaimsPrincipal caller, IGrainCaller grains) => Own(device, caller, grains).HandOut());
         own.MapPost("/ack/{command}", async (string command, CommandAck ack, ClaimsPrincipal caller, IGrainCaller grains) =>
         {

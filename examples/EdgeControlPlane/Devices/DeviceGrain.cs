@@ -1,3 +1,5 @@
+using ActorCluster.Protocol;
+
 namespace EdgeControlPlane;
 
 /// <summary>
@@ -8,6 +10,15 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
 {
     public const int MaxOpenCommands = 50;
     public const int MaxSettings = 100;
+
+    /// <summary>Of <see cref="DeviceState.Recent"/>: each turn writes them anew.</summary>
+    public const int MaxRecentBytes = 2048;
+
+    /// <summary>The batches of so long a time share a row.</summary>
+    public static readonly TimeSpan Round = TimeSpan.FromMinutes(2);
+
+    /// <summary>The last records of a device that falls silent are stored after this, and so expire as all others do.</summary>
+    public static readonly TimeSpan StoredWithin = TimeSpan.FromHours(1);
 
     /// <summary>A device that asks often is not written down each time.</summary>
     static readonly TimeSpan SeenEvery = TimeSpan.FromMinutes(1);
@@ -42,11 +53,11 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
         if (!await Recognize(tokenHash)) return null;
         TelemetryRecord[] sound = [.. batch.Records.Where(r => TelemetryMerge.ProblemOf(r) is null)];
         // Mostly all are newer than what is there, and there is nothing to look for.
-        var present = await telemetry.FindAsync(Identity, sound.Where(r => r.Timestamp <= State.NewestRecord).Select(RecordPlace.Of));
+        var present = await telemetry.FindAsync(Identity, State.Recent, sound.Where(r => r.Timestamp <= State.NewestRecord).Select(RecordPlace.Of));
         var merge = new TelemetryMerge(Identity, present, batch.Records, Now);
         // Before what they tell of is overwritten.
         await conflicts.PutAllAsync(merge.Conflicts);
-        await telemetry.AddAsync(Identity, merge.Written, Sync.TotalSyncedRecords, Now);
+        await KeepAsync(merge.Written);
         State.NewestRecord = sound.Select(r => r.Timestamp).Append(State.NewestRecord).Max();
         Sync = Sync with
         {
@@ -58,6 +69,14 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
             TotalSyncedRecords = Sync.TotalSyncedRecords + merge.Written.Count,
         };
         return merge.Reply;
+    }
+
+    public Task<byte[]> Recent() => Task.FromResult(State.Recent);
+
+    public async Task Store()
+    {
+        await telemetry.AddAsync(Identity, TelemetryRow.Unpack(State.Recent), Sync.TotalSyncedRecords, Now);
+        State.Recent = [];
     }
 
     public Task<Command> Order(NewCommand command)
@@ -110,6 +129,17 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
         Task.FromResult<IReadOnlyList<DeviceConfig>>([.. State.Config.Values.Where(c => c.Version > above).OrderBy(c => c.Version)]);
 
     public Task List() => devices.PutAsync(Sync.Device);
+
+    async Task KeepAsync(IEnumerable<TelemetryRecord> records)
+    {
+        var wasEmpty = State.Recent.Length == 0;
+        State.Recent = [.. State.Recent, .. TelemetryRow.Pack(records)];
+        if (State.Recent.Length > MaxRecentBytes || RoundOf(Now) != RoundOf(Sync.LastSyncAt ?? Now)) await Store();
+        else if (wasEmpty) Remind("store", StoredWithin, me => me.Device(Identity).Store());
+    }
+
+    /// <summary>Each device's rounds begin at times of its own, so that a fleet does not write all its rows at once.</summary>
+    long RoundOf(DateTimeOffset time) => (time.UtcTicks + (long)(StableHash.Of(Identity) % (ulong)Round.Ticks)) / Round.Ticks;
 
     static DeviceStatus StatusAfter(TimeSpan silent) =>
         silent >= LongSilence ? DeviceStatus.Offline : silent >= Silence ? DeviceStatus.Inactive : DeviceStatus.Active;

@@ -17,6 +17,13 @@ public interface IDevice : IGrain
     /// <returns>Null: the token is not the device's.</returns>
     Task<TelemetryReply?> Take(string tokenHash, TelemetryBatch batch);
 
+    /// <summary>Records that are acknowledged and not yet in their table, packed.</summary>
+    [ReadOnly]
+    Task<byte[]> Recent();
+
+    /// <summary>Moves them there.</summary>
+    Task Store();
+
     /// <summary>Gives the device something to do.</summary>
     Task<Command> Order(NewCommand command);
 
@@ -43,6 +50,9 @@ public sealed record DeviceState : TokenHolder
 
     /// <summary>Of the newest record that was taken: later ones can be in no one's way.</summary>
     public DateTimeOffset NewestRecord { get; set; }
+
+    /// <summary>Small batches wait here for one row: the state is committed anyway, and is as safe as a table.</summary>
+    public byte[] Recent { get; set; } = [];
 
     /// <summary>Those that are not acknowledged, the oldest first. The others are in their table.</summary>
     public List<Command> Commands { get; init; } = [];

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace EdgeControlPlane;
 
 /// <summary>
-/// Records that a device brought together and measured within the same ten minutes, its slot. A row costs much more than a record in it.
+/// Records of a device that were stored together and measured within the same ten minutes, its slot. A row costs much more than a record in it.
 /// </summary>
 /// <param name="DeviceId">Whose they are.</param>
 /// <param name="Place">The slot, then what orders the rows of a slot.</param>
@@ -20,6 +20,7 @@ public sealed record TelemetryRow(string DeviceId, string Place, byte[] Records,
     public static string SlotOf(DateTimeOffset time) =>
         new DateTime(time.UtcTicks - (time.UtcTicks % SlotTicks)).ToString("s", CultureInfo.InvariantCulture);
 
+    /// <summary>Two results, one after the other, are a result too.</summary>
     public static byte[] Pack(IEnumerable<TelemetryRecord> records)
     {
         using var bytes = new MemoryStream();
@@ -39,10 +40,10 @@ public sealed record TelemetryRow(string DeviceId, string Place, byte[] Records,
         return bytes.ToArray();
     }
 
-    public IEnumerable<TelemetryRecord> Unpack()
+    public static IEnumerable<TelemetryRecord> Unpack(byte[] records)
     {
-        using var reader = new BinaryReader(new MemoryStream(Records));
-        while (reader.BaseStream.Position < Records.Length)
+        using var reader = new BinaryReader(new MemoryStream(records));
+        while (reader.BaseStream.Position < records.Length)
         {
             yield return new TelemetryRecord(
                 SensorId: reader.ReadString(),
