@@ -182,6 +182,12 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                 : await AttemptAsync(to, Attempt(request, session?.Reference(ticket), mayHaveHappened), request.AttemptTimeout ?? options.AttemptTimeout, ct).ConfigureAwait(false);
             if (failure is null) return (answer, null, mayHaveHappened);
             if (answer?.GrainReply is { ForAllAttempts: true } && failure.Outcome == OutcomeKind.NotExecuted) mayHaveHappened = false;
+            if (failure.Outcome == OutcomeKind.NotExecuted && request.Remedy?.Invoke(failure) is { } remedy)
+            {
+                if (await RunEachAsync(remedy, ct).ConfigureAwait(false) is { } failed) return (null, Honest(failed, mayHaveHappened), mayHaveHappened);
+                continue;
+            }
+
             var isWrongPartition = failure.Code == ErrorCode.WrongPartition;
             // Who named a partition meant it as it was: it has to look anew what to ask whom.
             if (!RetryRules.MayEndBetter(failure.Code, options.WaitsForRoom) || (isWrongPartition && request.Partition is not null))
@@ -203,6 +209,15 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         }
 
         return (null, Late(last, mayHaveHappened), mayHaveHappened);
+    }
+
+    /// <summary>Parts of the request that needs them, so they take no places of their own.</summary>
+    /// <returns>Why one of them failed, or null.</returns>
+    async ValueTask<Failure?> RunEachAsync(IEnumerable<PartitionRequest> requests, CancellationToken ct)
+    {
+        foreach (var request in requests)
+            if ((await RunAsync(request, ct).ConfigureAwait(false)).Failure is { } failure) return failure;
+        return null;
     }
 
     LinkMessage Attempt(PartitionRequest request, SessionRef? session, bool mayHaveHappened)

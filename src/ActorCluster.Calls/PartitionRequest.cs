@@ -17,6 +17,12 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>How long a node may take to answer, where that waits for something to happen; null: as long as the caller's options say.</summary>
     public TimeSpan? AttemptTimeout { get; init; }
 
+    /// <summary>
+    /// The requests that remove the reason of a refusal; null: none do. After them this one is repeated under the same number, for an attempt of
+    /// unknown end may arrive when the reason is gone.
+    /// </summary>
+    public Func<Failure, IEnumerable<PartitionRequest>?>? Remedy { get; init; }
+
     /// <summary>When its caller gives up, as a timestamp of the process's time; null: not known.</summary>
     internal long? Ends { get; init; }
 

@@ -18,6 +18,26 @@ public sealed class PartitionCallerTests
     }
 
     [Fact]
+    public async Task After_its_remedy_a_refused_request_is_repeated_under_the_same_number()
+    {
+        await using var partition = new ScriptedPartition(new CallOptions { RequestTimeout = Patience, AttemptTimeout = Patience, MaxInFlight = 1 }, Answer.LoseReply, Answer.TableUnknown);
+
+        Assert.Null(await partition.PutWithRemedyAsync());
+        Assert.Equal(["100/1/1", "100/1/1", "0/0/0", "100/1/1"], partition.Attempts);
+    }
+
+    [Theory]
+    [InlineData(Answer.NotLeader, OutcomeKind.NotExecuted)]
+    [InlineData(Answer.LoseReply, OutcomeKind.Unknown)]
+    internal async Task A_remedy_that_fails_leaves_the_outcome_as_the_attempts_before_have_it(Answer first, OutcomeKind outcome)
+    {
+        await using var partition = new ScriptedPartition(null, first, Answer.TableUnknown, Answer.Overloaded);
+
+        var failure = await partition.PutWithRemedyAsync();
+        Assert.Equal((ErrorCode.Overloaded, outcome), (failure!.Code, failure.Outcome));
+    }
+
+    [Fact]
     public async Task Calls_number_up_and_tell_what_nobody_waits_for_any_more()
     {
         await using var partition = new ScriptedPartition();

@@ -16,6 +16,9 @@ enum Answer
     NotLeader,
     Overloaded,
 
+    /// <summary>It is refused for a reason that the caller can remove.</summary>
+    TableUnknown,
+
     /// <summary>The partition does not know the session.</summary>
     SessionExpired,
 
@@ -62,6 +65,14 @@ sealed class ScriptedPartition : ILeaders, IAsyncDisposable
         return (answer?.KvReply.Version ?? 0, failure);
     }
 
+    /// <summary>A put that answers <see cref="Answer.TableUnknown"/> with another one, under the session 0.</summary>
+    public async Task<Failure?> PutWithRemedyAsync()
+    {
+        var remedy = PartitionRequest.Of("r", new KvRequest { Put = new KvPut { Key = "r" }, Session = new SessionRef() }) with { Effect = Effect.Harmless };
+        var put = PartitionRequest.Of("k", new KvRequest { Put = new KvPut { Key = "k" } });
+        return (await Caller.CallAsync(put with { Remedy = refusal => refusal.Code == ErrorCode.TableUnknown ? [remedy] : null }, default)).Failure;
+    }
+
     /// <summary>A put whose deadline passes during the last scripted attempt.</summary>
     public async Task<Failure> PutUntilScriptEndsAsync() => (await PutAsync(_scriptEnded.Token)).Failure!;
 
@@ -92,6 +103,7 @@ sealed class ScriptedPartition : ILeaders, IAsyncDisposable
                 return new LinkMessage { Failure = Failures.Unknown(ErrorCode.NotLeader, "the connection broke") };
             case Answer.NotLeader: return Refuse(ErrorCode.NotLeader, OutcomeKind.NotExecuted);
             case Answer.Overloaded: return Refuse(ErrorCode.Overloaded, OutcomeKind.NotExecuted);
+            case Answer.TableUnknown: return Refuse(ErrorCode.TableUnknown, OutcomeKind.NotExecuted);
             case Answer.SessionExpired: return Refuse(ErrorCode.SessionExpired, OutcomeKind.Unknown);
             case Answer.Silence: return await new TaskCompletionSource<LinkMessage>().Task;
             default:

@@ -70,7 +70,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     {
         while (true)
         {
-            var written = (await CallAsync(table, place, Effect.Once, () => new TableRequest { Write = new WriteItems { Writes = { writes } } }, ct)).Written;
+            var written = (await CallAsync(table, place, Effect.Once, new TableRequest { Write = new WriteItems { Writes = { writes } } }, ct)).Written;
             if (!written.Refused || !await Transactions.MakeWayAsync(written.Items, place, ct)) return written;
         }
     }
@@ -98,7 +98,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
         {
             while (true)
             {
-                var read = (await CallAsync(table, place, Effect.None, () => new TableRequest { Read = new ReadItems { Keys = { some }, Projection = { projection } } }, ct)).Read;
+                var read = (await CallAsync(table, place, Effect.None, new TableRequest { Read = new ReadItems { Keys = { some }, Projection = { projection } } }, ct)).Read;
                 if (!await Transactions.MustReadAgainAsync(read.Items, place, ct)) return read;
             }
         }
@@ -110,7 +110,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     {
         while (true)
         {
-            var read = (await CallAsync(table, Place.Of(partition), Effect.None, () => new TableRequest { Range = range }, ct)).Range;
+            var read = (await CallAsync(table, Place.Of(partition), Effect.None, new TableRequest { Range = range }, ct)).Range;
             if (read.LockedBy.Count == 0 || !await Transactions.MustReadAgainAsync(read.LockedBy, new Place("", partition.Partition), ct)) return read;
         }
     }
@@ -168,7 +168,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     public async Task<IReadOnlyList<IndexState>> LookAsync(TableDefinition table, CancellationToken ct)
     {
         var states = await AskAllAsync((partitions, end) => Task.WhenAll(partitions.Select(p => CallAsync(
-            table, Place.Of(p), Effect.None, static () => new TableRequest { Look = new LookAtTable() }, end))), ct);
+            table, Place.Of(p), Effect.None, new TableRequest { Look = new LookAtTable() }, end))), ct);
         return [.. states.SelectMany(s => s.State.Indexes).GroupBy(i => i.Index).Select(index => new IndexState
         {
             Index = index.Key,
@@ -180,12 +180,12 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
 
     /// <summary>Reads what a partition has recorded of the changes of a table's items.</summary>
     public async Task<StreamRead> ReadStreamAsync(TableDefinition table, uint partition, ReadStream request, CancellationToken ct) =>
-        (await CallAsync(table, new Place("", partition), Effect.None, () => new TableRequest { Stream = request }, ct)).Stream;
+        (await CallAsync(table, new Place("", partition), Effect.None, new TableRequest { Stream = request }, ct)).Stream;
 
     /// <summary>Reads what items of a partition were before they changed.</summary>
     /// <exception cref="TableCallException">There is no result; <see cref="ErrorCode.WrongPartition"/>: a split has given some of it to another partition.</exception>
     public async Task<StreamRead> ReadHistoryAsync(TableDefinition table, PartitionRange partition, ReadStream request, CancellationToken ct) =>
-        (await CallAsync(table, Place.Of(partition), Effect.None, () => new TableRequest { Stream = request }, ct)).Stream;
+        (await CallAsync(table, Place.Of(partition), Effect.None, new TableRequest { Stream = request }, ct)).Stream;
 
     /// <summary>Changes an entry of the catalog from the version that is expected.</summary>
     public async Task<CatalogRead> ChangeCatalogAsync(CatalogChange change, CancellationToken ct) =>
@@ -218,21 +218,10 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
 
     internal static Item KeyOf(ItemWrite write) => write.ChangeCase == ItemWrite.ChangeOneofCase.Put ? write.Put : write.Key;
 
-    async Task<TableReply> CallAsync(TableDefinition table, Place place, Effect effect, Func<TableRequest> request, CancellationToken ct)
+    async Task<TableReply> CallAsync(TableDefinition table, Place place, Effect effect, TableRequest request, CancellationToken ct)
     {
-        while (true)
-        {
-            try
-            {
-                var asked = request();
-                asked.Table = RefTo(table);
-                return await SendAsync(place, effect, asked, ct);
-            }
-            catch (TableCallException e) when (e.Failure is { Code: ErrorCode.TableUnknown, Outcome: OutcomeKind.NotExecuted })
-            {
-                await SendAsync(place, Effect.Harmless, new TableRequest { Define = table }, ct);
-            }
-        }
+        request.Table = RefTo(table);
+        return ResultOf(await AskAsync(place, effect, request, [table], ct));
     }
 
     async Task<TableReply> SendAsync(Place place, Effect effect, TableRequest request, CancellationToken ct) => ResultOf(await AskAsync(place, effect, request, ct));
@@ -240,28 +229,30 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     /// <exception cref="TableCallException">There is none.</exception>
     internal static TableReply ResultOf((TableReply? Reply, Failure? Failure) ended) => ended.Failure is null ? ended.Reply! : throw new TableCallException(ended.Failure);
 
-    internal async Task<(TableReply? Reply, Failure? Failure)> AskAsync(Place place, Effect effect, TableRequest request, CancellationToken ct)
+    internal Task<(TableReply? Reply, Failure? Failure)> AskAsync(Place place, Effect effect, TableRequest request, CancellationToken ct) =>
+        AskAsync(place, effect, request, [], ct);
+
+    /// <summary>Asks a partition about items of several tables.</summary>
+    internal Task<(TableReply? Reply, Failure? Failure)> AskAsync(TransactionPart part, Effect effect, TableRequest request, CancellationToken ct) =>
+        AskAsync(part.Place, effect, request, part.Tables, ct);
+
+    /// <summary>Asks a partition, and tells it of the tables if it has not heard of one.</summary>
+    async Task<(TableReply? Reply, Failure? Failure)> AskAsync(
+        Place place, Effect effect, TableRequest request, IReadOnlyList<TableDefinition> tables, CancellationToken ct)
     {
         if (RequestSize.Check(request.CalculateSize()) is { } tooLarge) return (null, tooLarge);
-        var (answer, failure) = await caller.CallInTimeAsync(
-            new PartitionRequest(place.Route, effect, session => new LinkMessage { TableRequest = Attempt(request, place, session) }) { Partition = place.Partition }, ct);
+        var (answer, failure) = await caller.CallInTimeAsync(RequestOf(place, effect, request, tables), ct);
         return (answer?.TableReply, failure);
     }
 
-    /// <summary>Asks a partition about items of several tables, and tells it of those that it has not heard of.</summary>
-    internal async Task<(TableReply? Reply, Failure? Failure)> AskAsync(TransactionPart part, Effect effect, TableRequest request, CancellationToken ct)
-    {
-        while (true)
+    static PartitionRequest RequestOf(Place place, Effect effect, TableRequest request, IReadOnlyList<TableDefinition> tables) =>
+        new(place.Route, effect, session => new LinkMessage { TableRequest = Attempt(request, place, session) })
         {
-            var (reply, failure) = await AskAsync(part.Place, effect, request, ct);
-            if (failure is not { Code: ErrorCode.TableUnknown, Outcome: OutcomeKind.NotExecuted }) return (reply, failure);
-            foreach (var table in part.Tables)
-            {
-                (_, failure) = await AskAsync(part.Place, Effect.Harmless, new TableRequest { Define = table }, ct);
-                if (failure is not null) return (null, failure);
-            }
-        }
-    }
+            Partition = place.Partition,
+            Remedy = refusal => refusal.Code == ErrorCode.TableUnknown && tables.Count > 0
+                ? tables.Select(table => RequestOf(place, Effect.Harmless, new TableRequest { Define = table }, []))
+                : null,
+        };
 
     /// <summary>Asks the homes of transactions, whose items were met in a partition, what became of them, and has the partition act on it.</summary>
     /// <returns>Of each whether it is decided.</returns>

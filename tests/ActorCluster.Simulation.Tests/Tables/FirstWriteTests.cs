@@ -1,0 +1,43 @@
+using ActorCluster.Grains;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Tables;
+using ActorCluster.Simulation.Grains;
+using ActorCluster.Tables.Calls;
+using ActorCluster.Tables.Values;
+
+namespace ActorCluster.Simulation.Tests.Tables;
+
+/// <summary>A partition learns of a table with the first request for it, and an attempt of that request may be lost as any other.</summary>
+public class FirstWriteTests
+{
+    const int Clients = 4;
+    const int Tables = 40;
+
+    /// <summary>The clients share each table: one may define it while another's attempt is on its way.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_first_write_of_a_table_happens_once_whatever_becomes_of_its_attempts(bool isTransaction) => GrainSimulation.Check(
+        new GrainKinds(),
+        cluster => Task.WhenAll(Enumerable.Range(0, Clients).Select(async client =>
+        {
+            for (var id = 1ul; id <= Tables; id++)
+            {
+                var table = new TableDefinition { Id = id, Version = 1, Key = new TableKey { Partition = { new KeyAttribute { Name = "name" } } } };
+                var (tables, put) = (cluster.Tables(client), new ItemWrite { Put = Items.Of([new("name", AttributeValues.Text($"c{client}"))]) });
+                try
+                {
+                    var written = isTransaction
+                        ? (await tables.Transactions.WriteAsync([new TransactionWrite(table, put)], "", default)).Items[0]
+                        : (await tables.WriteAsync(table, [put], default)).Items[0];
+                    Assert.False(written.Existed);
+                }
+                catch (TableCallException e)
+                {
+                    Assert.NotEqual(ErrorCode.TableUnknown, e.Failure.Code);
+                }
+            }
+        })),
+        seeds: 4,
+        new GrainSimulationOptions { Nodes = 3 });
+}
