@@ -41,10 +41,8 @@ public sealed class ObservationTests : IAsyncLifetime
 
     GrainClient Grains => _cluster.Nodes[0].Runtime.Grains;
 
-    /// <summary>No attempt is repeated for being slow: each would be counted and traced as a call.</summary>
     public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(
-        nodes: 1, partitions: 1, replicas: 1, kinds: () => new GrainKinds().Add("seen", () => new SeenGrain(_begun, _gate.Task), new GrainKindOptions { MaxCalls = 2 }),
-        attemptTimeout: TestCluster.Patience);
+        nodes: 1, partitions: 1, replicas: 1, kinds: () => new GrainKinds().Add("seen", () => new SeenGrain(_begun, _gate.Task), new GrainKindOptions { MaxCalls = 2 }));
 
     public async Task DisposeAsync()
     {

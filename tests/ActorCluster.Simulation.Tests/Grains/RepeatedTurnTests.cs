@@ -1,0 +1,32 @@
+using ActorCluster.Grains;
+using ActorCluster.Simulation.Grains;
+using Google.Protobuf.WellKnownTypes;
+
+namespace ActorCluster.Simulation.Tests.Grains;
+
+/// <summary>What may happen twice when an answer is lost (docs/grains.md).</summary>
+public class RepeatedTurnTests
+{
+    /// <summary>Has another grain count, and keeps the result or not.</summary>
+    sealed class RelayGrain : ReplicatedGrain<Int32Value>
+    {
+        public RelayGrain() => On<BoolValue>(async keeps =>
+        {
+            var count = await Grains.CallAsync<Int32Value>("counter", "c", new Empty());
+            if (keeps.Value) State.Value = count.Value;
+            return count;
+        });
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public void A_turn_calls_others_again_only_if_it_has_committed_nothing(bool keeps, int calls)
+    {
+        var count = 0;
+        using var test = GrainTest.Of<RelayGrain>(kind: "relay").Fake<Empty>("counter", _ => new Int32Value { Value = ++count });
+        test.Call<Int32Value>(new BoolValue { Value = keeps });
+
+        Assert.Equal((calls, calls), (test.Repeat<Int32Value>().Value, count));
+    }
+}
