@@ -21,6 +21,7 @@ public class FirstWriteTests
         new GrainKinds(),
         cluster => Task.WhenAll(Enumerable.Range(0, Clients).Select(async client =>
         {
+            var taken = 0;
             for (var id = 1ul; id <= Tables; id++)
             {
                 var table = new TableDefinition { Id = id, Version = 1, Key = new TableKey { Partition = { new KeyAttribute { Name = "name" } } } };
@@ -31,12 +32,15 @@ public class FirstWriteTests
                         ? (await tables.Transactions.WriteAsync([new TransactionWrite(table, put)], "", default)).Items[0]
                         : (await tables.WriteAsync(table, [put], default)).Items[0];
                     Assert.False(written.Existed);
+                    taken++;
                 }
                 catch (TableCallException e)
                 {
                     Assert.NotEqual(ErrorCode.TableUnknown, e.Failure.Code);
                 }
             }
+
+            Assert.InRange(taken, Tables / 2, Tables);
         })),
         seeds: 4,
         new GrainSimulationOptions { Nodes = 3 });
