@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 namespace EdgeControlPlane;
 
 /// <summary>
-/// Decides all about one device, one call after another. What it writes into tables it writes before it answers, and a repeat does no harm.
+/// Decides all about one device, one call after another. What it acknowledges is in its state or in a table by then, and a repeat does no harm.
 /// </summary>
 public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore telemetry, Table<ConflictRow> conflicts, Table<CommandRow> commands)
     : Grain<DeviceState>, IDevice
@@ -73,7 +73,7 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
 
     public Task<byte[]> Recent() => Task.FromResult(State.Recent);
 
-    public async Task Store()
+    public async Task StoreRecent()
     {
         await telemetry.AddAsync(Identity, TelemetryRow.Unpack(State.Recent), Sync.TotalSyncedRecords, Now);
         State.Recent = [];
@@ -134,8 +134,8 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
     {
         var wasEmpty = State.Recent.Length == 0;
         State.Recent = [.. State.Recent, .. TelemetryRow.Pack(records)];
-        if (State.Recent.Length > MaxRecentBytes || RoundOf(Now) != RoundOf(Sync.LastSyncAt ?? Now)) await Store();
-        else if (wasEmpty) Remind("store", StoredWithin, me => me.Device(Identity).Store());
+        if (State.Recent.Length > MaxRecentBytes || RoundOf(Now) != RoundOf(Sync.LastSyncAt ?? Now)) await StoreRecent();
+        else if (wasEmpty) Remind("store", StoredWithin, me => me.Device(Identity).StoreRecent());
     }
 
     /// <summary>Each device's rounds begin at times of its own, so that a fleet does not write all its rows at once.</summary>

@@ -21,8 +21,8 @@ public interface IDevice : IGrain
     [ReadOnly]
     Task<byte[]> Recent();
 
-    /// <summary>Moves them there.</summary>
-    Task Store();
+    /// <summary>Moves the <see cref="Recent"/> records into their table.</summary>
+    Task StoreRecent();
 
     /// <summary>Gives the device something to do.</summary>
     Task<Command> Order(NewCommand command);

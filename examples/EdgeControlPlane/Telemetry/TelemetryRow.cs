@@ -20,7 +20,7 @@ public sealed record TelemetryRow(string DeviceId, string Place, byte[] Records,
     public static string SlotOf(DateTimeOffset time) =>
         new DateTime(time.UtcTicks - (time.UtcTicks % SlotTicks)).ToString("s", CultureInfo.InvariantCulture);
 
-    /// <summary>Two results, one after the other, are a result too.</summary>
+    /// <summary>There is no header: packed records can be appended to packed records.</summary>
     public static byte[] Pack(IEnumerable<TelemetryRecord> records)
     {
         using var bytes = new MemoryStream();

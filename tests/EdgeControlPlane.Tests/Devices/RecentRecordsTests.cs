@@ -73,7 +73,7 @@ public sealed class RecentRecordsTests : IDisposable
     {
         await RegisterAsync("d");
         await TakeAsync("d", Record(0), Record(1, version: 2));
-        if (isStored) await _test.Device("d").Store();
+        if (isStored) await _test.Device("d").StoreRecent();
 
         var reply = await TakeAsync("d", Record(0, version: 2), Record(1));
 
@@ -88,7 +88,7 @@ public sealed class RecentRecordsTests : IDisposable
         await TakeAsync("d", Record(0));
         var recent = await _test.Device("d").Recent();
 
-        await _test.Device("d").Store();
+        await _test.Device("d").StoreRecent();
 
         Assert.Equal([Record(0)], Read(recent));
     }
