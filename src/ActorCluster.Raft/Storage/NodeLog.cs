@@ -115,6 +115,7 @@ public sealed class NodeLog : INodeLog
             for (var i = 0; i < batch.Count; i++) _groups.Take(batch[i], encoder, _writer.End.Segment);
             _writer.Write();
             _isSealed = false;
+            _segments.ShrinkDeleted(records);
         }
         catch (Exception e)
         {
@@ -144,6 +145,7 @@ public sealed class NodeLog : INodeLog
     {
         CheckUsable();
         Sync();
+        _segments.FreeDeleted();
         if (_isSealed) return;
         try
         {

@@ -12,6 +12,8 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
     /// <summary>The length of each segment, by its number.</summary>
     readonly SortedDictionary<ulong, long> _segments = [];
 
+    readonly DeletedSegments _deleted = new();
+
     IStorageFile? _spare;
     volatile bool _isShortOfSpace;
     volatile bool _isNearlyOutOfSpace;
@@ -92,6 +94,12 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
             _spare.Preallocate(options.SegmentBytes);
             _isShortOfSpace = _isNearlyOutOfSpace = false;
         }
+        catch (DiskFullException) when (_deleted.Any)
+        {
+            DropSpare();
+            _deleted.FreeAll();
+            Reserve();
+        }
         catch (DiskFullException)
         {
             DropSpare();
@@ -108,6 +116,7 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
     public bool CanReserve(long length)
     {
         if (_spare is null || length <= _spare.Length) return true; // TakeSpare will tell
+        _deleted.FreeAll();
         var before = _spare.Length;
         try
         {
@@ -125,6 +134,7 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
     /// <exception cref="DiskFullException">There is no room for one of this length; nothing was changed.</exception>
     public IStorageFile TakeSpare(long length)
     {
+        if (_spare is null || length > _spare.Length) _deleted.FreeAll();
         try
         {
             var spare = _spare ?? files.Open(SparePath, FileOpening.Create);
@@ -155,8 +165,9 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
     {
         while (_segments.Count > 1)
         {
-            var (oldest, _) = _segments.First();
+            var (oldest, length) = _segments.First();
             if (oldest >= needed) break;
+            if (length > DeletedSegments.StepBytes && !_isShortOfSpace) _deleted.Add(Open(oldest));
             files.Delete(PathOf(oldest));
 
             // One by one: a crash between two deletions must not leave a hole, which would read as a lost file.
@@ -166,6 +177,12 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
 
         CountBytes();
     }
+
+    /// <inheritdoc cref="DeletedSegments.Shrink"/>
+    public void ShrinkDeleted(long writtenBytes) => _deleted.Shrink(writtenBytes);
+
+    /// <summary>Nobody waits for the log: deleted segments give back all their room.</summary>
+    public void FreeDeleted() => _deleted.FreeAll();
 
     /// <summary>Damaged segments from before this are given up: there are new ones to keep.</summary>
     public void DeletePutAside() => DeleteAll(DamagedExtension);
@@ -186,7 +203,11 @@ sealed class SegmentFiles(IFileSystem files, string directory, NodeLogOptions op
         CountBytes();
     }
 
-    public void Dispose() => _spare?.Dispose();
+    public void Dispose()
+    {
+        _spare?.Dispose();
+        _deleted.Dispose();
+    }
 
     /// <summary>What was reserved in part is given back: others may need it more.</summary>
     void DropSpare()
