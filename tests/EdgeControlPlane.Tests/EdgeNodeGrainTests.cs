@@ -32,6 +32,19 @@ public sealed class EdgeNodeGrainTests : IDisposable
     }
 
     [Fact]
+    public async Task The_reminder_of_a_node_that_is_heard_never_comes_due()
+    {
+        var period = TimeSpan.FromSeconds(30);
+        await Node.Register(new RegisterNode("edge", "tokyo"), "hash");
+        for (var beats = 0; beats < 10; beats++)
+        {
+            _test.Advance(period);
+            await BeatAsync();
+            Assert.True(Assert.Single(_test.Reminders).Due > _test.Time.GetUtcNow() + period, $"it is due before heartbeat {beats + 2}");
+        }
+    }
+
+    [Fact]
     public async Task A_node_that_does_not_sync_for_five_minutes_has_a_warning()
     {
         await Node.Register(new RegisterNode("edge", "tokyo"), "hash");

@@ -28,7 +28,7 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
             CreatedAt = Now,
             LastHeartbeatAt = Now,
         };
-        Remind("watch", Silence, me => me.EdgeNode(Identity).Watch());
+        WatchAfter(Silence);
         SendList();
         return Task.FromResult(Info);
     }
@@ -51,7 +51,7 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
     {
         if (!IsOwn(tokenHash)) return Task.FromResult<HeartbeatReply?>(null);
         revision = Math.Max(revision, Info.Revision); // the caller may not have heard yet of what the node runs already
-        if (Info.Status == NodeStatus.Offline) Remind("watch", Silence, me => me.EdgeNode(Identity).Watch());
+        if (Reminders is not [var watch] || watch.Due - Now < Silence / 3) WatchAfter(Silence);
         State.BehindSince = revision == Info.Revision ? null : State.BehindSince ?? Now;
         var before = Info;
         Info = before with
@@ -144,13 +144,13 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
         return Task.FromResult(true);
     }
 
-    /// <summary>Heartbeats set no reminder: this one looks how long ago the last of them was.</summary>
+    /// <summary>Heartbeats move the reminder only when it is nearly due, so it looks how long ago the last of them was.</summary>
     public Task Watch()
     {
         var left = Silence - (Now - Info.LastHeartbeatAt!.Value);
         if (left > TimeSpan.Zero)
         {
-            Remind("watch", left, me => me.EdgeNode(Identity).Watch());
+            WatchAfter(left);
             return Task.CompletedTask;
         }
 
@@ -164,6 +164,8 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
     public Task Record(SyncRow sync) => syncs.PutAsync(sync);
 
     bool IsOwn(string tokenHash) => State.Info is not null && State.Accept(tokenHash);
+
+    void WatchAfter(TimeSpan time) => Remind("watch", time, me => me.EdgeNode(Identity).Watch());
 
     void SendList() => Send(me => me.EdgeNode(Identity).List(Info));
 
