@@ -15,6 +15,7 @@ builder.Services.AddPage();
 
 var app = builder.Build();
 app.UseMiddleware<Opening>();
+app.UseMiddleware<Convoy>();
 app.UseAuditLog();
 app.UseErrorBodies();
 app.UseAccess();

@@ -19,7 +19,7 @@ public static class Operations
     public static IServiceCollection AddOperations(this IServiceCollection services)
     {
         services.AddSingleton(_ => new PrometheusMetrics([Meter.Name, "Microsoft.AspNetCore.Hosting"])).AddHealthChecks().AddActorCluster(NodeCheck);
-        return services.AddSingleton<Opening>().AddDescription();
+        return services.AddSingleton<Opening>().AddSingleton<Convoy>().AddDescription();
     }
 
     public static void MapOperations(this WebApplication app)

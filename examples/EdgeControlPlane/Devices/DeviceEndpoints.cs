@@ -62,7 +62,7 @@ public static class DeviceEndpoints
     /// <summary>What a device does itself: with its token it is that device and no other.</summary>
     static void MapOwn(RouteGroupBuilder own)
     {
-        own.MapPost("/telemetry", [ChecksToken] async (TelemetryBatch batch, ClaimsPrincipal caller, IGrainCaller grains) =>
+        own.MapPost("/telemetry", [ChecksToken, InConvoy] async (TelemetryBatch batch, ClaimsPrincipal caller, IGrainCaller grains) =>
         {
             batch.Check().Throw();
             return await Own(batch.DeviceId, caller, grains).Take(caller.TokenHash(), batch) ?? throw new UnauthenticatedException();
