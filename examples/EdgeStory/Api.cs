@@ -9,7 +9,7 @@ sealed class Api(IReadOnlyList<Uri> nodes, HttpClient? shared = null) : IDisposa
 {
     static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
 
-    readonly HttpClient _http = shared ?? new HttpClient { Timeout = TimeSpan.FromSeconds(10) };
+    readonly HttpClient _http = shared ?? new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
     int _next;
 
     public IReadOnlyList<Uri> Nodes => nodes;

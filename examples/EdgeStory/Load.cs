@@ -13,13 +13,13 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
     /// <summary>So long after the end devices may still bring what was put off.</summary>
     public static readonly TimeSpan LongestBacklog = TimeSpan.FromMinutes(5);
 
-    /// <summary>The first heartbeat of each agent is not measured: meanwhile the nodes compile their code.</summary>
-    static readonly TimeSpan WarmUp = Period;
+    /// <summary>Three nodes on two busy processors compile their code for a minute or more. This time has figures of its own, and no goal.</summary>
+    static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(2);
 
     /// <summary>So long after the kill a heartbeat counts as one of the fail-over.</summary>
     static readonly TimeSpan Failover = TimeSpan.FromSeconds(10);
 
-    /// <summary>For 99 % of the heartbeats before the kill. Missing it fails no run: it depends on the machine.</summary>
+    /// <summary>For 99 % of the heartbeats between the warm-up and the kill. Missing it fails no run: it depends on the machine.</summary>
     static readonly TimeSpan Goal = TimeSpan.FromMilliseconds(50);
 
     readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -34,17 +34,18 @@ sealed class Load(Stage stage, int count, int records, TimeSpan length)
         await stage.UntilAsync("all are listed", () => http.GetStringAsync("/metrics", ct), text => text.Contains($"edge_nodes{{status=\"online\"}} {count}\n"), ct);
 
         var start = _clock.Elapsed;
-        var middle = start + WarmUp + ((length - WarmUp) / 2);
+        var middle = start + WarmUp + (length / 2);
         var (watching, killing) = (WatchMachineAsync(start + WarmUp, middle, ct), KillAsync(middle, ct));
-        await Task.WhenAll(agents.Select((agent, i) => agent.LiveAsync(_clock, start + (Period * i / count), Period, start + length, ct)));
+        await Task.WhenAll(agents.Select((agent, i) => agent.LiveAsync(_clock, start + (Period * i / count), Period, start + WarmUp + length, ct)));
         var killed = await killing;
 
         var beats = agents.SelectMany(a => a.Beats).ToArray();
         stage.Say($"{beats.Length:N0} heartbeats and {agents.Sum(a => a.Records):N0} records of telemetry were acknowledged");
         var putOff = agents.SelectMany(a => a.PutOff).ToArray();
-        var putOffBefore = putOff.Count(at => at >= start + WarmUp && at < killed);
-        stage.Say($"{putOff.Length:N0} batches of telemetry were put off until the next one, {putOffBefore:N0} of them before the kill");
-        if (Tell("Heartbeats before the kill", [.. beats.Where(b => b.At >= start + WarmUp && b.At + b.Took < killed)]) is { } most)
+        var (putOffFirst, putOffBefore) = (putOff.Count(at => at < start + WarmUp), putOff.Count(at => at >= start + WarmUp && at < killed));
+        stage.Say($"{putOff.Length:N0} batches of telemetry were put off: {putOffFirst:N0} while the nodes warm up, {putOffBefore:N0} from then to the kill");
+        Tell("Heartbeats while the nodes warm up", [.. beats.Where(b => b.At < start + WarmUp)]);
+        if (Tell("From then to the kill", [.. beats.Where(b => b.At >= start + WarmUp && b.At + b.Took < killed)]) is { } most)
             stage.Say($"That {(most < Goal && putOffBefore == 0 ? "meets" : "MISSES")} the goal: 99 % within {Goal.TotalMilliseconds} ms, and no telemetry put off");
         if (await watching is { } machine) stage.Say(machine);
         Tell("In the 10 s after it", [.. beats.Where(b => b.At + b.Took >= killed && b.At <= killed + Failover)]);

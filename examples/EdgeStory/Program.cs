@@ -3,7 +3,7 @@ using EdgeStory;
 
 var keep = new Option<bool>("--keep") { Description = "leave all running at the end, until Ctrl+C" };
 var agents = Number("--agents", 0, 0, 100_000, "simulate so many agents with a device each, instead of telling the story");
-var seconds = Number("--seconds", 120, 40, 1200, "how long they do");
+var seconds = Number("--seconds", 240, 40, 1200, "how long they do once the nodes are warm, which takes two minutes");
 var records = Number("--records", 10, 0, 1000, "how many records of telemetry each sends with a heartbeat");
 var kills = Number("--kills", 0, 0, 1000, "kill a node so many times, each time at another step of what clients do, and compare all afterwards");
 var command = new RootCommand(

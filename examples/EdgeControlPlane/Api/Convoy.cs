@@ -5,8 +5,8 @@ namespace EdgeControlPlane;
 public sealed class InConvoyAttribute : Attribute;
 
 /// <summary>
-/// Has requests that can wait go on together. They share threads' wake-ups and messages between nodes, which leaves more of the processors
-/// to heartbeats. A request that is alone goes on at once.
+/// Has requests that can wait go on together: so they take less processor time than one by one, and leave more to heartbeats.
+/// A request that is alone goes on at once.
 /// </summary>
 public sealed class Convoy(TimeProvider time) : IMiddleware
 {
