@@ -252,7 +252,13 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
 
     /// <summary>After an attempt of unknown end no refusal proves that nothing happened.</summary>
     static Failure Honest(Failure failure, bool mayHaveHappened) => mayHaveHappened && failure.Outcome == OutcomeKind.NotExecuted
-        ? Failures.Unknown(failure.Code, $"{failure.Message}; an earlier attempt may have been carried out")
+        ? new Failure
+        {
+            Outcome = OutcomeKind.Unknown,
+            Code = failure.Code,
+            Cause = failure.Cause,
+            Message = $"{failure.Message}; an earlier attempt may have been carried out",
+        }
         : failure;
 
     static Failure Late(Failure? last, bool mayHaveHappened)

@@ -20,7 +20,7 @@ public abstract class ClusterRequestException(ErrorCode code, string message, Ex
 
     internal static ClusterRequestException From(Failure failure) =>
         failure.Outcome == OutcomeKind.Unknown
-            ? new OutcomeUnknownException(failure.Code, failure.Message)
+            ? new OutcomeUnknownException(failure.Code, failure.Message) { ToldCause = failure.Cause }
             : new NotExecutedException(failure.Code, failure.Message) { ToldCause = failure.Cause };
 }
 

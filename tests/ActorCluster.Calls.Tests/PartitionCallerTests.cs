@@ -7,6 +7,18 @@ public sealed class PartitionCallerTests
 {
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    [Theory]
+    [InlineData(false, OutcomeKind.NotExecuted)]
+    [InlineData(true, OutcomeKind.Unknown)]
+    public async Task A_handler_s_failure_keeps_its_cause_whatever_became_of_the_attempt_before(bool isLost, OutcomeKind outcome)
+    {
+        await using var partition = new ScriptedPartition(null, isLost ? Answer.LoseReply : Answer.NotLeader, Answer.HandlerMissesDeadline);
+
+        var failure = (await partition.PutAsync()).Failure!;
+
+        Assert.Equal((ErrorCode.GrainFailed, ErrorCode.DeadlineExceeded, outcome), (failure.Code, failure.Cause, failure.Outcome));
+    }
+
     [Fact]
     public async Task A_lost_reply_is_asked_for_again_under_the_same_number_and_the_effect_is_single()
     {

@@ -19,6 +19,9 @@ enum Answer
     /// <summary>It is refused for a reason that the caller can remove.</summary>
     TableUnknown,
 
+    /// <summary>A handler fails, because a call of its own had no answer in time.</summary>
+    HandlerMissesDeadline,
+
     /// <summary>The partition does not know the session.</summary>
     SessionExpired,
 
@@ -104,6 +107,7 @@ sealed class ScriptedPartition : ILeaders, IAsyncDisposable
             case Answer.NotLeader: return Refuse(ErrorCode.NotLeader, OutcomeKind.NotExecuted);
             case Answer.Overloaded: return Refuse(ErrorCode.Overloaded, OutcomeKind.NotExecuted);
             case Answer.TableUnknown: return Refuse(ErrorCode.TableUnknown, OutcomeKind.NotExecuted);
+            case Answer.HandlerMissesDeadline: return Refuse(ErrorCode.GrainFailed, OutcomeKind.NotExecuted, ErrorCode.DeadlineExceeded);
             case Answer.SessionExpired: return Refuse(ErrorCode.SessionExpired, OutcomeKind.Unknown);
             case Answer.Silence: return await new TaskCompletionSource<LinkMessage>().Task;
             default:
@@ -119,7 +123,8 @@ sealed class ScriptedPartition : ILeaders, IAsyncDisposable
         return version;
     }
 
-    static LinkMessage Refuse(ErrorCode code, OutcomeKind outcome) => Reply(new KvReply { Failure = new Failure { Code = code, Outcome = outcome, Message = "as the test wants" } });
+    static LinkMessage Refuse(ErrorCode code, OutcomeKind outcome, ErrorCode cause = ErrorCode.None) =>
+        Reply(new KvReply { Failure = new Failure { Code = code, Outcome = outcome, Cause = cause, Message = "as the test wants" } });
 
     static LinkMessage Reply(KvReply reply) => new() { KvReply = reply };
 }
