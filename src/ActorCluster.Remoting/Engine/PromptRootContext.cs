@@ -30,11 +30,16 @@ sealed class PromptRootContext(IRootContext context) : RootContextDecorator(cont
         var loss = endpoints.LossOf(target.Address);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, loss);
         using var future = GetFuture();
-        Send(target, MessageEnvelope.WithSender(message, future.Pid));
         object answer;
         try
         {
+            Send(target, MessageEnvelope.WithSender(message, future.Pid));
             answer = await future.GetTask(either.Token).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The engine's word for an endpoint that has ended between being found and being used.
+            throw Lost();
         }
         catch (TimeoutException) when (loss.IsCancellationRequested && !ct.IsCancellationRequested)
         {
