@@ -37,7 +37,6 @@ public sealed class LeaseClusterTests : IDisposable
                 var version = (await client.Admin.ChangePartitionAsync(change, Soon)).MapVersion;
                 await InProcessCluster.KnowsAsync(
                     cluster.Nodes[0], members => members.Partitions is { } map && map.Version > version && map.Partitions.All(p => p.CarriedBy == 0 && p.Holders.Count == 0 && !p.TakesNext));
-                await UntilKeyspaceKnowsAsync(cluster.Nodes[0], Soon);
             }
 
             await client.Backups.TakeAsync(place);
@@ -83,12 +82,6 @@ public sealed class LeaseClusterTests : IDisposable
         foreach (var writer in writers) Assert.Equal(ErrorCode.LeaseEnded, (await Assert.ThrowsAsync<KeyCallException>(() => writer)).Error);
         await AreGoneAsync(kv, await kv.ListAsync(new() { Prefix = "a/" }, Soon));
         Assert.False(await kv.Leases.RevokeAsync(id, Soon));
-    }
-
-    /// <summary>Changes are planned by the key space's map, which follows that of the member table.</summary>
-    static async Task UntilKeyspaceKnowsAsync(ClusterNode node, CancellationToken ct)
-    {
-        while (node.Keyspace.Map!.Version < node.Membership.Current.Partitions!.Version) await Task.Delay(10, ct);
     }
 
     /// <summary>Grants a lease and gives it keys.</summary>

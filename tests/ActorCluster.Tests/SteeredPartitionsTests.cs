@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Admin;
 
 namespace ActorCluster.Tests;
@@ -31,6 +32,21 @@ public class SteeredPartitionsTests
         }
 
         Assert.Equal("value"u8.ToArray(), (await client.Kv.GetAsync("key", ct: Soon))!.Bytes.ToArray());
+    }
+
+    /// <summary>Each order makes the map by which the others were planned an old one.</summary>
+    [Fact]
+    public async Task Orders_about_different_partitions_that_come_at_once_are_all_carried_out()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(3, configure: o => (o.Partitions, o.PlacementInterval) = (6, TimeSpan.FromHours(1)));
+        await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]);
+        var leader = cluster.Nodes[2];
+
+        var decided = await Task.WhenAll(Enumerable.Range(0, 6).Select(
+            partition => client.Admin.ChangePartitionAsync(new ChangePartition { Partition = (uint)partition, LeadOn = leader.Name }, Soon)));
+
+        await InProcessCluster.KnowsAsync(leader, members => members.Partitions!.Version >= decided.Max(d => d.MapVersion));
+        Assert.All(PartitionMapView.Of(leader.Membership.Current.Partitions!).Partitions, p => Assert.Equal(leader.Uid, p.PreferredLeader));
     }
 
     static async Task<PartitionInfo> UntilAsync(ActorClusterClient client, Func<PartitionInfo, bool> reached)

@@ -1,4 +1,5 @@
 using ActorCluster.Links;
+using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
@@ -24,6 +25,41 @@ public sealed class MapChanges(MembershipService membership, NodeLinks links, Ti
     {
         var (answer, failure) = await _leader.AskAsync(() => new LinkMessage { ChangeMap = command }, static answer => answer.MapChanged?.Failure, ct);
         return answer?.MapChanged ?? Fail(failure);
+    }
+
+    /// <summary>Has a change committed that is planned by a map. A refusal counts only when that map is the one in force: by a newer one it is planned again.</summary>
+    /// <param name="plan">Says what is to be changed in a map, or why nothing can be.</param>
+    /// <param name="ct">Ends the asking; it may be committed all the same.</param>
+    /// <returns>The version of the map in force, and why nothing was changed.</returns>
+    public async Task<PartitionMapReply> PlanAsync(Func<PartitionMapView, ValueTask<(PartitionMapCommand? Command, Failure? Refused)>> plan, CancellationToken ct)
+    {
+        while (membership.Current.Partitions is { } known)
+        {
+            var (command, refused) = await plan(PartitionMapView.Of(known));
+
+            // An empty command changes nothing, and its refusal tells the version in force.
+            var reply = await AskAsync(refused is null ? command! : new PartitionMapCommand(), ct);
+            reply.Failure = refused ?? reply.Failure;
+            if (reply.Failure is null || reply.Version <= known.Version || !await HearsOfAsync(reply.Version, ct)) return reply;
+        }
+
+        return Fail(Failures.NotExecuted(ErrorCode.NotAMember, "this node does not know the partition map yet"));
+    }
+
+    /// <summary>Waits until this node knows a version of the map, or a newer one. False: the time was over first.</summary>
+    async Task<bool> HearsOfAsync(ulong version, CancellationToken ct)
+    {
+        var heard = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        membership.Changed += Look;
+        Look(membership.Current);
+        await heard.Task.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        membership.Changed -= Look;
+        return !ct.IsCancellationRequested;
+
+        void Look(MembershipSnapshot members)
+        {
+            if (members.Partitions?.Version >= version) heard.TrySetResult();
+        }
     }
 
     async Task<PartitionMapReply> CommitAsync(PartitionMapCommand command, CancellationToken ct)

@@ -49,20 +49,20 @@ sealed class AdminHost(string name, MembershipHost member, KeyspaceState state, 
     /// <exception cref="MembershipException">It was refused, or nobody can decide it.</exception>
     public async Task<PartitionChanged> ChangePartitionAsync(ChangePartition change, CancellationToken ct)
     {
-        if (state.Map is not { } known) throw new MembershipException(Failures.NotExecuted(ErrorCode.NotAMember, "this node does not know the partition map yet"));
-        var (command, refused) = change.ChangeCase switch
-        {
-            ChangePartition.ChangeOneofCase.MoveTo => MapEdits.Move(known, change.Partition, Find(change.MoveTo), change.MoveFrom.Length > 0 ? Find(change.MoveFrom) : default),
-            ChangePartition.ChangeOneofCase.LeadOn => MapEdits.Lead(known, change.Partition, Find(change.LeadOn)),
-            ChangePartition.ChangeOneofCase.MergeNext when known.ById(change.Partition) is { } lower =>
-                (new PartitionMapCommand { Merge = new PlanMerge { Partition = lower.Id, Generation = lower.Generation } }, await WhyNotMergedAsync(known, lower, ct).ConfigureAwait(false)),
-            _ when known.ById(change.Partition) is { } partition =>
-                (new PartitionMapCommand { Split = new PlanSplit { Partition = partition.Id, Generation = partition.Generation, At = change.SplitAt } }, null),
-            _ => (null, Failures.NotExecuted(ErrorCode.NotFound, $"there is no partition {change.Partition}")),
-        };
-        var reply = command is null || refused is not null ? null : await map.AskAsync(command, ct).ConfigureAwait(false);
-        return (refused ?? reply!.Failure) is { } failure ? throw new MembershipException(failure) : new PartitionChanged { MapVersion = reply!.Version };
+        var reply = await map.PlanAsync(known => PlanAsync(change, known, ct), ct).ConfigureAwait(false);
+        return reply.Failure is { } failure ? throw new MembershipException(failure) : new PartitionChanged { MapVersion = reply.Version };
     }
+
+    async ValueTask<(PartitionMapCommand? Command, Failure? Refused)> PlanAsync(ChangePartition change, PartitionMapView known, CancellationToken ct) => change.ChangeCase switch
+    {
+        ChangePartition.ChangeOneofCase.MoveTo => MapEdits.Move(known, change.Partition, Find(change.MoveTo), change.MoveFrom.Length > 0 ? Find(change.MoveFrom) : default),
+        ChangePartition.ChangeOneofCase.LeadOn => MapEdits.Lead(known, change.Partition, Find(change.LeadOn)),
+        ChangePartition.ChangeOneofCase.MergeNext when known.ById(change.Partition) is { } lower =>
+            (new PartitionMapCommand { Merge = new PlanMerge { Partition = lower.Id, Generation = lower.Generation } }, await WhyNotMergedAsync(known, lower, ct).ConfigureAwait(false)),
+        _ when known.ById(change.Partition) is { } partition =>
+            (new PartitionMapCommand { Split = new PlanSplit { Partition = partition.Id, Generation = partition.Generation, At = change.SplitAt } }, null),
+        _ => (null, Failures.NotExecuted(ErrorCode.NotFound, $"there is no partition {change.Partition}")),
+    };
 
     /// <summary>Said at once where it is known: the partitions would refuse later.</summary>
     async ValueTask<Failure?> WhyNotMergedAsync(PartitionMapView known, PartitionView lower, CancellationToken ct) =>
