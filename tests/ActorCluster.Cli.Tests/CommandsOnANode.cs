@@ -9,7 +9,7 @@ public abstract class CommandsOnANode(string group) : IAsyncLifetime
 
     ClusterNode _node = null!;
 
-    protected string Address { get; } = HostedNode.FreeAddress();
+    protected string Address { get; } = Ports.TakeAddress();
 
     public async Task InitializeAsync()
     {

@@ -37,7 +37,7 @@ public class DevTests
         Assert.Contains("--partitions", errors.ToString(), StringComparison.Ordinal);
     }
 
-    static string FreePort() => HostedNode.FreeAddress().Split(':')[1];
+    static string FreePort() => $"{Ports.Take()}";
 
     static ActorCtl New(TextWriter output, TextWriter errors) => new(output, errors, AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(output), Ansi = AnsiSupport.No }), _ => null);
 

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -21,9 +19,9 @@ public sealed class HostedNode : IAsyncLifetime
         _host = builder.Build();
     }
 
-    public string Address { get; } = FreeAddress();
+    public string Address { get; } = Ports.TakeAddress();
 
-    public string Http { get; } = FreeAddress();
+    public string Http { get; } = Ports.TakeAddress();
 
     public async Task InitializeAsync()
     {
@@ -35,12 +33,5 @@ public sealed class HostedNode : IAsyncLifetime
     {
         await _host.StopAsync();
         _host.Dispose();
-    }
-
-    public static string FreeAddress()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return listener.LocalEndpoint.ToString()!;
     }
 }

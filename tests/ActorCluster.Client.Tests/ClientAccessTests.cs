@@ -17,7 +17,7 @@ public sealed class ClientAccessTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var address = $"127.0.0.1:{RealNodesTests.FreePorts(1).Single()}";
+        var address = Ports.TakeAddress();
         _node = new ClusterNode(
             new ActorClusterOptions { Name = "n1", Listen = address, Seeds = [address], Expect = 1, Partitions = 1, DataDirectory = _directory.FullName },
             new ClusterNodeSetup { Kinds = new GrainKinds().Add<CallerGrain>("caller") });

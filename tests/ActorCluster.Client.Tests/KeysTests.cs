@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text;
 using System.Threading.Channels;
 using ActorCluster.Calls;
@@ -190,7 +189,7 @@ public sealed class KeysTests(KeysTests.OneNode node) : IClassFixture<KeysTests.
 
         public async Task InitializeAsync()
         {
-            var address = $"{IPAddress.Loopback}:{RealNodesTests.FreePorts(1)[0]}";
+            var address = Ports.TakeAddress();
             var options = new ActorClusterOptions { Name = "n1", Listen = address, Seeds = [address], Expect = 1, Partitions = 4, DataDirectory = ActorClusterOptions.InMemory };
             options.Keyspace = options.Keyspace with { MaxHistoryChanges = History };
             _node = new ClusterNode(options, new ClusterNodeSetup());

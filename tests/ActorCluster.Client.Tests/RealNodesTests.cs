@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -14,7 +12,7 @@ public sealed class RealNodesTests : IAsyncLifetime
 {
     readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("actorcluster-client-test");
     readonly ClusterNode[] _nodes = new ClusterNode[3];
-    readonly string[] _seeds = [.. FreePorts(3).Select(port => $"127.0.0.1:{port}")];
+    readonly string[] _seeds = [Ports.TakeAddress(), Ports.TakeAddress(), Ports.TakeAddress()];
     ActorClusterClient _client = null!;
 
     static CancellationToken Soon => new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;
@@ -105,19 +103,5 @@ public sealed class RealNodesTests : IAsyncLifetime
         var failed = await Assert.ThrowsAsync<NotExecutedException>(() => _client.Grains.CallAsync<CounterValue>("cart", "x", new CounterGet()));
         Assert.Equal(ErrorCode.UnknownKind, failed.Code);
         Assert.Contains("counter", failed.Message, StringComparison.Ordinal);
-    }
-
-    internal static int[] FreePorts(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        try
-        {
-            foreach (var listener in listeners) listener.Start();
-            return [.. listeners.Select(l => ((IPEndPoint)l.LocalEndpoint).Port)];
-        }
-        finally
-        {
-            foreach (var listener in listeners) listener.Dispose();
-        }
     }
 }

@@ -13,7 +13,7 @@ public class ViaTests
     public async Task A_client_reaches_nodes_where_it_is_told_they_are()
     {
         const string inside = "n1.invalid:4050";
-        var outside = $"127.0.0.1:{RealNodesTests.FreePorts(1)[0]}";
+        var outside = Ports.TakeAddress();
         var options = new ActorClusterOptions { Name = "n1", Listen = outside, Advertise = inside, Seeds = [inside], Expect = 1, Partitions = 2, DataDirectory = ActorClusterOptions.InMemory };
         await using var node = new ClusterNode(options, new ClusterNodeSetup());
         await node.StartAsync();

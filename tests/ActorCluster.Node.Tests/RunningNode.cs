@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using ActorCluster.Node.Startup;
 
@@ -22,7 +21,7 @@ sealed class RunningNode : IDisposable
 
     public RunningNode(string data)
     {
-        var port = FreePort();
+        var port = Ports.Take();
         var start = new ProcessStartInfo("dotnet") { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (var arg in new[]
         {
@@ -90,15 +89,8 @@ sealed class RunningNode : IDisposable
     /// <summary>Settings of a node in this process that is a cluster by itself.</summary>
     public static ActorClusterOptions Alone(string name, string data)
     {
-        var address = $"127.0.0.1:{FreePort()}";
+        var address = Ports.TakeAddress();
         return new() { Name = name, Listen = address, Http = "127.0.0.1:0", Seeds = [address], Expect = 1, DataDirectory = data, Partitions = 1 };
-    }
-
-    static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     [DllImport("libc", EntryPoint = "kill", SetLastError = true)]

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using ActorCluster.Processes.Tests.Fixture;
 
 namespace ActorCluster.Packages.Tests;
 
@@ -25,8 +24,6 @@ public sealed class Installation : IAsyncLifetime
 
     /// <summary>One of them that still runs.</summary>
     public string Node => AddressOf(_nodes.First(node => IsAlive(ProcessOf(node))));
-
-    public static string FreeAddress() => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Ports.Take()}");
 
     public async Task InitializeAsync()
     {

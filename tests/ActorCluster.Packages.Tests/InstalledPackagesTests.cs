@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
-using ActorCluster.Processes.Tests.Fixture;
 
 namespace ActorCluster.Packages.Tests;
 
@@ -40,7 +39,7 @@ public class InstalledPackagesTests(Installation installed)
     [Fact]
     public async Task The_node_as_a_tool_serves_keys_over_HTTP()
     {
-        var (address, http) = (Installation.FreeAddress(), Installation.FreeAddress());
+        var (address, http) = (Ports.TakeAddress(), Ports.TakeAddress());
         using var node = Command.Start(
             installed.Folder("node"), installed.Tool("actorcluster-node"),
             "--name", "n1", "--listen", address, "--http", http, "--seeds", address, "--expect", "1", "--data", "data");
@@ -64,7 +63,7 @@ public class InstalledPackagesTests(Installation installed)
         var neighbour = await Installation.BuildAsync(folder);
 
         var port = Ports.Take().ToString(CultureInfo.InvariantCulture);
-        var output = await Command.RunAsync(folder, "dotnet", neighbour, Installation.FreeAddress(), "data", port, installed.Node);
+        var output = await Command.RunAsync(folder, "dotnet", neighbour, Ports.TakeAddress(), "data", port, installed.Node);
         foreach (var line in new[] { "The node is up.", "The basket has 2 books.", "Hello from gRPC.", "Hello from Proto.Actor.", "Hello from the cluster." }) Assert.Contains(line, output, StringComparison.Ordinal);
     }
 }

@@ -1,5 +1,3 @@
-using ActorCluster.Processes.Tests.Fixture;
-
 namespace ActorCluster.Processes.Tests;
 
 public sealed class PortsTests

@@ -26,7 +26,7 @@ public sealed class ShopTests
         });
         await payments.StartAsync();
 
-        var (url, node) = ($"http://127.0.0.1:{Ports.Take()}", $"127.0.0.1:{Ports.Take()}");
+        var (url, node) = ($"http://127.0.0.1:{Ports.Take()}", Ports.TakeAddress());
         using var shop = Example.Start(
             "Shop", $"--Urls={url}", $"--Payments={payments.Urls.Single()}/", $"--ActorCluster:Listen={node}", $"--ActorCluster:Seeds={node}", "--ActorCluster:DataDirectory=memory:");
         try

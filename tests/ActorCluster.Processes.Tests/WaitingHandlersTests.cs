@@ -27,7 +27,7 @@ public sealed class WaitingHandlersTests(ITestOutputHelper output)
         await payments.StartAsync();
 
         var data = Directory.CreateTempSubdirectory("actorcluster-shops-");
-        var nodes = Enumerable.Range(1, 3).Select(i => (Name: $"n{i}", Url: $"http://127.0.0.1:{Ports.Take()}", Address: $"127.0.0.1:{Ports.Take()}")).ToArray();
+        var nodes = Enumerable.Range(1, 3).Select(i => (Name: $"n{i}", Url: $"http://127.0.0.1:{Ports.Take()}", Address: Ports.TakeAddress())).ToArray();
         var shops = nodes.Select(Start).ToArray();
         try
         {

@@ -11,7 +11,7 @@ public class HostingTests
     [Fact]
     public async Task An_application_hosts_plain_virtual_actors_too()
     {
-        var address = InProcessCluster.FreeAddresses(1)[0];
+        var address = Ports.TakeAddress();
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddActorCluster(
             node =>

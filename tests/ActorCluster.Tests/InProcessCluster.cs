@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft.Storage;
@@ -128,12 +126,5 @@ sealed class InProcessCluster : IAsyncDisposable
         return string.Join('\n', lines);
     }
 
-    public static string[] FreeAddresses(int count)
-    {
-        var listeners = Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0)).ToArray();
-        foreach (var listener in listeners) listener.Start();
-        var addresses = listeners.Select(l => l.LocalEndpoint.ToString()!).ToArray();
-        foreach (var listener in listeners) listener.Stop();
-        return addresses;
-    }
+    public static string[] FreeAddresses(int count) => [.. Enumerable.Range(0, count).Select(_ => Ports.TakeAddress())];
 }

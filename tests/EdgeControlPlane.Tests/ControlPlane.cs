@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
-using System.Net.Sockets;
 
 namespace EdgeControlPlane.Tests;
 
@@ -16,11 +15,11 @@ public sealed class ControlPlane : IAsyncLifetime
     /// <summary>Settings that only some tests need.</summary>
     public string[] Settings { get; init; } = [];
 
-    public HttpClient Http { get; } = new() { BaseAddress = new Uri($"http://127.0.0.1:{FreePort()}") };
+    public HttpClient Http { get; } = new() { BaseAddress = new Uri($"http://127.0.0.1:{Ports.Take()}") };
 
     public async Task InitializeAsync()
     {
-        var node = $"127.0.0.1:{FreePort()}";
+        var node = Ports.TakeAddress();
         string[] args =
         [
             $"--Urls={Http.BaseAddress}", $"--Access:OperatorKey={OperatorKey}", "--ActorCluster:Name=n1", "--ActorCluster:Expect=1",
@@ -92,11 +91,4 @@ public sealed class ControlPlane : IAsyncLifetime
     }
 
     public static StringContent Json(string text) => new(text, null, "application/json");
-
-    static int FreePort()
-    {
-        using var socket = new TcpListener(IPAddress.Loopback, 0);
-        socket.Start();
-        return ((IPEndPoint)socket.LocalEndpoint).Port;
-    }
 }

@@ -1,6 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
-
 namespace ActorCluster.Membership.Tests;
 
 /// <summary>Nodes of one cluster in this process, each with a directory and a port of its own.</summary>
@@ -10,10 +7,10 @@ sealed class ClusterFixture : IAsyncDisposable
     readonly List<ClusterNode> _nodes = [];
     int[] _ports;
 
-    public ClusterFixture(int nodes) => _ports = FreePorts(nodes);
+    public ClusterFixture(int nodes) => _ports = TakePorts(nodes);
 
     /// <summary>From now on nodes start at other addresses, which are the seeds too.</summary>
-    public void Move() => _ports = FreePorts(_ports.Length);
+    public void Move() => _ports = TakePorts(_ports.Length);
 
     public string[] Seeds => [.. _ports.Take(3).Select(p => $"127.0.0.1:{p}")];
 
@@ -45,13 +42,5 @@ sealed class ClusterFixture : IAsyncDisposable
 
     string DirectoryOf(int index) => Path.Combine(_root, $"node-{index}");
 
-    /// <summary>Ports that the system gave out a moment ago: nodes must know each other's before they listen.</summary>
-    static int[] FreePorts(int count)
-    {
-        var sockets = Enumerable.Range(0, count).Select(_ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)).ToArray();
-        foreach (var socket in sockets) socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        int[] ports = [.. sockets.Select(s => ((IPEndPoint)s.LocalEndPoint!).Port)];
-        foreach (var socket in sockets) socket.Dispose();
-        return ports;
-    }
+    static int[] TakePorts(int count) => [.. Enumerable.Range(0, count).Select(_ => Ports.Take())];
 }

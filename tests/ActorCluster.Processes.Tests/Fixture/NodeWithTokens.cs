@@ -23,13 +23,13 @@ sealed class NodeWithTokens : IAsyncDisposable
         _host = builder.Build();
     }
 
-    public string Address { get; } = $"127.0.0.1:{Ports.Take()}";
+    public string Address { get; } = Ports.TakeAddress();
 
     public Uri Dashboard { get; }
 
     public static async Task<NodeWithTokens> StartAsync(string? http = null, Action<ActorClusterOptions>? more = null)
     {
-        var node = new NodeWithTokens(http ?? $"127.0.0.1:{Ports.Take()}", more);
+        var node = new NodeWithTokens(http ?? Ports.TakeAddress(), more);
         await node._host.StartAsync();
         await node._host.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(ProcessCluster.Patience);
         return node;

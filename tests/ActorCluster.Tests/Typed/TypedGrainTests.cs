@@ -184,7 +184,7 @@ public sealed partial class TypedGrainTests(TypedGrainTests.Bank bank) : IClassF
 
         public Bank()
         {
-            Address = InProcessCluster.FreeAddresses(1)[0];
+            Address = Ports.TakeAddress();
             var builder = WebApplication.CreateSlimBuilder();
             builder.WebHost.UseUrls("http://127.0.0.1:0");
             builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>(StringComparer.Ordinal)

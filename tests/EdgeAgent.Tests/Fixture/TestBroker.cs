@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using MQTTnet;
 using MQTTnet.Server;
 
@@ -24,7 +23,7 @@ sealed class TestBroker : IAsyncDisposable
     /// <param name="heard">Gets all that is published, from the first moment on.</param>
     public static async Task<TestBroker> StartAsync(int? port = null, Func<InterceptingPublishEventArgs, Task>? heard = null)
     {
-        var broker = new TestBroker(port ?? FreePort());
+        var broker = new TestBroker(port ?? Ports.Take());
         if (heard is not null) broker._server.InterceptingPublishAsync += heard;
         await broker._server.StartAsync();
         return broker;
@@ -37,12 +36,5 @@ sealed class TestBroker : IAsyncDisposable
     {
         await _server.StopAsync();
         _server.Dispose();
-    }
-
-    static int FreePort()
-    {
-        using var free = new TcpListener(IPAddress.Loopback, 0);
-        free.Start();
-        return ((IPEndPoint)free.LocalEndpoint).Port;
     }
 }

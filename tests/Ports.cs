@@ -2,10 +2,10 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorCluster.Processes.Tests.Fixture;
+namespace ActorCluster.Testing;
 
 /// <summary>
-/// Ports for nodes that must come back on the same one. While its node is down a port looks free, so nobody else may look there: they lie above those
+/// Ports that must be known before a node listens on them. Until then, and while it is down, a port looks free, so nobody else may look there: they lie above those
 /// that the examples choose from, below those that the system gives away, and each is locked against other test hosts until this one ends.
 /// </summary>
 static class Ports
@@ -31,6 +31,9 @@ static class Ports
 
         throw new InvalidOperationException($"no port is free from {Lowest} up to the system's own");
     }
+
+    /// <summary>Loopback with a port of its own, as <c>host:port</c>.</summary>
+    public static string TakeAddress() => new IPEndPoint(IPAddress.Loopback, Take()).ToString();
 
     /// <summary>The file that whoever has the port keeps locked.</summary>
     public static string LockOf(int port) => Path.Combine(LockDirectory, port.ToString(CultureInfo.InvariantCulture));
