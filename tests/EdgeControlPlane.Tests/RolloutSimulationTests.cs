@@ -12,7 +12,18 @@ public sealed class RolloutSimulationTests
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ROLLOUT_SEEDS") ?? "3", CultureInfo.InvariantCulture);
 
     [Fact]
-    public void A_bad_version_goes_from_all_nodes_and_every_count_is_exact() => GrainSimulation.Check(Kinds, async cluster =>
+    public void A_bad_version_goes_from_all_nodes_and_every_count_is_exact() => GrainSimulation.Check(Kinds, RollOutAsync, Seeds);
+
+    /// <summary>Otherwise the seed that a failure names would not bring it back.</summary>
+    [Fact]
+    public void The_same_seed_gives_the_same_rollout()
+    {
+        Assert.Equal(Trace(), Trace());
+
+        static ulong Trace() => GrainSimulation.Run(seed: 1, Kinds, RollOutAsync).TraceHash;
+    }
+
+    static async Task RollOutAsync(GrainCluster cluster)
     {
         IGrainCaller grains = cluster.Client();
         foreach (var node in Nodes)
@@ -41,7 +52,7 @@ public sealed class RolloutSimulationTests
             var functions = cluster.State<EdgeNodeState>("edgenode", node).Info!.Functions;
             Assert.Equal([new FunctionState("f", 1, FunctionStanding.Ready)], functions);
         });
-    }, Seeds);
+    }
 
     static GrainKinds Kinds(TimeProvider time, TableClient tables) => new GrainKinds()
         .Add("edgenode", () => Grains.Node(tables))

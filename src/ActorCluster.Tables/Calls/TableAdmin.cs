@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
 
@@ -26,7 +24,7 @@ public sealed class TableAdmin(TableCaller tables, TimeProvider time)
     public async Task<CatalogEntry?> CreateAsync(CatalogEntry entry, CancellationToken ct)
     {
         var created = entry.Clone();
-        created.Definition.Id = NewId();
+        created.Definition.Id = tables.DrawNumber() | 1; // 0 is none
         created.Definition.Version = 1;
         created.Settings ??= new TableSettings();
         created.Settings.LastIndex = created.Definition.Indexes.Select(i => i.Id).Append(created.Settings.LastIndex).Max();
@@ -139,12 +137,5 @@ public sealed class TableAdmin(TableCaller tables, TimeProvider time)
         {
             // The change is made. Who cannot be reached now hears of it from whoever uses the table next.
         }
-    }
-
-    static ulong NewId()
-    {
-        Span<byte> bytes = stackalloc byte[8];
-        RandomNumberGenerator.Fill(bytes);
-        return BinaryPrimitives.ReadUInt64BigEndian(bytes) | 1; // 0 is none
     }
 }

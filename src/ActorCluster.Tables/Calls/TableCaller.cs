@@ -19,6 +19,9 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     /// <inheritdoc cref="PartitionCaller.Time"/>
     internal TimeProvider Time => caller.Time;
 
+    /// <inheritdoc cref="PartitionCaller.DrawNumber"/>
+    internal ulong DrawNumber() => caller.DrawNumber();
+
     /// <inheritdoc cref="PartitionCaller.InTime"/>
     internal CancellationTokenSource InTime(CancellationToken ct) => caller.InTime(ct);
 

@@ -7,14 +7,28 @@ namespace ActorCluster.Simulation.Tests.Grains;
 /// <summary>A grain that takes a table from its container is tested with one.</summary>
 public sealed class TablesInTestsTests
 {
+    static readonly TableShape<Visit> Shape = new(visit => visit.Who, visit => visit.Number);
+
     [Fact]
     public async Task A_grain_writes_into_a_table_that_the_test_reads()
     {
-        var shape = new TableShape<Visit>(visit => visit.Who, visit => visit.Number);
-        using var test = new GrainTest(test => new DoorGrain(test.Tables.Of("visits", shape)), "door");
+        using var test = new GrainTest(test => new DoorGrain(test.Tables.Of("visits", Shape)), "door");
         Assert.Equal(1, await test.Door("test").Enter("ann"));
         Assert.Equal(2, await test.Door("test").Enter("ann"));
         Assert.Equal([new Visit("ann", 1), new Visit("ann", 2)], test.Run(() => test.Tables.Of<Visit>("visits").QueryAsync("ann").ToListAsync().AsTask()));
+    }
+
+    /// <summary>A table's id is drawn when it is created, and says in which partitions its items lie.</summary>
+    [Fact]
+    public void The_same_seed_gives_the_same_run_with_tables()
+    {
+        Assert.Equal(Trace(), Trace());
+
+        static ulong Trace() => GrainSimulation.Run(
+            seed: 1,
+            (_, tables) => new GrainKinds().Add("door", () => new DoorGrain(tables.Of("visits", Shape))),
+            cluster => Task.WhenAll(Enumerable.Range(0, 20).Select(i => cluster.Client().Door($"{i}").Enter($"guest {i}"))),
+            new GrainSimulationOptions { Faults = [] }).TraceHash;
     }
 }
 
