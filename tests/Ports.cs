@@ -35,6 +35,9 @@ static class Ports
     /// <summary>Loopback with a port of its own, as <c>host:port</c>.</summary>
     public static string TakeAddress() => new IPEndPoint(IPAddress.Loopback, Take()).ToString();
 
+    /// <inheritdoc cref="TakeAddress"/>
+    public static string[] TakeAddresses(int count) => [.. Enumerable.Range(0, count).Select(_ => TakeAddress())];
+
     /// <summary>The file that whoever has the port keeps locked.</summary>
     public static string LockOf(int port) => Path.Combine(LockDirectory, port.ToString(CultureInfo.InvariantCulture));
 

@@ -12,7 +12,7 @@ public sealed class RealNodesTests : IAsyncLifetime
 {
     readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("actorcluster-client-test");
     readonly ClusterNode[] _nodes = new ClusterNode[3];
-    readonly string[] _seeds = [Ports.TakeAddress(), Ports.TakeAddress(), Ports.TakeAddress()];
+    readonly string[] _seeds = Ports.TakeAddresses(3);
     ActorClusterClient _client = null!;
 
     static CancellationToken Soon => new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;

@@ -29,7 +29,7 @@ sealed class InProcessCluster : IAsyncDisposable
         int nodes, Action<GrainKinds>? kinds = null, Action<ActorClusterOptions>? configure = null, TimeProvider? time = null)
     {
         var cluster = new InProcessCluster(nodes, configure) { Time = time ?? TimeProvider.System };
-        cluster._addresses.AddRange(FreeAddresses(nodes));
+        cluster._addresses.AddRange(Ports.TakeAddresses(nodes));
         for (var i = 0; i < nodes; i++) cluster.Nodes.Add(await cluster.StartNodeAsync(i, kinds));
         await Task.WhenAll(cluster.Nodes.Select(n => n.Joined)).WaitAsync(Patience);
         return cluster;
@@ -42,7 +42,7 @@ sealed class InProcessCluster : IAsyncDisposable
     /// <param name="shutdown">How long a stop may take; null: longer than any does whose disk works, also on a busy machine.</param>
     public async Task<ClusterNode> StartNodeAsync(int number, Action<GrainKinds>? kinds = null, IFileSystem? files = null, TimeSpan? shutdown = null)
     {
-        while (_addresses.Count <= number) _addresses.AddRange(FreeAddresses(1));
+        while (_addresses.Count <= number) _addresses.Add(Ports.TakeAddress());
         var registered = new GrainKinds();
         kinds?.Invoke(registered);
         var options = new ActorClusterOptions
@@ -125,6 +125,4 @@ sealed class InProcessCluster : IAsyncDisposable
             .Concat(node.Groups.Select(g => $"{g.Id} {g.Status.Role} term {g.Status.Term} leader {g.Status.Leader} commit {g.Status.CommitIndex} voters {string.Join(',', g.Status.Voters)}"));
         return string.Join('\n', lines);
     }
-
-    public static string[] FreeAddresses(int count) => [.. Enumerable.Range(0, count).Select(_ => Ports.TakeAddress())];
 }

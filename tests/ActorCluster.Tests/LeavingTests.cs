@@ -69,7 +69,7 @@ public class LeavingTests
     [InlineData(false)]
     public async Task A_stop_that_is_a_leave_goes_on_as_a_stop_when_its_time_is_over_or_the_node_fails(bool fails)
     {
-        var address = InProcessCluster.FreeAddresses(1);
+        var address = Ports.TakeAddresses(1);
         var options = new ActorClusterOptions
         {
             Name = "n1",

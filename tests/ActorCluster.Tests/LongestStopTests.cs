@@ -32,7 +32,7 @@ public sealed class LongestStopTests : IDisposable
 
     ActorClusterOptions Alone()
     {
-        var address = InProcessCluster.FreeAddresses(1);
+        var address = Ports.TakeAddresses(1);
         return new() { Name = "n1", Listen = address[0], Seeds = address, Expect = 1, DataDirectory = _data.FullName, Partitions = 1 };
     }
 

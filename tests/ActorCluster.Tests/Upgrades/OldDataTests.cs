@@ -24,7 +24,7 @@ public sealed class OldDataTests : IDisposable
     {
         var contents = Extract(release, cluster);
         var names = contents.Members.Keys.Order(StringComparer.Ordinal).ToArray();
-        var addresses = InProcessCluster.FreeAddresses(names.Length);
+        var addresses = Ports.TakeAddresses(names.Length);
         var nodes = names.Select((name, i) => new ClusterNode(
             new ActorClusterOptions
             {
