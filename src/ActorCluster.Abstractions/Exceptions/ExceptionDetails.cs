@@ -25,6 +25,20 @@ static class ExceptionDetails
         return failure;
     }
 
+    /// <summary>Describes an exception for operators. It does not throw, even if the exception's own properties do.</summary>
+    public static ExceptionDetail Of(Exception error)
+    {
+        var remaining = MaxExceptions;
+        try
+        {
+            return Describe(error, ref remaining);
+        }
+        catch (Exception e)
+        {
+            return new ExceptionDetail { Type = error.GetType().ToString(), Message = $"Reading this exception threw {e.GetType()}." };
+        }
+    }
+
     static ExceptionDetail Describe(Exception error, ref int remaining)
     {
         remaining--;

@@ -83,7 +83,7 @@ public sealed class GrainHost : IActor, IActivationHost
         /// <summary>The budget for deserialized states, or null if every turn is verified on its own copy.</summary>
         internal LiveStateBudget? LiveStates { get; } = Options.VerifiesEveryRead ? null : new(LiveStateBudget.DefaultBytes, Time);
 
-        internal HandlerLog FaultLog { get; } = new(Log.CreateLogger("ActorCluster.Grains"), Time);
+        internal HandlerLog FaultLog { get; } = new(Log.CreateLogger("ActorCluster.Grains"), Time, NodeName);
 
         internal CallTimeouts CallTimeouts => new(Options.RequestTimeout, Time);
 

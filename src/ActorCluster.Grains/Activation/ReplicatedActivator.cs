@@ -48,6 +48,7 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
             var ((stored, formerKind), failure) = await done;
             if (activation.State != ActivationState.Activating) return;
             failure ??= shared.Kinds.CheckStored(kind, identity, stored, formerKind);
+            if (failure?.Code == ErrorCode.ActivationFailed) shared.FaultLog.NotActivated(kind, identity, failure);
             var log = new LocalGrainLog(replica, kind, identity);
             if (failure is not null) host.Failed(context, activation, failure);
             else if (_placer.PlacementOf(kind) is { } placement) Place(context, activation, partition.Root, stored, log, placement, caller);

@@ -321,7 +321,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     bool LogError(GrainTurnCall call, TurnResult? result)
     {
         if (result?.Error is not { } error) return false;
-        shared.FaultLog.Threw(activation.Kind, activation.Identity, call.Request.MessageType, error, call.Trace);
+        shared.FaultLog.Threw(activation.Kind, activation.Identity, call.Request.MessageType, error, call.Trace, result.Failure?.Exception);
         return true;
     }
 

@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using System.Reflection;
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Statistics;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -10,7 +12,7 @@ namespace ActorCluster.Grains.Actors;
 /// Logs the faults of application code on one node. A fault that recurs for the same kind and method is logged once per
 /// <see cref="Interval"/>, with the number of occurrences that were left out. It is safe to use from any thread.
 /// </summary>
-sealed partial class HandlerLog(ILogger logger, TimeProvider time)
+sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
@@ -19,9 +21,15 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time)
 
     readonly Dictionary<(string Kind, string Method, string Fault), (long LoggedAt, int Suppressed)> _faults = [];
 
+    /// <summary>Gets the latest faults, including those that the log left out.</summary>
+    public RecentFaults Recent { get; } = new(node, time);
+
     /// <summary>Logs an exception of a grain's code and records it on the turn's span.</summary>
-    public void Threw(string kind, string identity, string method, Exception error, Activity? span = null)
+    public void Threw(string kind, string identity, string method, Exception error, Activity? span = null, ExceptionDetail? described = null)
     {
+        // A constructor that is invoked through a type parameter has its exception wrapped.
+        described ??= ExceptionDetails.Of(error is TargetInvocationException { InnerException: { } inner } ? inner : error);
+        Recent.Add(kind, identity, method, described, span?.TraceId.ToString());
         span?.AddException(error);
         // An exception that the application lets its callers catch is a part of the grain's contract.
         var level = ApplicationExceptions.IsOptedIn(error.GetType()) ? LogLevel.Debug : LogLevel.Warning;
@@ -36,8 +44,13 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time)
             LogFailedUnobserved(logger, kind, Printable.Of(identity), method, Printable.Of(failure.Message), suppressed);
     }
 
+    /// <summary>Records an activation that failed although no code threw an exception.</summary>
+    public void NotActivated(string kind, string identity, Failure failure) =>
+        Recent.Add(kind, identity, "its activation", new ExceptionDetail { Type = failure.Code.ToString(), Message = failure.Message });
+
     public void Stuck(string kind, string identity, string method)
     {
+        Recent.Add(kind, identity, method, new ExceptionDetail { Type = nameof(Stuck), Message = "The code still ran after its grace period." });
         GrainMetrics.Stuck.Add(1, new KeyValuePair<string, object?>("kind", kind));
         if (IsDue(kind, method, nameof(Stuck), out var suppressed)) LogStuck(logger, kind, Printable.Of(identity), method, suppressed);
     }
