@@ -384,7 +384,7 @@ public sealed class GrainHost : IActor, IActivationHost
         {
             var options = _shared.Kinds.OptionsOf(activation.Kind);
             if (options.IsSingleton) continue;
-            var idleMs = (long)(options.Idle ?? _shared.Options.Idle).TotalMilliseconds / divisor;
+            var idleMs = (long)options.IdleOr(_shared.Options.Idle).TotalMilliseconds / divisor;
             if (_shared.NowMs - activation.LastUsedMs < idleMs) continue;
             var pid = PidOf(context, activation);
             if (_shared.Kinds.Contains(activation.Kind)) context.Send(pid, new ReplicatedGrainActor.Passivate(idleMs, reason));

@@ -58,6 +58,8 @@ public abstract partial class Grain<TState> : ReplicatedGrain where TState : cla
     /// </summary>
     internal override Func<CancellationToken, Task>? ActivateHook => _hasVolatileDefaults == true ? LoadAndActivateAsync : base.ActivateHook;
 
+    internal override Type JsonStateType => typeof(TState);
+
     GraphSerializer Serializer => SerializersOfClasses.GetOrAdd(GetType(), static type => GrainJsonAttribute.SerializerOf(type, Purpose.State));
 
     internal override object ReadState(ByteString bytes)

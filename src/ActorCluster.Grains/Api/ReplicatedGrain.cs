@@ -98,6 +98,12 @@ public abstract partial class ReplicatedGrain
     /// <summary>Serializes a value of the grain's own state type.</summary>
     internal virtual ByteString StoreState(object state) => WriteState(state);
 
+    /// <summary>Serializes a value of the grain's own state type that replaces a stored state, which may be unreadable.</summary>
+    internal virtual ByteString ReplaceState(object state, ByteString replaced) => StoreState(state);
+
+    /// <summary>The type of the state if it is stored as JSON, and otherwise null.</summary>
+    internal virtual System.Type? JsonStateType => null;
+
     /// <summary>Whether a new serialized state often begins with the applied one. In that case, only the remainder is written to the log.</summary>
     internal virtual bool Appends => false;
 

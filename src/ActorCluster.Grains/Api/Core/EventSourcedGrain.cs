@@ -140,6 +140,20 @@ public abstract class EventSourcedGrain<TState> : ReplicatedGrain<TState> where 
 
     internal override ByteString StoreState(object state) => new EventLog { State = ProtobufRoundTrip.Write((TState)state) }.ToByteString();
 
+    /// <summary>The value becomes a snapshot after the last event, so that no position is used twice.</summary>
+    internal override ByteString ReplaceState(object state, ByteString replaced)
+    {
+        try
+        {
+            var log = EventLog.Parser.ParseFrom(replaced);
+            return new EventLog { State = ProtobufRoundTrip.Write((TState)state), Position = log.Position + (ulong)log.Events.Count }.ToByteString();
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return StoreState(state);
+        }
+    }
+
     /// <summary>Events are appended to the stored bytes, except when a snapshot is taken.</summary>
     internal override bool Appends => true;
 

@@ -8,6 +8,12 @@ public sealed record GrainKindOptions
     /// <summary>Gets how long an activation may go without a message before it is unloaded.</summary>
     public TimeSpan? Idle { get; init; }
 
+    /// <summary>
+    /// Gets how long a grain may go without a call before its state and collections are deleted, or null to keep grains forever. It is at least one
+    /// second. Read-only calls count as use, and a grain that is active or has a reminder never expires.
+    /// </summary>
+    public TimeSpan? TimeToLive { get; init; }
+
     /// <summary>Gets the maximum number of messages that can wait for one activation.</summary>
     public int? MaxWaiting { get; init; }
 
@@ -58,9 +64,14 @@ public sealed record GrainKindOptions
     /// </summary>
     public Func<uint, ByteString, ByteString>? Migrate { get; init; }
 
+    /// <summary>Returns the idle timeout. The time to live counts from the end of an activation, so a short one lowers the node's default.</summary>
+    internal TimeSpan IdleOr(TimeSpan usual) => Idle ?? (TimeToLive / 4 is { } quarter && quarter < usual ? quarter : usual);
+
     /// <summary>Validates the options. Returns the error, or null if they are valid.</summary>
     internal string? Check() =>
         Idle <= TimeSpan.Zero ? $"{nameof(Idle)} is {Idle}; it must be above 0"
+        : TimeToLive < TimeSpan.FromSeconds(1) ? $"{nameof(TimeToLive)} is {TimeToLive}; it must be at least 1 s"
+        : TimeToLive is not null && (IsSingleton || Workers > 0) ? $"{nameof(TimeToLive)} does not apply to singletons and stateless workers"
         : MaxWaiting < 1 ? $"{nameof(MaxWaiting)} is {MaxWaiting}; it must be at least 1"
         : MaxCalls < 1 ? $"{nameof(MaxCalls)} is {MaxCalls}; it must be at least 1"
         : Workers < 0 ? $"{nameof(Workers)} is {Workers}; it must be at least 0"

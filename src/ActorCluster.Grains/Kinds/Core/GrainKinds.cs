@@ -22,7 +22,7 @@ public sealed class GrainKinds
     readonly SortedDictionary<string, Func<ReplicatedGrain>> _kinds = new(StringComparer.Ordinal);
     readonly Dictionary<string, GrainKindOptions> _options = new(StringComparer.Ordinal);
     readonly Dictionary<string, IReadOnlyList<NamedMethod>> _methods = new(StringComparer.Ordinal);
-    readonly Dictionary<string, Func<ByteString, object>> _read = new(StringComparer.Ordinal);
+    readonly Dictionary<string, ReplicatedGrain> _prototypes = new(StringComparer.Ordinal);
     readonly HashSet<FileDescriptor> _files = [];
 
     readonly HashSet<string> _handleUndelivered = [];
@@ -118,7 +118,7 @@ public sealed class GrainKinds
         if (grain.Find(Undelivered.Descriptor.FullName) is null) _handleUndelivered.Remove(kind);
         else _handleUndelivered.Add(kind);
         _kinds[kind] = make;
-        _read[kind] = grain.ShowState;
+        _prototypes[kind] = grain;
         (_classes[kind], _interfaceMethods[kind], _interfaces) = (grain.GetType(), grain.Methods, null);
         _replaceable.Remove(kind);
         return this;
@@ -226,7 +226,7 @@ public sealed class GrainKinds
     internal GrainKindOptions OptionsOf(string kind) => _options.GetValueOrDefault(kind, Defaults);
 
     /// <summary>Returns the shortest idle timeout of all kinds.</summary>
-    internal TimeSpan ShortestIdle(TimeSpan usual) => _options.Values.Select(o => o.Idle ?? usual).Append(usual).Min();
+    internal TimeSpan ShortestIdle(TimeSpan usual) => _options.Values.Select(o => o.IdleOr(usual)).Append(usual).Min();
 
     /// <summary>Returns whether a kind's grains want to be notified of undeliverable messages.</summary>
     internal bool HandlesUndelivered(string kind) => _handleUndelivered.Contains(kind);
@@ -240,6 +240,9 @@ public sealed class GrainKinds
     /// <summary>Returns the callable methods of a kind, or an empty list if the kind is not registered.</summary>
     internal IReadOnlyList<NamedMethod> MethodsOf(string kind) => _methods.GetValueOrDefault(kind, []);
 
+    /// <summary>Returns the conversion between a kind's stored states and JSON, or null if the kind is not registered.</summary>
+    internal StateCodec? StateCodecOf(string kind) => Contains(kind) ? new StateCodec(_prototypes[kind], OptionsOf(kind), Types) : null;
+
     /// <summary>Formats a committed state as human-readable JSON.</summary>
     internal string Show(string kind, StoredGrain stored)
     {
@@ -247,7 +250,8 @@ public sealed class GrainKinds
         {
             var state = OptionsOf(kind).Read(stored).State;
             // A class's state is already JSON.
-            return _read[kind](state) is IMessage message ? ProtobufJson.ToText(message) : state.IsEmpty ? "{}" : state.ToStringUtf8();
+            return _prototypes[kind].ShowState(state) is IMessage message ? ProtobufJson.ToText(message)
+                : state.IsEmpty ? "{}" : state.ToStringUtf8();
         }
         catch (InvalidDataException)
         {

@@ -1,0 +1,167 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using ActorCluster.Keyspace;
+using ActorCluster.Serialization;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+
+namespace ActorCluster.Grains;
+
+/// <summary>
+/// Converts the stored states of one kind to JSON and back. Migrations, converters and property setters are application code, so whatever they throw
+/// becomes an <see cref="InvalidDataException"/>. This class is thread-safe.
+/// </summary>
+/// <param name="prototype">The instance that was created when the kind was registered. No other grain is constructed.</param>
+/// <param name="options">The kind's options.</param>
+/// <param name="types">The messages that a protobuf <c>Any</c> may hold.</param>
+sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, TypeRegistry types)
+{
+    /// <summary>The maximum nesting depth of JSON that is shown. The state's own serializer may allow less.</summary>
+    const int MaxDepth = 512;
+
+    const int MaxNamesInError = 5;
+
+    /// <summary>Gets the schema version of the results of <see cref="FromJson"/>.</summary>
+    public uint StateVersion => options.StateVersion;
+
+    /// <summary>Gets whether the kind stores JSON instead of protobuf.</summary>
+    public bool StoresJson => prototype.JsonStateType is not null;
+
+    /// <summary>Gets whether the result of <see cref="FromJson"/> continues the numbering of the replaced state's events.</summary>
+    public bool IsEventSourced => prototype.Appends;
+
+    static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
+
+    GraphSerializer Serializer => field ??= GrainJsonAttribute.SerializerOf(prototype.GetType(), Purpose.State);
+
+    /// <summary>Returns the bytes without trailing whitespace if they are well-formed JSON, and otherwise null.</summary>
+    public static ByteString? AsJson(ByteString bytes)
+    {
+        if (!Utf8.IsValid(bytes.Span)) return null;
+        try
+        {
+            var reader = new Utf8JsonReader(bytes.Span, new JsonReaderOptions { MaxDepth = MaxDepth });
+            while (reader.Read()) reader.Skip();
+            return Trimmed(bytes);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Migrates and deserializes a stored state.</summary>
+    /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
+    public object Read(StoredGrain stored) => Guarded(() => prototype.ShowState(options.Read(stored).State));
+
+    /// <summary>Migrates a stored state and returns it as JSON. A protobuf state uses protobuf's standard mapping.</summary>
+    /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
+    public ByteString ToJson(StoredGrain stored) => Guarded(() =>
+    {
+        var bytes = options.Read(stored).State;
+        var state = prototype.ShowState(bytes);
+        if (StoresJson) return Trimmed(bytes.IsEmpty ? prototype.StoreState(state) : bytes);
+        var settings = JsonFormatter.Settings.Default.WithFormatDefaultValues(true).WithTypeRegistry(types);
+        return ByteString.CopyFromUtf8(new JsonFormatter(settings).Format((IMessage)state));
+    });
+
+    /// <summary>Validates JSON against the state's type and returns the bytes to store.</summary>
+    /// <param name="json">The state in UTF-8.</param>
+    /// <param name="allowUnknown">
+    /// Whether a JSON state may gain properties that its type does not declare, and whether the replaced state may lose data that JSON does not show.
+    /// </param>
+    /// <param name="replaced">The state that the result replaces, if any. It need not be readable.</param>
+    /// <exception cref="InvalidDataException">The JSON is not a valid state of the kind.</exception>
+    public ByteString FromJson(ReadOnlyMemory<byte> json, bool allowUnknown = false, StoredGrain? replaced = null) => Guarded(() =>
+    {
+        if (json.Span.StartsWith(Encoding.UTF8.Preamble)) json = json[Encoding.UTF8.Preamble.Length..];
+        if (!Utf8.IsValid(json.Span)) throw new InvalidDataException("the state is not valid UTF-8");
+        using (var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = MaxDepth, AllowDuplicateProperties = false }))
+            if (document.RootElement.ValueKind == JsonValueKind.Null) throw new InvalidDataException("the state is null; expected an object");
+
+        var readable = allowUnknown ? null : ReadableBytesOf(replaced);
+        if (readable is not null && HasHiddenData(readable))
+            throw new InvalidDataException(
+                "the stored state has data that JSON does not show, such as the fields of another version; use allow-unknown to discard it");
+        var bytes = prototype.JsonStateType is { } type ? JsonState(type, json, allowUnknown, readable) : ProtobufState(json, replaced);
+        return RequestValidation.CheckValue("state", bytes.Length) is { } large ? throw new InvalidDataException(large.Message) : bytes;
+    });
+
+    ByteString JsonState(Type type, ReadOnlyMemory<byte> json, bool allowUnknown, ByteString? replaced)
+    {
+        var state = Serializer.Decode(type, json);
+        if (!allowUnknown && state.Unknown is { } unknown)
+        {
+            // A property that another version of the application stored is not a typing mistake.
+            var stored = replaced is null ? null : Serializer.Decode(type, replaced.Memory).Unknown;
+            if (NamesIn(unknown).Except(NamesIn(stored), StringComparer.Ordinal).Take(MaxNamesInError).ToList() is [_, ..] names)
+                throw new InvalidDataException(
+                    $"{TypeNames.Display(type)} has no property '{string.Join("', '", names)}'; correct the name, or use allow-unknown to store it");
+        }
+
+        var encoded = Serializer.Encode(type, state.Value, state.Unknown);
+        Serializer.Verify(encoded, encoded.Json);
+        return UnsafeByteOperations.UnsafeWrap(encoded.Json);
+    }
+
+    ByteString ProtobufState(ReadOnlyMemory<byte> json, StoredGrain? replaced)
+    {
+        var descriptor = ((IMessage)prototype.ShowState(ByteString.Empty)).Descriptor;
+        var state = new JsonParser(JsonParser.Settings.Default.WithTypeRegistry(types)).Parse(Encoding.UTF8.GetString(json.Span), descriptor);
+        return prototype.ReplaceState(state, replaced?.State ?? ByteString.Empty);
+    }
+
+    /// <summary>Returns the migrated bytes of a state, or null if it is empty or unreadable.</summary>
+    ByteString? ReadableBytesOf(StoredGrain? stored)
+    {
+        if (stored is not { State.IsEmpty: false } grain) return null;
+        try
+        {
+            var bytes = options.Read(grain).State;
+            prototype.ShowState(bytes);
+            return bytes.IsEmpty ? null : bytes;
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            return null; // Replacing an unreadable state is the purpose of a repair.
+        }
+    }
+
+    bool HasHiddenData(ByteString bytes)
+    {
+        if (StoresJson)
+        {
+            using var trailer = WhitespaceTrailer.Read(bytes.Span);
+            return trailer is not null;
+        }
+
+        var state = (IMessage)prototype.ShowState(bytes);
+        return state.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(state.ToByteString()).CalculateSize() != state.CalculateSize();
+    }
+
+    static IEnumerable<string> NamesIn(UnknownProperties? unknown)
+    {
+        var seen = new HashSet<Origin>();
+        for (var pending = new Queue<Origin>(unknown is null ? [] : [unknown.Root]); pending.TryDequeue(out var origin);)
+        {
+            if (!seen.Add(origin)) continue;
+            foreach (var property in origin.Unknown ?? []) yield return property.Key;
+            foreach (var child in (origin.Named?.Values.AsEnumerable() ?? []).Concat(origin.Elements ?? [])) pending.Enqueue(child);
+        }
+    }
+
+    static ByteString Trimmed(ByteString json) => UnsafeByteOperations.UnsafeWrap(json.Memory.TrimEnd(Whitespace));
+
+    static T Guarded<T>(Func<T> convert)
+    {
+        try
+        {
+            return convert();
+        }
+        catch (Exception e) when (e is not (InvalidDataException or Raft.InvariantViolationException))
+        {
+            throw new InvalidDataException(e.Message, e);
+        }
+    }
+}
