@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -43,7 +44,7 @@ public sealed class GrainRuntime
 
     /// <param name="self">This node's uid.</param>
     /// <param name="nodeName">The human-readable name of this node.</param>
-    /// <param name="kinds">The replicated grain kinds, which are the same on every node.</param>
+    /// <param name="kinds">The replicated grain kinds of this node.</param>
     /// <param name="keyspace">The limits and timeouts of the keyspace.</param>
     /// <param name="grains">The limits and timeouts of the virtual actors.</param>
     /// <param name="time">The node's clock.</param>
@@ -58,6 +59,12 @@ public sealed class GrainRuntime
 
     /// <summary>Gets this node's view of the keyspace.</summary>
     public KeyspaceState State { get; }
+
+    /// <summary>Gets the name and the version that this node advertises.</summary>
+    internal ApplicationLabel Application { get; init; } = ApplicationLabel.None;
+
+    /// <summary>Gets the nodes that have each kind. It is available after <see cref="Start"/>.</summary>
+    internal KindHosts Hosts { get; private set; } = null!;
 
     /// <summary>Gets the identity lookup for the cluster's configuration.</summary>
     public ReplicatedIdentityLookup Lookup { get; }
@@ -115,7 +122,8 @@ public sealed class GrainRuntime
             service);
         Grains = new GrainClient(caller, OutgoingFilters.Of(_kinds.OutgoingFilters));
         DeadLetters = DeadLetterService.ClientOf(caller);
-        var shared = new GrainHost.Shared(State, links, _kinds, _grains, _time, _nodeName) { Grains = Grains };
+        var shared = new GrainHost.Shared(State, links, _kinds, _grains, _time, _nodeName) { Grains = Grains, Application = Application };
+        Hosts = shared.Hosts;
         _lives = shared.Lives;
         _grainHost = GrainHost.Spawn(system, shared);
         _guests = RemoteActivationHost.Spawn(system, shared);
@@ -136,6 +144,7 @@ public sealed class GrainRuntime
         (_cuts = new CutService(State, _keyspace, links.Deadlines, _time)).Serve(links.Handlers);
         new ChannelService(State, _keyspace, links.Deadlines).Serve(links.Handlers);
         grains.Serve(links.Handlers);
+        new DeploymentService(Hosts).Serve(links.Handlers);
         (_letters = new DeadLetterService(State, _kinds, _grains, links.Deadlines)).Serve(links.Handlers);
         GrainMetrics.Watch(_letters);
         new PlacedGrainService(system, shared).Serve(links.Handlers);
@@ -169,6 +178,7 @@ public sealed class GrainRuntime
     {
         Lookup.Update(members);
         _lives?.Update(members);
+        Hosts?.Exchange.Update(members);
         if (_partitionHost is { } host) _system!.Root.Send(host, members);
     }
 

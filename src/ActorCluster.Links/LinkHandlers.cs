@@ -18,7 +18,7 @@ public delegate ValueTask<LinkMessage> AnswerQuestion(LinkPeer from, LinkMessage
 public sealed class LinkHandlers
 {
     /// <summary>An exclusive upper bound on the content field numbers.</summary>
-    const int Contents = 64;
+    const int Contents = 256;
 
     readonly TakeMessage?[] _takers = new TakeMessage?[Contents];
     readonly AnswerQuestion?[] _requestHandlers = new AnswerQuestion?[Contents];

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
@@ -67,6 +68,11 @@ public sealed class GrainHost : IActor, IActivationHost
         internal BatchExclusions BatchExclusions { get; } = new();
 
         internal NodeLossTokens Lives { get; } = new();
+
+        internal ApplicationLabel Application { get; init; } = ApplicationLabel.None;
+
+        /// <summary>The nodes that have each kind.</summary>
+        internal KindHosts Hosts => field ?? Interlocked.CompareExchange(ref field, new KindHosts(this), null) ?? field;
 
         /// <summary>
         /// The remote activations of the partitions that this node leads, by id. Only activations in this map may commit. <see cref="GrainHost"/>

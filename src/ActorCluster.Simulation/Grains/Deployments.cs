@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Tables.Typed;
 
 namespace ActorCluster.Simulation.Grains;
@@ -11,6 +12,8 @@ sealed class Deployments
 
     /// <summary>One instance of each deployed version, oldest first. Its grains are inspected and never run.</summary>
     readonly List<GrainKinds> _inspected = [];
+
+    readonly SortedDictionary<ulong, Advertisement> _advertised = [];
 
     public Deployments(Func<TimeProvider, TableClient, GrainKinds> first, int nodes, TimeProvider time)
     {
@@ -25,6 +28,15 @@ sealed class Deployments
         _nodes[node] = version;
         _inspected.Add(version(
             _time, new TableClient(_ => throw new InvalidOperationException("this grain is only inspected, and does not run"), _time)));
+    }
+
+    /// <summary>Exchanges advertisements for a node that has started. Like the member table, they are not subject to network faults.</summary>
+    public void Advertise(GrainNode started, IEnumerable<GrainNode> others)
+    {
+        var advertisement = started.Builds.Advertise();
+        _advertised[advertisement.Uid] = advertisement;
+        foreach (var known in _advertised.Values) started.Builds.Learn(known);
+        foreach (var other in others) other.Builds.Learn(advertisement);
     }
 
     /// <summary>Reads a stored state with the latest deployed version that has the kind.</summary>

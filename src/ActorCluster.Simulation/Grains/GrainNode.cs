@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -65,6 +66,7 @@ sealed class GrainNode : IDisposable
         lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random));
         var shared = new GrainHost.Shared(_state, _links, kinds, options, time, name) { Grains = Grains, Background = soon, Awaiting = waits };
+        (Builds = shared.Hosts.Exchange).Update(members);
         var grains = new GrainService(_system, shared, lookup);
         var host = GrainHost.Spawn(_system, shared);
         RemoteActivationHost.Spawn(_system, shared);
@@ -94,6 +96,9 @@ sealed class GrainNode : IDisposable
 
     /// <summary>Calls tables as an application on this node does.</summary>
     public TableCaller Tables { get; }
+
+    /// <summary>What this node knows about the code of all nodes.</summary>
+    public BuildExchange Builds { get; }
 
     public string Address => _system.Address;
 

@@ -11,7 +11,7 @@ using Failure = ActorCluster.Protocol.Failure;
 namespace ActorCluster.Grains;
 
 /// <summary>
-/// The registry of a cluster's replicated grain kinds. It must be the same on every node, because any node can become the leader of a partition.
+/// The registry of a node's replicated grain kinds. A call to a kind or a method that only some nodes have goes to one of those nodes.
 /// <code>var kinds = new GrainKinds().Add&lt;CartGrain&gt;("cart");</code>
 /// </summary>
 public sealed class GrainKinds
@@ -188,9 +188,21 @@ public sealed class GrainKinds
     /// Returns another kind under which the class of an inferred kind has stored state for an identity, or null. The inferred kind changes when
     /// interfaces are added or reordered, and activating the grain then would give the identity a second state.
     /// </summary>
-    internal string? FormerKind(GrainStatePart grains, string kind, string identity) => _inferred.Contains(kind)
-        ? GrainKindName.KindsOf(_classes[kind]).FirstOrDefault(other => !Contains(other) && grains.Find(other, identity).Version > 0)
-        : null;
+    internal string? FormerKind(GrainStatePart grains, string kind, string identity) =>
+        _inferred.Contains(kind) ? FormerKindsOf(kind).FirstOrDefault(other => grains.Find(other, identity).Version > 0) : null;
+
+    /// <summary>Returns the kinds that <see cref="FormerKind"/> checks.</summary>
+    internal IEnumerable<string> FormerKindsOf(string kind) =>
+        _inferred.Contains(kind) ? GrainKindName.KindsOf(_classes[kind]).Where(other => !Contains(other)) : [];
+
+    /// <summary>Returns the kinds whose calls of a method <see cref="HostedKind"/> redirects to a kind.</summary>
+    internal IEnumerable<string> OtherKindsOf(string kind, MethodShape method) => GrainKindName.InterfacesOf(_classes[kind])
+        .Select(contract => contract.Kind)
+        .Where(other => Interfaces.AliasOf(other) is { } alias && alias.Kind == kind && alias.Covers(method))
+        .Distinct();
+
+    /// <summary>Returns the handler of an interface method or a service method of a registered kind, or null.</summary>
+    internal GrainHandler? FindMethod(string kind, string key) => _interfaceMethods[kind].Find(key);
 
     /// <summary>Returns why a grain must not be activated from its stored state, or null.</summary>
     /// <param name="kind">The grain's kind.</param>

@@ -1,0 +1,79 @@
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Membership;
+
+namespace ActorCluster.Grains.Deployments;
+
+/// <summary>The build that an incarnation of a node has advertised.</summary>
+sealed record NodeBuild(NodeUid Uid, ulong Incarnation, ulong StartedMs, Build Build);
+
+/// <summary>An immutable view of which member runs which build.</summary>
+sealed class BuildCatalog
+{
+    readonly Dictionary<NodeUid, NodeBuild> _nodes;
+    readonly Dictionary<string, KindCode> _kinds = new(StringComparer.Ordinal);
+
+    /// <param name="members">The member table.</param>
+    /// <param name="own">This node's build.</param>
+    /// <param name="others">The last advertisement of each other node, which may be newer or older than the member table.</param>
+    public BuildCatalog(MembershipSnapshot members, NodeBuild own, IEnumerable<NodeBuild> others)
+    {
+        (Members, Own) = ([.. members.Members.Values.Where(member => member.State != MemberState.Removed)], own);
+        _nodes = others.Append(own).ToDictionary(node => node.Uid);
+        Builds = [.. _nodes.Values.Select(node => node.Build).OrderBy(build => build.Id).Prepend(own.Build).Distinct()];
+        Pending = [.. Members.Where(m => m.Node.Capability >= Capabilities.Deployments && !(Of(m)?.Incarnation >= m.Incarnation))];
+        Available = [.. Members.Where(member => member.IsActive && Of(member)?.Incarnation == member.Incarnation)];
+        foreach (var build in Builds)
+        {
+            foreach (var kind in build.Manifest.Kinds) _kinds.TryAdd(kind.Name, build.Find(kind.Name)!);
+        }
+    }
+
+    public NodeBuild Own { get; }
+
+    /// <summary>Gets the members that are not removed.</summary>
+    public IReadOnlyList<Member> Members { get; }
+
+    /// <summary>Gets the distinct builds, including those of members that are down. This node's build is the first.</summary>
+    public IReadOnlyList<Build> Builds { get; }
+
+    /// <summary>Gets the members whose current incarnation has yet to advertise its build.</summary>
+    public IReadOnlyList<Member> Pending { get; }
+
+    /// <summary>Gets the members that can receive requests and whose build is known.</summary>
+    public IReadOnlyList<Member> Available { get; }
+
+    public bool IsMixed => Builds.Count > 1;
+
+    public IEnumerable<string> Kinds => _kinds.Keys.Order(StringComparer.Ordinal);
+
+    /// <summary>Returns a member's last advertisement, or null if there is none.</summary>
+    public NodeBuild? Of(Member member) => _nodes.GetValueOrDefault(member.Uid);
+
+    /// <summary>Returns a kind as the first build that has it describes it, or null.</summary>
+    public KindCode? Find(string kind) => _kinds.GetValueOrDefault(kind);
+
+    /// <summary>Returns the available members whose build fits. A member that is leaving is returned only if no other fits.</summary>
+    public List<Member> HostsOf(Func<Build, bool> fits)
+    {
+        var hosts = Available.Where(member => fits(Of(member)!.Build)).ToList();
+        if (hosts.Exists(member => member.State == MemberState.Up)) hosts.RemoveAll(member => member.State != MemberState.Up);
+        return hosts;
+    }
+
+    /// <summary>
+    /// Returns whether a build that fits may become available without a deployment: its nodes are down, or a member that lists the kind in the member
+    /// table has not advertised its build yet.
+    /// </summary>
+    public bool Expects(string kind, Func<Build, bool> fits) =>
+        Builds.Any(fits) || Pending.Any(member => member.Node.Kinds.Contains(kind) && (member.IsActive || Find(kind) is null));
+
+    /// <summary>Returns whether another catalog has the same builds on the same available nodes.</summary>
+    public bool IsEquivalentTo(BuildCatalog other) => Builds.SequenceEqual(other.Builds) && Entries().SequenceEqual(other.Entries());
+
+    /// <summary>Orders nodes by rendezvous hashing, so that a key keeps its node while other nodes come and go.</summary>
+    public static IEnumerable<Member> Rank(IEnumerable<Member> nodes, string key) =>
+        nodes.OrderByDescending(member => StableHash.Of($"{member.Uid.Value}/{key}"));
+
+    IEnumerable<(NodeUid, bool, ulong, NodeBuild?)> Entries() => Members.Select(m => (m.Uid, m.IsActive, m.Incarnation, Of(m)));
+}

@@ -1,0 +1,56 @@
+using ActorCluster.Protocol.Deployments;
+
+namespace ActorCluster.Grains.Deployments;
+
+/// <summary>The name and the version of the application that a node runs.</summary>
+sealed record ApplicationLabel(string Name, string Version)
+{
+    public static readonly ApplicationLabel None = new("", "");
+}
+
+/// <summary>Describes a node's code for other nodes. The same code always has the same description.</summary>
+static class Manifests
+{
+    public static ApplicationManifest Of(ApplicationLabel application, GrainKinds kinds) => new()
+    {
+        Name = application.Name,
+        Version = application.Version,
+        Kinds = { kinds.Names.Where(kind => kinds.ClassOf(kind) is not null).Select(kind => Describe(kind, kinds)) },
+    };
+
+    /// <summary>Returns the options that a leader applies to a kind whose code it lacks.</summary>
+    public static GrainKindOptions OptionsOf(KindManifest kind) => new()
+    {
+        IsSingleton = kind.IsSingleton,
+        Workers = (int)kind.Workers,
+        Idle = kind.IdleMs > 0 ? TimeSpan.FromMilliseconds((long)kind.IdleMs) : null,
+        MaxCalls = kind.MaxCalls > 0 ? (int)kind.MaxCalls : null,
+    };
+
+    static KindManifest Describe(string kind, GrainKinds kinds)
+    {
+        var options = kinds.OptionsOf(kind);
+        return new KindManifest
+        {
+            Name = kind,
+            Methods = { kinds.MethodsOf(kind).OrderBy(m => m.Key, StringComparer.Ordinal).Select(method => Describe(kind, method, kinds)) },
+            StateVersion = options.StateVersion,
+            IsSingleton = options.IsSingleton,
+            Workers = (uint)options.Workers,
+            HasPlacement = options.Placement is not null,
+            IdleMs = (ulong)((options.Idle?.Ticks ?? 0) / TimeSpan.TicksPerMillisecond),
+            MaxCalls = (uint)(options.MaxCalls ?? 0),
+            FormerKinds = { kinds.FormerKindsOf(kind) },
+        };
+    }
+
+    static MethodManifest Describe(string kind, NamedMethod method, GrainKinds kinds) => new()
+    {
+        Key = method.Key,
+        Aliases = { method.Keys.Skip(1).Select(key => $"/{key.Namespace}.{key.Contract}/{key.Method}") },
+        OtherKinds = { kinds.OtherKindsOf(kind, method.Shape).Order(StringComparer.Ordinal) },
+        Signature = method.Shape.Arguments?.Method is { } declared
+            ? $"({string.Join(", ", declared.Parameters.Select(p => $"{p.Type.Name} {p.Name}"))}) {method.Shape.Reply?.Name}"
+            : "",
+    };
+}

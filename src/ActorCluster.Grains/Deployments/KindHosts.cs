@@ -1,0 +1,98 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Links;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Links;
+
+namespace ActorCluster.Grains.Deployments;
+
+/// <summary>Finds the nodes that have the code of a kind, and sends requests to them. This class is thread-safe.</summary>
+sealed class KindHosts(GrainHost.Shared shared)
+{
+    static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
+
+    /// <inheritdoc cref="BuildExchange.Changed"/>
+    public event Action? Changed
+    {
+        add => Exchange.Changed += value;
+        remove => Exchange.Changed -= value;
+    }
+
+    public BuildExchange Exchange { get; } = new(shared.State.Self, Manifests.Of(shared.Application, shared.Kinds), shared.Links, shared.Time);
+
+    public BuildCatalog Catalog => Exchange.Catalog;
+
+    /// <summary>Gets the replicated kinds of all members, in sorted order.</summary>
+    public IEnumerable<string> Names => shared.Kinds.Names.Union(Catalog.Kinds, StringComparer.Ordinal).Order(StringComparer.Ordinal);
+
+    /// <summary>Returns whether this node or another member has a replicated kind.</summary>
+    public bool IsKnown(string kind) => shared.Kinds.Contains(kind) || Catalog.Find(kind) is not null;
+
+    /// <summary>Returns the description of a kind by each build that has it, this node's first. Built-in kinds have none.</summary>
+    public IEnumerable<KindManifest> ManifestsOf(string kind) => Catalog.Builds.Select(build => build.Find(kind)?.Manifest).OfType<KindManifest>();
+
+    /// <summary>Returns this node's options for a kind, or the advertised ones if only other nodes have the kind.</summary>
+    public GrainKindOptions OptionsOf(string kind) => Catalog is { IsMixed: true } catalog && !shared.Kinds.Contains(kind)
+        && catalog.Find(kind) is { } foreign
+            ? foreign.Options
+            : shared.Kinds.OptionsOf(kind);
+
+    /// <summary>Sends a request to this node if it has a kind, and otherwise to the nodes that have it, until one of them responds.</summary>
+    /// <param name="kind">The kind whose code the request needs.</param>
+    /// <param name="request">The request, which must be safe to execute twice.</param>
+    /// <param name="timeout">How long each node may take, and how long to wait for a node to become available.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <param name="stateVersion">The version of the state that the node must be able to read.</param>
+    public async ValueTask<(LinkMessage? Reply, Failure? Failure)> AskAsync(
+        string kind, LinkMessage request, TimeSpan timeout, CancellationToken ct, uint stateVersion = 0)
+    {
+        if (shared.Kinds.Contains(kind) && shared.Kinds.OptionsOf(kind).StateVersion >= stateVersion)
+            return await SendAsync(shared.NodeName, shared.State.Address, request, timeout, ct).ConfigureAwait(false);
+
+        var what = stateVersion == 0 ? $"kind '{kind}'" : $"state version {stateVersion} of kind '{kind}'";
+        var began = shared.Time.GetTimestamp();
+        while (Catalog.Expects(kind, Fits))
+        {
+            foreach (var host in BuildCatalog.Rank(Catalog.HostsOf(Fits), shared.NodeName))
+            {
+                var response = await SendAsync(host.Name, host.Address, request.Clone(), timeout, ct).ConfigureAwait(false);
+                if (response.Failure is not { } failure || !Failures.IsTransient(failure.Code)) return response;
+            }
+
+            if (shared.Time.GetElapsedTime(began) >= timeout || !await PauseAsync(ct).ConfigureAwait(false))
+                return (null, DeploymentFailures.Unavailable(what));
+        }
+
+        return (null, DeploymentFailures.Of(ErrorCode.UnknownKind, $"no node has {what}; registered kinds: {string.Join(", ", Names)}"));
+
+        bool Fits(Build build) => build.Reads(kind, stateVersion);
+    }
+
+    /// <summary>Sends a request to one member. If there is no response, the reply has a transient failure.</summary>
+    public async ValueTask<DeploymentReply> AskAsync(Member node, DeploymentRequest request, TimeSpan timeout, CancellationToken ct)
+    {
+        var message = new LinkMessage { DeploymentRequest = request };
+        var (reply, failure) = await SendAsync(node.Name, node.Address, message, timeout, ct).ConfigureAwait(false);
+        return reply?.DeploymentReply ?? new DeploymentReply { Failure = failure };
+    }
+
+    /// <summary>Waits before nodes are tried again. Returns false if the caller no longer waits.</summary>
+    public async ValueTask<bool> PauseAsync(CancellationToken ct)
+    {
+        await Task.Delay(RetryPause, shared.Time, CancellationToken.None).ConfigureAwait(false);
+        return !ct.IsCancellationRequested && !shared.Links.IsClosed;
+    }
+
+    async ValueTask<(LinkMessage? Reply, Failure? Failure)> SendAsync(
+        string node, string address, LinkMessage request, TimeSpan timeout, CancellationToken ct)
+    {
+        var (outcome, reply, why) = await shared.Links.AskAsync(address, request, timeout, ct).ConfigureAwait(false);
+        return outcome switch
+        {
+            LinkOutcome.Answered => reply!.Failure is { } failure ? (null, failure) : (reply, null),
+            LinkOutcome.NotSent => (null, Failures.NotExecuted(ErrorCode.NotAMember, $"{node} cannot be reached: {why}")),
+            _ => (null, Failures.Unknown(ErrorCode.DeadlineExceeded, $"{node} did not respond: {why}")),
+        };
+    }
+}
