@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -69,6 +70,9 @@ public sealed class GrainRuntime
     /// <summary>Gets the identity lookup for the cluster's configuration.</summary>
     public ReplicatedIdentityLookup Lookup { get; }
 
+    /// <summary>Gets the builders of the grains' indexes. It is available after <see cref="Start"/>.</summary>
+    internal IndexBuilders IndexBuilders { get; private set; } = null!;
+
     /// <summary>Gets this node's key-value API. It is available after <see cref="Start"/>.</summary>
     public KvRouter Kv { get; private set; } = null!;
 
@@ -137,6 +141,8 @@ public sealed class GrainRuntime
             _kinds.HandlesUndelivered,
             _grains.ToDeliveryLimits(),
             _grains, links.Deadlines, _time));
+        IndexBuilders = new IndexBuilders(shared);
+        system.EventStream.Subscribe<PartitionLeadership>(_ => IndexBuilders.Update());
         _partitionHost = PartitionHost.Spawn(
             system,
             new PartitionHost.Services(State, replicas, report, service, Kv, PartsOf, _keyspace, _time) { KeyRows = KeyRows });
@@ -186,6 +192,7 @@ public sealed class GrainRuntime
     public async Task StopAsync()
     {
         if (_system is not { } system) return;
+        IndexBuilders.Dispose();
         _cuts!.Dispose();
         GrainMetrics.Forget(_letters!);
         await system.Root.StopAsync(_effects!);

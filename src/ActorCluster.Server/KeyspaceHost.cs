@@ -115,6 +115,7 @@ sealed class KeyspaceHost(
         member.Warnings!.Watch(
             PartitionConditions.Full(() => State.Replicas.Select(r => (r.Partition.Id, r.Bytes)), options.MaxPartitionBytes),
             PartitionConditions.MemoryFull(options.Memory.State));
+        member.Warnings.Watch(_runtime.IndexBuilders.Condition);
         member.Warnings.Watch(DeliveryConditions.Of(() => LocalDeliveries, setup.Time));
         member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));
         member.Membership.Changed += _runtime.Update;

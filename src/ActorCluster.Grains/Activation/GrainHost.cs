@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -62,6 +63,8 @@ public sealed class GrainHost : IActor, IActivationHost
         public GrainClient? Grains { get; init; }
 
         internal PendingDeactivations PendingDeactivations { get; } = new();
+
+        internal IndexService Indexes => field ??= new IndexService(this);
 
         internal LocalActivations Active { get; } = new();
 

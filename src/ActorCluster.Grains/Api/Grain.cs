@@ -118,6 +118,9 @@ public abstract partial class Grain<TState> : ReplicatedGrain where TState : cla
         ReadOnlySpan<byte> PublicJson(ByteString bytes) => JsonSerializer.SerializeToUtf8Bytes((TState)Read(bytes).Value!, options);
     }
 
+    /// <summary>The copy that was read back has only what is stored. A state that a batch has not read back has nothing else either.</summary>
+    internal override object SavedValueOf(object copy) => ((Copy)copy).ReadBack ?? ((Copy)copy).Value;
+
     internal override object ShowState(ByteString bytes) => Read(bytes).Value!;
 
     internal override ByteString StoreState(object state) => UnsafeByteOperations.UnsafeWrap(Serializer.Write(typeof(TState), (TState)state));
@@ -132,13 +135,13 @@ public abstract partial class Grain<TState> : ReplicatedGrain where TState : cla
     {
         var verified = Serializer.Verify(encoded, encoded.Json, () => Read(copy.Applied).Value);
         var bytes = BytesOf(copy, encoded);
-        SetSpare(verified, bytes);
+        copy.ReadBack = SetSpare(verified, bytes).Value;
         return bytes;
     }
 
     ByteString BytesOf(Copy copy, Encoded encoded)
     {
-        copy.Written = encoded;
+        (copy.Written, copy.ReadBack) = (encoded, null);
         return IsUnchanged(copy.Applied, encoded) ? copy.Applied : _canonical = UnsafeByteOperations.UnsafeWrap(encoded.Json);
     }
 
@@ -224,6 +227,9 @@ public abstract partial class Grain<TState> : ReplicatedGrain where TState : cla
 
         /// <summary>Gets or sets the result of the latest write of this copy.</summary>
         public Encoded? Written { get; set; }
+
+        /// <summary>Gets or sets the state that verified the latest write, or null if that write is unverified.</summary>
+        public TState? ReadBack { get; set; }
 
         /// <summary>Gives the copy to one turn, if it is a copy of the specified bytes and its initializers are those of the current code.</summary>
         public bool TryClaim(ByteString bytes) =>

@@ -92,6 +92,9 @@ public abstract partial class ReplicatedGrain
     /// <summary>Whether two states differ at most in private members, such as a cache that a read-only method has filled.</summary>
     internal virtual bool LooksTheSame(ByteString before, ByteString after) => false;
 
+    /// <summary>Returns a turn's copy, which has just been serialized, as the grain's own state type. The caller must not change it.</summary>
+    internal abstract object SavedValueOf(object copy);
+
     /// <summary>Returns a stored state as the grain's own state type.</summary>
     internal virtual object ShowState(ByteString bytes) => ReadState(bytes);
 
@@ -176,6 +179,8 @@ public abstract partial class ReplicatedGrain<TState> : ReplicatedGrain where TS
     protected TState State => StateOf(CurrentState);
 
     private protected virtual TState StateOf(object copy) => (TState)copy;
+
+    internal override object SavedValueOf(object copy) => StateOf(copy);
 
     private protected override IEnumerable<FileDescriptor> StateFiles => [new TState().Descriptor.File];
 

@@ -130,6 +130,7 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
             foreach (var reminder in effects.Reminders) reminder.TraceParent = "";
         }
 
+        if (level < Capabilities.GrainIndexes) entry.IndexValues = Google.Protobuf.ByteString.Empty;
         if (level >= Capabilities.GroupCommit) turns.ToDelta(entry);
         return entry;
     }

@@ -40,6 +40,9 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     readonly TaskCompletionSource _mapKnown = new(TaskCreationOptions.RunContinuationsAsynchronously);
     volatile PartitionMapView? _map;
 
+    /// <summary>Occurs when this node learns a new capability level of the cluster. Its handlers must not block.</summary>
+    internal event Action? CapabilityChanged;
+
     public NodeUid Self => self;
 
     public MembershipSnapshot Members => _members;
@@ -199,7 +202,9 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <returns>Whether the partition map changed.</returns>
     internal bool Update(MembershipSnapshot members)
     {
+        var level = _members.Capability;
         _members = members;
+        if (members.Capability != level) CapabilityChanged?.Invoke();
         if (members.Partitions is not { } map || (_map is { } current && map.Version <= current.Version)) return false;
         _map = PartitionMapView.Of(map);
         _mapKnown.TrySetResult();

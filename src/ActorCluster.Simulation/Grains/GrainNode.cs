@@ -2,6 +2,7 @@ using ActorCluster.Calls;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -31,6 +32,7 @@ sealed class GrainNode : IDisposable
     readonly Dictionary<uint, ulong> _led = [];
     readonly TransactionKeeper _transactions;
     readonly KvRouter _keys;
+    readonly IndexBuilders _indexBuilders;
 
     /// <param name="self">The node's uid.</param>
     /// <param name="kinds">The kinds that the node knows.</param>
@@ -74,6 +76,7 @@ sealed class GrainNode : IDisposable
             _state, SimCaller.Make(_links, _state, deliveries, time, random), grains, kinds.HandlesUndelivered,
             options.ToDeliveryLimits(), options, _links.Deadlines, time));
         _leadershipSubscribers = [host, effects];
+        (Indexes, _indexBuilders) = (shared.Indexes, new IndexBuilders(shared));
         new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
         new ChannelService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
         grains.Serve(_links.Handlers);
@@ -93,6 +96,9 @@ sealed class GrainNode : IDisposable
 
     /// <summary>Calls grains as an application on this node does.</summary>
     public GrainClient Grains { get; }
+
+    /// <summary>Opens the indexes of grains, as a query on this node does.</summary>
+    public IndexService Indexes { get; }
 
     /// <summary>Calls tables as an application on this node does.</summary>
     public TableCaller Tables { get; }
@@ -161,6 +167,7 @@ sealed class GrainNode : IDisposable
     void Lead(PartitionLeadership leadership)
     {
         _state.Set(leadership);
+        _indexBuilders.Update();
         // Notify the actors in a fixed order, because Proto.Actor notifies its subscribers in hash table order.
         foreach (var actor in _leadershipSubscribers) _system.Root.Send(actor, leadership);
     }
@@ -171,6 +178,7 @@ sealed class GrainNode : IDisposable
 
     public void Dispose()
     {
+        _indexBuilders.Dispose();
         _transactions.Dispose();
         _ = _system.ShutdownAsync("the simulated process has ended");
     }

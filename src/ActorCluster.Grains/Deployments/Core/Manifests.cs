@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Protocol.Deployments;
 
 namespace ActorCluster.Grains.Deployments;
@@ -35,6 +36,7 @@ static class Manifests
             Name = kind,
             Methods = { kinds.MethodsOf(kind).OrderBy(m => m.Key, StringComparer.Ordinal).Select(method => Describe(kind, method, kinds)) },
             StateVersion = options.StateVersion,
+            Indexes = { kinds.IndexesOf(kind) },
             IsSingleton = options.IsSingleton,
             Workers = (uint)options.Workers,
             HasPlacement = options.Placement is not null,

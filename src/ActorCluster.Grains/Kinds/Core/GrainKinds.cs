@@ -113,6 +113,7 @@ public sealed class GrainKinds
         if (WhyTaken(kind) is { } taken) throw new ArgumentException(taken, nameof(kind));
         var grain = first();
         _ = grain.Methods; // Throws if the class lacks required methods.
+        _ = Indexes.KindIndexes.Of(grain.GetType(), kind, stateVersion: 0); // Throws if an index is invalid.
         _methods[kind] = [.. grain.Handlers.Where(h => h.Shape is not null).Select(h => new NamedMethod(h.Key, h.Shape!, h.IsReadOnly))];
         _files.UnionWith(grain.Files);
         if (grain.Find(Undelivered.Descriptor.FullName) is null) _handleUndelivered.Remove(kind);

@@ -1,6 +1,7 @@
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.DeadLetters;
 using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
@@ -15,6 +16,7 @@ sealed class GrainRestore(IRowLoad rows, Action<IRowStore> complete) : IPartRest
 {
     /// <summary>The next sequence of each open channel, by receiving partition.</summary>
     readonly Dictionary<uint, ulong> _next = [];
+    readonly IndexSnapshots _indexes = new(rows);
 
     DeadLetterTotals _letters = new();
     string _lastLetter = "";
@@ -39,6 +41,7 @@ sealed class GrainRestore(IRowLoad rows, Action<IRowStore> complete) : IPartRest
         }
 
         foreach (var state in states.Grains) Add(state);
+        _indexes.Add(states);
         foreach (var grain in states.Collections) Add(grain);
         if (states.EffectsHeld) rows.Add(GrainRows.Held, ByteString.Empty);
         if (states.LastDeadLetter > 0) _letters.LastNumber = states.LastDeadLetter;
@@ -76,6 +79,7 @@ sealed class GrainRestore(IRowLoad rows, Action<IRowStore> complete) : IPartRest
         _lastGrain = key;
         var grain = new StoredGrain(state.State, Epoch.From(state.Epoch), state.Version)
         {
+            IndexValues = state.IndexValues,
             StateVersion = state.StateVersion,
             Reminders = ReminderSet.Of(state.Reminders),
         };

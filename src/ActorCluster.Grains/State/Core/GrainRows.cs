@@ -13,10 +13,13 @@ static class GrainRows
     const byte Ticks = 2;
     const byte Messages = 3;
     const byte Channels = 4;
-    const byte DeadLetters = 7; // 9 and 10 belong to CollectionKeys.
+    const byte DeadLetters = 7; // 9 and 10 belong to CollectionKeys, and 11 to 13 to IndexRows.
 
     /// <summary>The size of the length prefix. The value of a grain's row is the length of the metadata, the metadata, and then the state.</summary>
     const int LengthBytes = 4;
+
+    /// <summary>The bit of the length prefix that is set if the state is followed by the grain's index values and their length.</summary>
+    const int HasIndexValues = int.MinValue;
 
     /// <summary>The size of the fixed prefix before the strings in a tick's row key.</summary>
     const int TickBytes = 13;
@@ -58,8 +61,12 @@ static class GrainRows
         // The reminders are the last field of the metadata, and protobuf messages concatenate.
         var reminders = grain.Reminders.Count == 0 ? null : new GrainState { Reminders = { grain.Reminders.All } };
         var length = header.Length + (reminders?.CalculateSize() ?? 0);
-        var value = GC.AllocateUninitializedArray<byte>(LengthBytes + length + grain.State.Length);
-        BinaryPrimitives.WriteInt32BigEndian(value, length);
+        var indexed = grain.IndexValues.Span;
+        var trailer = indexed.IsEmpty ? 0 : indexed.Length + LengthBytes;
+        var value = GC.AllocateUninitializedArray<byte>(LengthBytes + length + grain.State.Length + trailer);
+        BinaryPrimitives.WriteInt32BigEndian(value, indexed.IsEmpty ? length : length | HasIndexValues);
+        indexed.CopyTo(value.AsSpan(^trailer));
+        if (!indexed.IsEmpty) BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(^LengthBytes), indexed.Length);
         header.CopyTo(value.AsSpan(LengthBytes));
         reminders?.WriteTo(value.AsSpan(LengthBytes + header.Length, length - header.Length));
         grain.State.Span.CopyTo(value.AsSpan(LengthBytes + length));
@@ -69,8 +76,15 @@ static class GrainRows
     /// <summary>Decodes the value of a grain's row without copying the state.</summary>
     public static StoredGrain GrainOf(ByteString value)
     {
-        var metadata = value.Span.Slice(LengthBytes, BinaryPrimitives.ReadInt32BigEndian(value.Span));
-        var state = UnsafeByteOperations.UnsafeWrap(value.Memory[(LengthBytes + metadata.Length)..]);
+        var prefix = BinaryPrimitives.ReadInt32BigEndian(value.Span);
+        var metadata = value.Span.Slice(LengthBytes, prefix & ~HasIndexValues);
+        var trailer = (prefix & HasIndexValues) == 0 ? 0 : BinaryPrimitives.ReadInt32BigEndian(value.Span[^LengthBytes..]) + LengthBytes;
+        var grain = GrainOf(metadata, UnsafeByteOperations.UnsafeWrap(value.Memory[(LengthBytes + metadata.Length)..^trailer]));
+        return trailer == 0 ? grain : grain with { IndexValues = UnsafeByteOperations.UnsafeWrap(value.Memory[^trailer..^LengthBytes]) };
+    }
+
+    static StoredGrain GrainOf(ReadOnlySpan<byte> metadata, ByteString state)
+    {
         if (GrainRowHeader.TryRead(metadata, out var epoch, out var version, out var stateVersion))
             return new StoredGrain(state, epoch, version) { StateVersion = stateVersion };
         var known = GrainState.Parser.ParseFrom(metadata);

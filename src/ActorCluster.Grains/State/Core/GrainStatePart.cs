@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.DeadLetters;
 using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -35,6 +36,7 @@ public sealed class GrainStatePart : IPartitionPart
     Outbox _outbox;
     volatile DeadLetterQueue _letters;
     volatile CollectionStore _collections;
+    volatile IndexStore _indexes;
     volatile DelayReport _delays = DelayReport.Empty;
     Action<EffectsApplied>? _watch;
     HashRange _range = HashRange.All;
@@ -69,6 +71,9 @@ public sealed class GrainStatePart : IPartitionPart
     /// <summary>Gets the dead letters. Other threads may read only their totals.</summary>
     internal DeadLetterQueue DeadLetters => _letters;
 
+    /// <summary>Gets the indexes. Other threads may only list and watch them.</summary>
+    internal IndexStore Indexes => _indexes;
+
     /// <summary>Gets or sets what the partition's leader is retrying. It is not replicated, and any thread may use it.</summary>
     internal DelayReport Delays
     {
@@ -96,6 +101,7 @@ public sealed class GrainStatePart : IPartitionPart
     /// </summary>
     public CommandReply Apply(GrainCommand command, in ApplyContext context)
     {
+        if (command.Index is { } step) return _indexes.Apply(step);
         if (command.Progress is { } progress) return Apply(progress, context);
         if (command.DeadLetter is { } decision) return Apply(decision, context);
         if (!_range.Contains(command.Identity))
@@ -120,7 +126,10 @@ public sealed class GrainStatePart : IPartitionPart
         var version = command.HasState || command.Effects is not null ? context.Index : grain.Version;
         if (command.Effects is { } effects) Apply(command, effects, key, grain, state, context);
         else if (command.HasState)
-            _rows.Set(row, GrainRows.ValueOf(grain with { State = state, StateVersion = command.StateVersion, Epoch = epoch, Version = version }));
+        {
+            var written = grain with { State = state, StateVersion = command.StateVersion, Epoch = epoch, Version = version };
+            _rows.Set(row, GrainRows.ValueOf(_indexes.Write(key, grain, written, command.IndexValues)));
+        }
 
         return new CommandReply
         {
@@ -169,7 +178,7 @@ public sealed class GrainStatePart : IPartitionPart
             {
                 StateVersion = command.HasState ? command.StateVersion : grain.StateVersion,
                 Reminders = grain.Reminders.After(effects),
-            });
+            }, command.IndexValues);
         }
 
         if (!effects.DeleteState && effects.Rows.Count > 0) _collections.Apply(key, effects);
@@ -233,11 +242,11 @@ public sealed class GrainStatePart : IPartitionPart
         return UnsafeByteOperations.UnsafeWrap(both);
     }
 
-    [MemberNotNull(nameof(_rows), nameof(_due), nameof(_outbox), nameof(_letters), nameof(_collections))]
+    [MemberNotNull(nameof(_rows), nameof(_due), nameof(_outbox), nameof(_letters), nameof(_collections), nameof(_indexes))]
     void Use(IRowStore rows)
     {
         (_rows, _due, _outbox, _letters) = (rows, new DueReminders(rows), new Outbox(rows), new DeadLetterQueue(rows));
-        _collections = new CollectionStore(rows);
+        (_collections, _indexes) = (new CollectionStore(rows), new IndexStore(rows));
     }
 
     /// <summary>Shows the current rows to the turns on this node. It also releases the rows that only the previous view kept in memory.</summary>
@@ -258,14 +267,15 @@ public sealed class GrainStatePart : IPartitionPart
     }
 
     /// <returns>The earliest due time of a new reminder.</returns>
-    ulong Set(string key, in StoredGrain before, in StoredGrain after)
+    ulong Set(string key, in StoredGrain before, in StoredGrain after, ByteString? indexValues = null)
     {
-        _rows.Set(GrainRows.Of(key), GrainRows.ValueOf(after));
+        _rows.Set(GrainRows.Of(key), GrainRows.ValueOf(_indexes.Write(key, before, after, indexValues)));
         return _due.Replace(key, before.Reminders, after.Reminders);
     }
 
     void Delete(string key, in StoredGrain grain)
     {
+        _indexes.Delete(key, grain);
         _rows.Remove(GrainRows.Of(key));
         _due.Replace(key, grain.Reminders, ReminderSet.Empty);
     }
@@ -281,7 +291,7 @@ public sealed class GrainStatePart : IPartitionPart
     public void Import(ByteString chunk, HashRange range, in ApplyContext context)
     {
         var states = GrainStates.Parser.ParseFrom(chunk);
-        var grains = new List<(string Key, StoredGrain Grain)>();
+        var grains = new List<(string Key, StoredGrain Grain, ByteString IndexValues)>();
         foreach (var state in states.Grains)
         {
             if (!range.Contains(state.Identity)) continue;
@@ -290,7 +300,7 @@ public sealed class GrainStatePart : IPartitionPart
                 StateVersion = state.StateVersion,
                 Reminders = ReminderSet.Of(state.Reminders),
             };
-            grains.Add((KeyOf(state.Kind, state.Identity), grain));
+            grains.Add((KeyOf(state.Kind, state.Identity), grain, state.IndexValues));
         }
 
         var messages = states.Channels.SelectMany(c => c.Pending).ToArray();
@@ -302,10 +312,10 @@ public sealed class GrainStatePart : IPartitionPart
         foreach (var letter in letters) _letters.Put(letter);
         if (states.HasEffectsHeld) HoldEffects(states.EffectsHeld);
         var earliest = ulong.MaxValue;
-        foreach (var (key, grain) in grains)
+        foreach (var (key, grain, indexValues) in grains)
         {
             if (TryGet(key, out var before)) _collections.Delete(key);
-            earliest = Math.Min(earliest, Set(key, before, grain));
+            earliest = Math.Min(earliest, Set(key, before, grain, indexValues));
         }
 
         foreach (var owner in states.Collections.Where(owner => range.Contains(owner.Identity)))
@@ -376,6 +386,7 @@ public sealed class GrainStatePart : IPartitionPart
     {
         var both = new MemoryRowStore();
         var (outbox, letters) = (new Outbox(both), new DeadLetterQueue(both));
+        var indexes = new List<StoredGrainIndex>();
         outbox.Begin(union.Channel);
         foreach (var (chunks, partition) in new[] { (lower, union.Lower), (upper, union.Upper) })
         {
@@ -383,10 +394,12 @@ public sealed class GrainStatePart : IPartitionPart
             foreach (var row in rows.Read(GrainRows.AllGrains.From, GrainRows.AllGrains.To)) both.Set(row.Key, row.Value);
             foreach (var row in rows.Read(CollectionKeys.All.From, CollectionKeys.All.To)) both.Set(row.Key, row.Value);
             if (rows.TryGet(GrainRows.Held, out _)) both.Set(GrainRows.Held, ByteString.Empty);
+            indexes.AddRange(IndexRows.ReadIndexes(rows));
             outbox.TakeIn(new OutboxView(rows), partition);
             letters.TakeIn(rows);
         }
 
+        IndexSnapshots.Unite(indexes, both);
         var united = both.Capture();
         return Chunks(united, HashRange.All, new OutboxView(united));
     }
@@ -444,6 +457,7 @@ public sealed class GrainStatePart : IPartitionPart
     {
         const int chunkBytes = 256 * 1024;
         if (rows.TryGet(GrainRows.Held, out _)) yield return new GrainStates { EffectsHeld = true }.ToByteString();
+        foreach (var index in IndexSnapshots.Chunks(rows)) yield return index;
         var chunk = new GrainStates();
         var bytes = 0;
         foreach (var row in rows.Read(GrainRows.AllGrains.From, GrainRows.AllGrains.To))
@@ -456,12 +470,13 @@ public sealed class GrainStatePart : IPartitionPart
                 Kind = KindOf(key),
                 Identity = IdentityOf(key),
                 State = grain.State,
+                IndexValues = grain.IndexValues,
                 Epoch = grain.Epoch.ToMessage(),
                 Version = grain.Version,
                 StateVersion = grain.StateVersion,
                 Reminders = { grain.Reminders.All },
             });
-            bytes += OverheadBytes + grain.State.Length + (int)grain.Reminders.Bytes;
+            bytes += OverheadBytes + grain.State.Length + grain.IndexValues.Length + (int)grain.Reminders.Bytes;
             if (bytes < chunkBytes) continue;
             yield return chunk.ToByteString();
             chunk = new GrainStates();

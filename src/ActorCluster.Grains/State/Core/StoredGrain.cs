@@ -20,6 +20,13 @@ public readonly record struct StoredGrain(ByteString State, Epoch Epoch, ulong V
     /// <summary>The grain's collections, if it was read for an activation on the node that holds them.</summary>
     internal CollectionBasis? Collections { get; init; }
 
+    /// <summary>The values of its state in the partition's indexes (see <see cref="Indexes.IndexValueList"/>).</summary>
+    internal ByteString IndexValues
+    {
+        get => field ?? ByteString.Empty;
+        init => field = value.IsEmpty ? null : value;
+    }
+
     readonly ReminderSet? _reminders;
 
     /// <summary>The grain's reminders.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -50,6 +51,9 @@ public sealed record TurnResult(Failure? Failure, IMessage? Reply, ByteString Re
 
     /// <summary>The collections that the turn leaves, or null if it has not changed them. <see cref="Effects"/> has the changes.</summary>
     internal CollectionBasis? Collections { get; init; }
+
+    /// <summary>The values of the kind's indexes, if the turn writes a state or creates the grain.</summary>
+    internal ByteString? IndexValues { get; init; }
 
     /// <summary>The exception that failed the turn, for the log and the trace.</summary>
     internal Exception? Error { get; init; }
@@ -228,10 +232,21 @@ public sealed class GrainTurns
         if (effects is not null && RequestValidation.CheckValue(what, effects.CalculateSize()) is { } tooMuch) return TurnResult.Of(tooMuch);
         var changesSomething = storesState || effects is not null;
         if (changesSomething && Find(request)!.IsReadOnly) return Failed(request, new InvalidOperationException(ReadOnlyChange(turn.Work)));
+        ByteString? indexValues;
+        try
+        {
+            indexValues = storesState || (changesSomething && Version == 0) ? KindIndexes.ValuesOf(turn.Work, state, _stateVersion) : null;
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            return Failed(request, e);
+        }
+
         return new TurnResult(null, reply as IMessage, written.Bytes, storesState ? state : null)
         {
             ReplyType = written.Type,
             Collections = collections,
+            IndexValues = indexValues,
             Effects = effects,
             WroteNothing = !changesSomething && !turn.Requests.MayHaveWritten,
         };
@@ -288,6 +303,7 @@ public sealed class GrainTurns
         Epoch = _grain.Epoch.ToMessage(),
         HasState = turn.ChangesSomething ? turn.NewState is not null : throw new ArgumentException("the turn changed nothing", nameof(turn)),
         State = turn.NewState ?? ByteString.Empty,
+        IndexValues = turn.IndexValues ?? ByteString.Empty,
         StateVersion = turn.NewState is null ? 0 : _stateVersion,
         ReplyType = turn.ReplyType,
         Reply = turn.ReplyBytes,

@@ -10,6 +10,7 @@ sealed class TurnBatch(GrainBasis committed)
 {
     readonly List<BatchedCall> _calls = [];
     ByteString? _state;
+    ByteString? _indexValues;
     TurnEffects? _effects;
     long _bytes;
 
@@ -26,7 +27,8 @@ sealed class TurnBatch(GrainBasis committed)
     public IReadOnlyList<BatchedCall> Calls => _calls;
 
     /// <summary>The changes of all turns, as if they were one turn without a reply.</summary>
-    public TurnResult Combined => new(null, null, ByteString.Empty, _state) { Effects = _effects, Collections = Basis.Collections };
+    public TurnResult Combined =>
+        new(null, null, ByteString.Empty, _state) { Effects = _effects, Collections = Basis.Collections, IndexValues = _indexValues };
 
     /// <summary>Adds a turn that began from <see cref="Basis"/>.</summary>
     public void Add(GrainRequest request, TurnResult turn)
@@ -39,6 +41,7 @@ sealed class TurnBatch(GrainBasis committed)
 
         call?.PartReply = new StoredGrainReply { ReplyType = turn.ReplyType, Reply = turn.ReplyBytes }.ToByteString();
         _state = turn.NewState ?? _state;
+        _indexValues = turn.IndexValues ?? _indexValues;
         if (turn.Effects is { } effects) (_effects ??= new TurnEffects()).MergeFrom(effects);
         Basis = Basis.After(turn);
     }

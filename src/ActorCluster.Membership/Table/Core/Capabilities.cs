@@ -34,6 +34,9 @@ public static class Capabilities
     /// <summary>The level that introduced the durable collections of grains.</summary>
     public const uint Collections = 6;
 
+    /// <summary>The level that introduced the indexes of grain state.</summary>
+    public const uint GrainIndexes = 6;
+
     /// <summary>The level from which a node advertises its application, kinds and methods.</summary>
     public const uint Deployments = 6;
 

@@ -1,0 +1,64 @@
+using ActorCluster.Grains.Deployments;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Indexes;
+
+/// <summary>The indexes that one version of an application declares for one of its kinds.</summary>
+/// <param name="Addresses">The available members that run this version.</param>
+/// <param name="Kind">The kind.</param>
+/// <param name="Indexes">The indexes, which may be none.</param>
+sealed record IndexDeclarations(IEnumerable<string> Addresses, string Kind, IReadOnlyList<GrainIndexDefinition> Indexes);
+
+/// <summary>
+/// The indexes that a cluster's members declare, from which each leader decides what its partition builds and drops. An outdated catalog can cause
+/// a needless build, but never a wrong result.
+/// </summary>
+/// <param name="declarations">The declarations of the members.</param>
+/// <param name="isComplete">Whether the declarations of all members are known.</param>
+sealed class IndexCatalog(IReadOnlyList<IndexDeclarations> declarations, bool isComplete)
+{
+    /// <summary>The declared indexes. One for an older state version gives way to its successor, because it cannot read the newer states.</summary>
+    readonly ILookup<ulong, GrainIndexDefinition> _byId = declarations.SelectMany(member => member.Indexes)
+        .GroupBy(index => (index.Kind, index.Name))
+        .SelectMany(same => same.GroupBy(index => index.StateVersion).MaxBy(version => version.Key)!)
+        .ToLookup(index => index.Id);
+
+    /// <summary>Collects the declarations that the members have advertised.</summary>
+    public static IndexCatalog Of(BuildCatalog builds)
+    {
+        var addresses = builds.Available.ToLookup(member => builds.Of(member)!.Build, member => member.Address);
+        var declarations = builds.Builds.SelectMany(
+            build => build.Manifest.Kinds, (build, kind) => new IndexDeclarations(addresses[build], kind.Name, kind.Indexes));
+        return new IndexCatalog([.. declarations], builds.Members.Count > 0 && builds.Pending.Count == 0);
+    }
+
+    /// <summary>Gets each declared index. Versions can differ in the members of an enum, and the version with the most is taken.</summary>
+    public IReadOnlyList<GrainIndexDefinition> All =>
+        field ??= [.. _byId.Select(versions => versions.MaxBy(index => index.Columns.Sum(column => column.Members.Count))!)];
+
+    /// <summary>Returns the addresses of the members that can compute an index.</summary>
+    public IEnumerable<string> AddressesFor(ulong id) =>
+        declarations.Where(member => member.Indexes.Any(index => index.Id == id)).SelectMany(member => member.Addresses);
+
+    /// <summary>Returns the commands that bring a partition's definitions in line with the declarations.</summary>
+    public IEnumerable<GrainIndexCommand> ChangesFor(IReadOnlyList<StoredGrainIndex> stored)
+    {
+        foreach (var added in All.ExceptBy(stored.Select(index => index.Definition.Id), index => index.Id)) yield return Define(added);
+        if (!isComplete) yield break;
+        foreach (var index in stored.Where(index => index.Phase != GrainIndexPhase.Dropping).Select(index => index.Definition))
+        {
+            GrainIndexDefinition[] versions = [.. _byId[index.Id].Distinct()];
+            // An application whose nodes are all gone keeps its indexes, as it keeps its grains.
+            if (versions is [] && declarations.Any(member => member.Kind == index.Kind)) yield return Drop(index);
+            else if (versions is [var agreed] && !agreed.Equals(index)) yield return IsRenumbered(index, agreed) ? Drop(index) : Define(agreed);
+        }
+    }
+
+    /// <summary>A state that stores an enum by name has another value after the enum was renumbered, so the index is built again.</summary>
+    static bool IsRenumbered(GrainIndexDefinition before, GrainIndexDefinition after) => before.Columns.Zip(after.Columns).Any(
+        column => column.First.Members.Join(column.Second.Members, m => m.Name, m => m.Name, (old, now) => old.Number != now.Number).Contains(true));
+
+    static GrainIndexCommand Define(GrainIndexDefinition index) => new() { Kind = index.Kind, Id = index.Id, Define = index };
+
+    static GrainIndexCommand Drop(GrainIndexDefinition index) => new() { Kind = index.Kind, Id = index.Id, Drop = true };
+}

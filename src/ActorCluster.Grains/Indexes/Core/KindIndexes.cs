@@ -1,0 +1,91 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Reflection;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Serialization;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains.Indexes;
+
+/// <summary>The indexes that a kind's grain class and state class declare. It computes their values, on any thread.</summary>
+sealed class KindIndexes
+{
+    static readonly ConcurrentDictionary<Type, DeclaredIndex[]> OfClasses = new();
+    static readonly ConcurrentDictionary<(Type Class, string Kind, uint StateVersion), KindIndexes> OfKinds = new();
+
+    /// <summary>The thread's buffer. It is taken while in use, so a buffer that an oversized value has grown is not kept.</summary>
+    [ThreadStatic] static ArrayBufferWriter<byte>? _buffer;
+
+    readonly DeclaredIndex[] _indexes;
+    readonly GrainIndexDefinition[] _definitions;
+
+    KindIndexes(DeclaredIndex[] indexes, string kind, uint stateVersion) =>
+        (_indexes, _definitions) = (indexes, [.. indexes.Select(index => index.DefinitionFor(kind, stateVersion))]);
+
+    public IReadOnlyList<GrainIndexDefinition> Definitions => _definitions;
+
+    /// <summary>Returns the indexes of a kind, or null if it has none.</summary>
+    /// <exception cref="ArgumentException">A declaration is invalid.</exception>
+    public static KindIndexes? Of(Type grain, string kind, uint stateVersion) => OfClasses.GetOrAdd(grain, Discover) is { Length: > 0 } declared
+        ? OfKinds.GetOrAdd((grain, kind, stateVersion), static (key, indexes) => new(indexes, key.Kind, key.StateVersion), declared)
+        : null;
+
+    /// <summary>Returns the values that a turn's log entry carries, or null if the kind has no index or the turn deletes the grain.</summary>
+    /// <param name="work">The turn, after its state was saved.</param>
+    /// <param name="state">The state that the turn leaves.</param>
+    /// <param name="stateVersion">The kind's state version.</param>
+    public static ByteString? ValuesOf(TurnWork work, ByteString state, uint stateVersion) => work.Effects is { DeleteState: true }
+        ? null
+        : Of(work.Grain.GetType(), work.Grain.Kind, stateVersion)
+            ?.ValuesOf(work.HasUsedState ? work.Grain.SavedValueOf(work.State) : work.Grain.ShowState(state));
+
+    /// <summary>Returns the values of all indexes, in the format of <see cref="IndexValueList"/>.</summary>
+    /// <exception cref="InvalidDataException">A value is too large.</exception>
+    public ByteString ValuesOf(object state)
+    {
+        (var output, _buffer) = (_buffer ?? new ArrayBufferWriter<byte>(), null);
+        output.ResetWrittenCount();
+        Span<int> ends = stackalloc int[_indexes.Length];
+        for (var i = 0; i < ends.Length; i++)
+        {
+            _indexes[i].Write(output, state);
+            ends[i] = output.WrittenCount;
+        }
+
+        for (var i = 0; i < ends.Length; i++)
+            IndexValueList.Append(output, _definitions[i].Id, output.WrittenSpan[(i == 0 ? 0 : ends[i - 1])..ends[i]]);
+        _buffer = output;
+        return ByteString.CopyFrom(output.WrittenSpan[ends[^1]..]);
+    }
+
+    /// <summary>Returns the value of one of these indexes.</summary>
+    /// <exception cref="InvalidDataException">The value is too large.</exception>
+    public ByteString ValueOf(ulong id, object state)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        _indexes[Array.FindIndex(_definitions, definition => definition.Id == id)].Write(output, state);
+        return ByteString.CopyFrom(output.WrittenSpan);
+    }
+
+    static DeclaredIndex[] Discover(Type grain)
+    {
+        if (TypeRules.Hierarchy(grain).FirstOrDefault(type => type.BaseType == typeof(ReplicatedGrain))?.GenericTypeArguments is not [var state])
+            return [];
+        if (Marked(grain).FirstOrDefault().Member is { } misplaced)
+            throw new ArgumentException($"{grain.Name}.{misplaced.Name} cannot be indexed: [Indexed] belongs on a member of {state.Name}.");
+        var single = Marked(state).Select(marked => new DeclaredIndex(state, [marked.Member.Name], marked.Attribute.Revision));
+        var listed = state.GetCustomAttributes<GrainIndexAttribute>().Concat(grain.GetCustomAttributes<GrainIndexAttribute>())
+            .Select(attribute => new DeclaredIndex(state, attribute.Properties, attribute.Revision));
+        DeclaredIndex[] all = [.. single.Concat(listed).OrderBy(index => index.Name, StringComparer.Ordinal)];
+        if (all.CountBy(index => index.Name).FirstOrDefault(name => name.Value > 1).Key is { } repeated)
+            throw new ArgumentException($"{grain.Name} declares the index '{repeated}' twice; remove one of the attributes.");
+        return all.Length <= IndexLimits.IndexesPerKind
+            ? all
+            : throw new ArgumentException($"{grain.Name} declares {all.Length} indexes; at most {IndexLimits.IndexesPerKind} are allowed.");
+    }
+
+    static IEnumerable<(MemberInfo Member, IndexedAttribute Attribute)> Marked(Type type) =>
+        from member in MemberDiscovery.PropertiesOf(type).Concat<MemberInfo>(MemberDiscovery.FieldsOf(type))
+        from attribute in member.GetCustomAttributes<IndexedAttribute>(inherit: false)
+        select (member, attribute);
+}
