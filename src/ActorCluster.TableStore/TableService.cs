@@ -94,7 +94,7 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
             payload = command.ToByteString();
         }
 
-        var (reply, failure, _) = await replica.ProposeWithIndexAsync(
+        var (reply, failure, _) = await replica.ProposeSharedAsync(
             Commands.Of(TablePart.PartName, payload, request.Session, hash, replica.NowMs, PlaceOf(request)),
             deadline);
         return (reply?.Failure ?? failure) is { } why ? Fail(why) : TableReply.Parser.ParseFrom(reply!.PartReply.Span);

@@ -1,4 +1,6 @@
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
 using Google.Protobuf;
@@ -11,6 +13,12 @@ abstract class GroupDecorator(IReplicaGroup inner) : IReplicaGroup
     public GroupId Id => inner.Id;
 
     public GroupStatus Status => inner.Status;
+
+    public static IEnumerable<GrainCommand> GrainCommandsOf(ByteString entry) => PartitionCommand.Parser.ParseFrom(entry) switch
+    {
+        { Part: { Part: GrainStatePart.PartName } part } => [GrainCommand.Parser.ParseFrom(part.Payload)],
+        var command => command.Shared.SelectMany(GrainCommandsOf),
+    };
 
     public virtual Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct) => inner.ProposeAsync(command, ct);
 

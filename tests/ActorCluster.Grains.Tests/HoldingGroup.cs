@@ -1,4 +1,3 @@
-using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
@@ -20,7 +19,7 @@ sealed class Hold
 
     async Task PassAsync(ByteString command)
     {
-        if (PartitionCommand.Parser.ParseFrom(command).Part?.Part != GrainStatePart.PartName || Interlocked.Exchange(ref _isArmed, 0) == 0) return;
+        if (!GroupDecorator.GrainCommandsOf(command).Any() || Interlocked.Exchange(ref _isArmed, 0) == 0) return;
         _taken.SetResult();
         await _released.Task;
     }

@@ -1,4 +1,3 @@
-using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
@@ -16,9 +15,9 @@ sealed class SlowCommits(string identity, TimeSpan delay)
 
     Task DelayAsync(ByteString command)
     {
-        if (PartitionCommand.Parser.ParseFrom(command).Part is not { Part: GrainStatePart.PartName } part) return Task.CompletedTask;
-        if (Protocol.Grains.GrainCommand.Parser.ParseFrom(part.Payload).Identity != identity) return Task.CompletedTask;
-        Interlocked.Increment(ref _count);
+        var turns = GroupDecorator.GrainCommandsOf(command).Count(turn => turn.Identity == identity);
+        if (turns == 0) return Task.CompletedTask;
+        Interlocked.Add(ref _count, turns);
         return Task.Delay(delay);
     }
 

@@ -50,17 +50,17 @@ sealed class LocalGrainLog(PartitionReplica replica, string kind, string identit
     }
 
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
-        replica.ReadAsync(
-        identity,
-        machine =>
-            new GrainVersionRead(machine.Part<GrainStatePart>().Find(kind, identity).Version, session is null ? null : machine.Look(session, hash)),
-        deadline);
+        replica.ReadSharedAsync(
+            identity,
+            m => new GrainVersionRead(m.Part<GrainStatePart>().Find(kind, identity).Version, session is null ? null : m.Look(session, hash)),
+            continuesInline: true,
+            deadline);
 
     ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> ProposeAsync(
         GrainCommand turn, ByteString command, CancellationToken deadline)
     {
         if ((replica.Full() ?? replica.Part<GrainStatePart>().Delays.Reject(turn)) is { } full) return new((null, full, 0));
         replica.Asked(identity);
-        return replica.ProposeWithIndexAsync(command, deadline);
+        return replica.ProposeSharedAsync(command, deadline, continuesInline: true);
     }
 }

@@ -28,6 +28,15 @@ static class KeyspaceLimits
     /// <summary>The maximum number of requests that can wait at one replica.</summary>
     public const int WaitingRequests = 2_000;
 
+    /// <summary>The maximum number of commands that share a log entry, and of reads that share a confirmation.</summary>
+    public const int RequestsPerRound = 128;
+
+    /// <summary>The size at which the waiting commands are proposed immediately, in bytes. The last command may exceed it.</summary>
+    public const int BytesPerRound = 64 * 1024;
+
+    /// <summary>The size of the largest command that shares a log entry, in bytes. Shared entries thus stay off the large object heap.</summary>
+    public const int SharedCommandBytes = 16 * 1024;
+
     /// <summary>The maximum number of keys or changes in one response.</summary>
     public const int ResponseRows = 10_000;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Batching;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
@@ -18,7 +19,7 @@ namespace ActorCluster.Keyspace.Actors;
 /// <param name="time">The node's time provider.</param>
 /// <param name="feed">The state machine's observer. If null, changes are not reported and keys do not expire.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionReplica(
+public sealed partial class PartitionReplica(
     PartitionView partition, IReplicaGroup group, PartitionStateMachine machine, KeyspaceOptions options, TimeProvider time, KeyFeed? feed = null)
 {
     readonly SessionWatch _watch = new(options.SessionIdle);
@@ -122,7 +123,7 @@ public sealed class PartitionReplica(
 
         var (clock, noClock) = await Keys.StampAsync(request, ct);
         if (noClock is not null) return Fail(noClock);
-        var (reply, failure, _) = await ProposeStampedAsync(Commands.Of(request, session, NowMs, clock.Ms, leaseHasEnded), clock, ct);
+        var (reply, failure, _) = await ProposeSharedAsync(Commands.Of(request, session, NowMs, clock.Ms, leaseHasEnded), ct, clock);
         return reply is null ? Fail(failure!) : new KvReply
         {
             Failure = reply.Failure,
@@ -144,14 +145,7 @@ public sealed class PartitionReplica(
     internal async ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> ProposeStampedAsync(
         ByteString command, ClockStamp clock, CancellationToken ct)
     {
-        Interlocked.Increment(ref _requests);
-        Interlocked.Add(ref _written, command.Length);
-        if (Interlocked.Increment(ref _inFlight) > options.MaxInFlightPerPartition)
-        {
-            Interlocked.Decrement(ref _inFlight);
-            return (null, TooMany(), 0);
-        }
-
+        if (!TryAdmit(command.Length)) return (null, TooMany(), 0);
         try
         {
             await _gate.EnterAsync(ct);
@@ -178,10 +172,25 @@ public sealed class PartitionReplica(
         }
         finally
         {
-            RequestMetrics.EndWrite(began, time);
-            _gate.Leave();
-            Interlocked.Decrement(ref _inFlight);
+            EndWrite(began);
         }
+    }
+
+    /// <summary>Counts a request, and returns whether it is within the limit of requests in flight.</summary>
+    bool TryAdmit(int writtenBytes = 0)
+    {
+        Interlocked.Increment(ref _requests);
+        if (writtenBytes > 0) Interlocked.Add(ref _written, writtenBytes);
+        if (Interlocked.Increment(ref _inFlight) <= options.MaxInFlightPerPartition) return true;
+        Interlocked.Decrement(ref _inFlight);
+        return false;
+    }
+
+    internal void EndWrite(long? began)
+    {
+        RequestMetrics.EndWrite(began, time);
+        _gate.Leave();
+        Interlocked.Decrement(ref _inFlight);
     }
 
     /// <summary>Blocks new writes, and captures the state once all in-flight writes have finished.</summary>
@@ -229,24 +238,26 @@ public sealed class PartitionReplica(
         }
     }
 
-    (CommandReply? Reply, Failure? Failure, ulong Index) OutcomeOf(in ProposalResult result)
+    /// <summary>Returns the outcome of the command at a position within an entry.</summary>
+    internal (CommandReply? Reply, Failure? Failure, ulong Index) OutcomeOf(in ProposalResult result, int position = 0)
     {
         switch (result.Outcome)
         {
             case ProposalOutcome.Committed:
-                Invariant.Check(result.Value is CommandReply, $"a committed command of partition {partition.Id} has a reply");
-                var reply = (CommandReply)result.Value!;
+                var (reply, version) = result.Value is AppliedCommands applied
+                    ? (applied.Replies[position], applied.FirstVersion + (ulong)position)
+                    : ((CommandReply)result.Value!, result.Index);
                 // The entry came after the partition ended, so it counts as not executed.
                 if (reply.Failure is { Code: ErrorCode.NotLeader } ended) return (null, ended, 0);
-                return (reply, null, result.Index + Place.Numbering.VersionOffset);
+                return (reply, null, version);
             case ProposalOutcome.NotExecuted:
-                return (null, Failures.NotExecuted(CodeOf(result.Error), result.Message), 0);
+                return (null, Rejection(result.Error, result.Message), 0);
             default:
                 return (null, Failures.Unknown(CodeOf(result.Error), result.Message), 0);
         }
     }
 
-    Failure NotCommitted() => Failures.Unknown(ErrorCode.DeadlineExceeded, $"partition {partition.Id} did not commit before the deadline");
+    internal Failure NotCommitted() => Failures.Unknown(ErrorCode.DeadlineExceeded, $"partition {partition.Id} did not commit before the deadline");
 
     /// <summary>
     /// Returns the same replica as it is after a split, a merge or a restore. The previous instance rejects reads from then on, because its
@@ -262,6 +273,8 @@ public sealed class PartitionReplica(
             {
                 DividedAt = machine.AppliedIndex,
                 Router = Router,
+                Cluster = Cluster,
+                IsSingleThreaded = IsSingleThreaded,
             };
     }
 
@@ -304,11 +317,8 @@ public sealed class PartitionReplica(
     internal bool HasLeftovers => machine.HasLeftovers || machine.HasGarbage;
 
     /// <summary>Runs a linearizable read of one key on the state machine. Fails if a split has moved the key to another partition.</summary>
-    public ValueTask<(T? Value, Failure? Failure)> ReadAsync<T>(string key, Func<PartitionStateMachine, T> read, CancellationToken ct)
-    {
-        Asked(key);
-        return ReadAsync(key, lastHash: null, read, ct);
-    }
+    public ValueTask<(T? Value, Failure? Failure)> ReadAsync<T>(string key, Func<PartitionStateMachine, T> read, CancellationToken ct) =>
+        ReadSharedAsync(key, read, continuesInline: false, ct);
 
     /// <summary>
     /// Runs a linearizable read of the hashes up to <c>lastHash</c> on the state machine. Fails if a split has moved that hash to another partition.
@@ -321,38 +331,42 @@ public sealed class PartitionReplica(
         ReadAsync(key: null, lastHash: null, read, ct);
 
     /// <summary>Returns whether this instance is still current, and the partition still owns the key and the hash, if they are given.</summary>
-    bool Serves(string? key, ulong? hash) => machine.Place is var place && place.EpochGeneration == _generation && !place.HasEnded
+    internal bool Serves(string? key, ulong? hash) => machine.Place is var place && place.EpochGeneration == _generation && !place.HasEnded
         && (key is null || place.Range.Contains(key)) && (hash is not { } last || place.Range.Contains(last));
 
     async ValueTask<(T? Value, Failure? Failure)> ReadAsync<T>(
         string? key, ulong? lastHash, Func<PartitionStateMachine, T> read, CancellationToken ct)
     {
-        Interlocked.Increment(ref _requests);
-        if (Interlocked.Increment(ref _inFlight) > options.MaxInFlightPerPartition)
-        {
-            Interlocked.Decrement(ref _inFlight);
-            return (default, TooMany());
-        }
-
+        if (!TryAdmit()) return (default, TooMany());
         var began = RequestMetrics.Begin(time);
         try
         {
             var result = await group.ReadAsync(_ => Serves(key, lastHash) ? (IsCurrent: true, Value: read(machine)) : default, ct);
-            if (!result.Ok) return (default, Failures.NotExecuted(CodeOf(result.Error), result.Message));
-            return result.Value.IsCurrent ? (result.Value.Value, null) : (default, HasEnded ? Splits.HasEnded() : Splits.Gone());
+            if (!result.Ok) return (default, Rejection(result.Error, result.Message));
+            return result.Value.IsCurrent ? (result.Value.Value, null) : (default, NotServed());
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            return (
-                default,
-                Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"partition {partition.Id} did not confirm the read before the deadline"));
+            return (default, NotConfirmed());
         }
         finally
         {
-            RequestMetrics.EndRead(began, time);
-            Interlocked.Decrement(ref _inFlight);
+            EndRead(began);
         }
     }
+
+    internal void EndRead(long? began)
+    {
+        RequestMetrics.EndRead(began, time);
+        Interlocked.Decrement(ref _inFlight);
+    }
+
+    internal Failure NotServed() => HasEnded ? Splits.HasEnded() : Splits.Gone();
+
+    internal Failure NotConfirmed() =>
+        Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"partition {partition.Id} did not confirm the read before the deadline");
+
+    internal static Failure Rejection(ErrorCode error, string message) => Failures.NotExecuted(CodeOf(error), message);
 
     /// <summary>
     /// Returns a <c>NotExecuted</c> failure if the partition or the node is out of capacity; otherwise, null. Checked before proposing, because apply

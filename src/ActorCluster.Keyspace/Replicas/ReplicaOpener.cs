@@ -88,7 +88,7 @@ sealed class ReplicaOpener(PartitionHost.Services services)
             return new NoRoom(partition.Group); // nothing was acknowledged yet, so it can be retried
         }
 
-        return new PartitionReplica(partition, group, machine, options, services.Time, feed) { Router = services.Router };
+        return new PartitionReplica(partition, group, machine, options, services.Time, feed) { Router = services.Router, Cluster = services.State };
     }
 
     /// <summary>Signals that a split changed a partition's range.</summary>

@@ -13,13 +13,16 @@ sealed class WriteGate(TimeProvider time)
 
     public async ValueTask EnterAsync(CancellationToken ct)
     {
-        while (true)
-        {
-            Interlocked.Increment(ref _within);
-            if (_hold is not { } hold) return;
-            Leave();
-            await hold.Opened.Task.WaitAsync(ct).ConfigureAwait(false);
-        }
+        while (!TryEnter())
+            if (_hold is { } hold) await hold.Opened.Task.WaitAsync(ct).ConfigureAwait(false);
+    }
+
+    public bool TryEnter()
+    {
+        Interlocked.Increment(ref _within);
+        if (_hold is null) return true;
+        Leave();
+        return false;
     }
 
     public void Leave()

@@ -57,6 +57,14 @@ public interface IStateMachine
     Action? Prepare(Stream content, SnapshotFolders files) => null;
 }
 
+/// <summary>The result of applying an entry that holds several commands. Each counts as an entry toward the next snapshot.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public interface IBatchResult
+{
+    /// <summary>Gets the number of commands.</summary>
+    int Commands { get; }
+}
+
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StateMachineExtensions
 {

@@ -33,10 +33,10 @@ sealed class SnapshotGrowth(RaftOptions options, SnapshotMeta? newest, GroupId g
     public bool HasOutgrown(int times) =>
         Entries + _early >= (long)times * options.SnapshotEntries || _bytes >= times * Math.Max(options.SnapshotBytes, _written);
 
-    public void Add(Entry applied)
+    public void Add(Entry applied, int commands = 1)
     {
         _bytes += applied.Payload.Length;
-        Entries++;
+        Entries += commands;
     }
 
     /// <summary>Resets the counters when a snapshot covers all applied entries.</summary>

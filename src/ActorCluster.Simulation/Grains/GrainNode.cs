@@ -115,8 +115,13 @@ sealed class GrainNode : IDisposable
     public void Hear(MembershipSnapshot members) => _state.Update(members);
 
     /// <summary>Puts a replica into service.</summary>
-    public void Add(PartitionView partition, IReplicaGroup group, PartitionStateMachine machine) =>
-        _state.Add(new PartitionReplica(partition, group, machine, _options, _time, machine.Observer as KeyFeed) { Router = _keys }.Renewed());
+    public void Add(PartitionView partition, IReplicaGroup group, PartitionStateMachine machine) => _state.Add(
+        new PartitionReplica(partition, group, machine, _options, _time, machine.Observer as KeyFeed)
+        {
+            Router = _keys,
+            Cluster = _state,
+            IsSingleThreaded = true,
+        }.Renewed());
 
     /// <summary>Deletes the keys that have expired or whose lease has ended, as a leader does.</summary>
     public void ExpireKeys(GroupId group)

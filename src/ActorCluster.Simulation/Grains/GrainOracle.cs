@@ -41,6 +41,7 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
         if (turn.Progress is not null || turn.DeadLetter is not null) return true;
 
         coverage.Count("turn committed");
+        if (entry.Index > state.AppliedIndex + state.Place.Numbering.VersionOffset) coverage.Count("turn shared its entry");
         committed(turn);
         OneWriter(group, turn);
         if (command.Calls.Count > 1) coverage.Count("batch committed");

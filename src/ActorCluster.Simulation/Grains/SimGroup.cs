@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Batching;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Raft;
@@ -30,14 +31,16 @@ sealed class SimGroup(SimNode node, SimReplica replica, GrainSimulationOptions o
     {
         var ended = new TaskCompletionSource<ProposalResult>();
         var term = replica.Core.Term;
-        command = options.TamperCommand?.Invoke(command) ?? command;
+        if (options.TamperCommand is { } tamper)
+            command = SharedEntry.Of(SharedEntry.CommandsOf(command).ConvertAll(one => tamper(UnsafeByteOperations.UnsafeWrap(one))));
         if (!replica.TryPropose(command, (outcome, entry, result) => node.After(0, () => ended.TrySetResult(Result(outcome, entry, term, result)))))
             return Task.FromResult(Result(OperationOutcome.NotExecuted, null, term, null));
         node.After(0, replica.Pump);
         if (options.AcknowledgesBatchesEarly && PartitionCommand.Parser.ParseFrom(command).Calls.Count > 0)
         {
             var entry = new Entry { Index = replica.Core.LastIndex, Term = term };
-            return Task.FromResult(Result(OperationOutcome.Ok, entry, term, new CommandReply { Version = entry.Index }));
+            var version = entry.Index + ((CheckedMachine)replica.Machine).Inner.Place.Numbering.VersionOffset;
+            return Task.FromResult(Result(OperationOutcome.Ok, entry, term, new AppliedCommands(version, [new CommandReply { Version = version }])));
         }
 
         return Until(ended, ct);

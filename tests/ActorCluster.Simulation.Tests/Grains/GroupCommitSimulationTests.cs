@@ -35,7 +35,9 @@ public sealed class GroupCommitSimulationTests
     public void Batches_lose_and_repeat_nothing_when_leaders_are_lost_and_turns_fail(bool keepsStatesLive)
     {
         var coverage = Check(JournalFault.None, Seeds, LeadersLost with { Splits = 1, KeepsStatesLive = keepsStatesLive });
-        foreach (var seen in new[] { "batch committed", "batch with a failed or unchanged turn committed", "grain written by its next activation" })
+        string[] expected =
+            ["batch committed", "batch with a failed or unchanged turn committed", "grain written by its next activation", "turn shared its entry"];
+        foreach (var seen in expected)
             Assert.True(coverage.Counts.GetValueOrDefault(seen) > 0, $"never seen: {seen}");
     }
 

@@ -3,12 +3,12 @@ using ActorCluster.Protocol.Keyspace;
 namespace ActorCluster.Keyspace;
 
 /// <summary>
-/// Turns a partition's log indexes and generations into the versions and epochs that callers see. The two are equal until a restore or a forced
-/// recovery, which continue from a state whose later history is lost. The offsets then lift the numbers above those of that history.
+/// Turns a partition's log indexes and generations into the versions and epochs that callers see. A restore or a forced recovery continues from a
+/// state whose later history is lost, so it raises the offsets above that history. Commands that share an entry also raise the version offset.
 /// </summary>
 /// <param name="VersionOffset">The version of an entry is its log index plus this.</param>
 /// <param name="GenerationOffset">The generation of an epoch is the partition's generation plus this.</param>
-/// <param name="VersionFloor">The version of the entry that last raised the offsets, or 0.</param>
+/// <param name="VersionFloor">The version at which the last restore or forced recovery continued, or 0.</param>
 readonly record struct Numbering(ulong VersionOffset, uint GenerationOffset, ulong VersionFloor)
 {
     /// <summary>Returns the numbering from an entry on. The generation always rises, so that every grain gets a new activation.</summary>

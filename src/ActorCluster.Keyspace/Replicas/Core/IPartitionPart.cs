@@ -7,7 +7,7 @@ using Google.Protobuf;
 namespace ActorCluster.Keyspace;
 
 /// <summary>Where and when in the log a command is applied.</summary>
-/// <param name="Index">The version of what it writes: its log index, plus an offset after a restore or a forced recovery.</param>
+/// <param name="Index">The version of what it writes: a number that increases with every command of the partition.</param>
 /// <param name="Term">Its log term.</param>
 /// <param name="TimeMs">The partition's time, milliseconds since 1970: stamped by leaders, never falling.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Batching;
 using ActorCluster.Keyspace.Leases;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -13,7 +14,7 @@ namespace ActorCluster.Keyspace;
 
 /// <summary>
 /// The replicated state of one partition: sessions, keys and values, and the parts that other projects register. Apply is a pure function of the log,
-/// and the applied index is part of the state. Apply returns a <see cref="CommandReply"/> for a command and null for other entries.
+/// and the applied index is part of the state. Apply returns a <see cref="CommandReply"/> for a single command.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionStateMachine : IStateMachine, IDisposable
@@ -31,6 +32,9 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     long _recentBytes;
     ulong _nextDeadlineMs;
 
+    /// <summary>The position of the current command within a shared entry. It is 0 between entries.</summary>
+    uint _position;
+
     /// <param name="partition">The partition ID, used in human-readable messages.</param>
     /// <param name="parts">The registered parts, which must be the same on every replica.</param>
     public PartitionStateMachine(uint partition, params IReadOnlyList<IPartitionPart> parts)
@@ -44,8 +48,8 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
 
     public ulong AppliedIndex { get; private set; }
 
-    /// <summary>Gets the version of the last entry applied. Every number that leaves the cluster derives from it, and not from the index.</summary>
-    internal ulong Version => AppliedIndex + Place.Numbering.VersionOffset;
+    /// <summary>Gets the version of the last command applied. Every number that leaves the cluster derives from it, not from the index.</summary>
+    internal ulong Version => AppliedIndex + Place.Numbering.VersionOffset + _position;
 
     ApplyContext Context => new(Version, AppliedTerm, TimeMs) { VersionFloor = Place.Numbering.VersionFloor };
 
@@ -128,12 +132,22 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     /// </summary>
     public Action? PlaceChanged { get; set; }
 
+    /// <summary>Gets or sets a callback that runs after each command of a shared entry, for the checks of a simulation.</summary>
+    internal Action<ReadOnlyMemory<byte>, CommandReply>? SharedCommandApplied { get; set; }
+
     public T Part<T>() where T : class, IPartitionPart
     {
         foreach (var part in _parts)
             if (part is T match) return match;
         throw new InvalidOperationException($"no part of type {typeof(T).Name} is registered with partition {Partition}");
     }
+
+    /// <summary>Also returns a command's version if that is not its index, because the offset may change before the proposer resumes.</summary>
+    object? IStateMachine.Apply(Entry entry) => Apply(entry) switch
+    {
+        CommandReply reply when Version != AppliedIndex => new AppliedCommands(Version, [reply]),
+        var result => result,
+    };
 
     public object? Apply(Entry entry)
     {
@@ -144,10 +158,29 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         AppliedTerm = entry.Term;
         if (isRecovery && !Place.HasEnded && GroupConfig.Parser.ParseFrom(entry.Payload).RecoveredMs is > 0 and var recoveredMs)
             Raise(NumberFloors.Above(new NumberFloor { Version = Version, Generation = Place.EpochGeneration }, recoveredMs));
-        var reply = entry.Kind == EntryKind.Command ? Apply(PartitionCommand.Parser.ParseFrom(entry.Payload.Span)) : null;
+        if (entry.Kind == EntryKind.Command && SharedEntry.IsShared(entry.Payload)) return ApplyShared(SharedEntry.CommandsOf(entry.Payload));
+        var reply = entry.Kind == EntryKind.Command ? Apply(SharedEntry.Parse(entry.Payload.Memory)) : null;
         if (reply is not null) Measure();
         Observer?.Applied(Version);
         return reply;
+    }
+
+    /// <summary>Gives each command the result and the version that it would have in an entry of its own.</summary>
+    AppliedCommands ApplyShared(List<ReadOnlyMemory<byte>> commands)
+    {
+        var applied = new AppliedCommands(Version, new CommandReply[commands.Count]);
+        for (var i = 0; i < commands.Count; i++)
+        {
+            if (!Place.HasEnded) _position = (uint)i;
+            applied.Replies[i] = Apply(SharedEntry.Parse(commands[i]));
+            Observer?.Applied(Version);
+            SharedCommandApplied?.Invoke(commands[i], applied.Replies[i]);
+        }
+
+        _splits.Move(Place with { Numbering = Place.Numbering with { VersionOffset = Version - AppliedIndex } });
+        _position = 0;
+        Measure();
+        return applied;
     }
 
     /// <summary>Returns a key's current entry, or null if the key does not exist or has expired.</summary>
@@ -299,7 +332,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         _answered.Store(new AnsweredRequest
         {
             Id = _answered.FreeIdOf(id, command.Principal),
-            Index = AppliedIndex,
+            Index = Version,
             TimeMs = _answered.NowMs,
             RequestHash = command.RequestHash,
             Reply = reply,
