@@ -98,6 +98,9 @@ public sealed class GrainHost : IActor, IActivationHost
 
         internal DeadlineTokens Deadlines => Links.Deadlines;
 
+        /// <summary>Signals, by the clock of <see cref="NowMs"/>, that the deadlines of turns are near.</summary>
+        internal DeadlineTokens TurnDeadlines { get; } = new(Time);
+
         internal long NowMs => (long)Time.GetElapsedTime(_start).TotalMilliseconds;
 
         internal EffectsScope Effects { get; } = new(

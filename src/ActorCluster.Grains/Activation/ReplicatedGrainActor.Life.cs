@@ -41,11 +41,11 @@ sealed partial class ReplicatedGrainActor
             context.Send(host, new GrainHost.Ended(activation, GrainEventKind.Deactivated, "it stopped"));
         }
 
-        if (_lastCommit is { } call) Reply(call, await call.Report!);
+        if (_lastCommit is { } call) Reply(call, await call.Execution!.WaitAsync());
         if (_lastBatch is { } batch)
         {
             _lastBatch = null;
-            await batch.Report!;
+            await batch.Execution!.WaitAsync();
             foreach (var (member, result) in batch.End(Commits.Conclude(batch).Answer.Reply.Failure)) Reply(member, CallResponse.Of(result), result);
         }
 
@@ -160,12 +160,12 @@ sealed partial class ReplicatedGrainActor
         turns.Grain.Timers.Stop();
         var batch = _groupCommit?.Current;
         var writer = batch is null ? _order.Writer : null;
-        if (batch?.TryDiscard() == false && !batch.Report!.IsFaulted) _lastBatch = batch;
+        if (batch?.TryDiscard() == false && !batch.Execution!.IsFaulted) _lastBatch = batch;
         foreach (var call in _order.EndAll().Cast<GrainTurnCall>())
         {
             if (_lastBatch is not null && call.Tentative is not null) continue;
-            if (!call.TryDrop(failure) && call.TryMove(CallPhase.Running, CallPhase.Abandoned)) (_outliving ??= []).Add(call.Result);
-            if (call == writer && call.Phase == CallPhase.Returned && !call.Report!.IsFaulted) _lastCommit = call;
+            if (!call.TryDrop(failure) && call.TryMove(CallPhase.Running, CallPhase.Abandoned)) (_outliving ??= []).Add(call.WaitForResultAsync());
+            if (call == writer && call.Phase == CallPhase.Returned && !call.Execution!.IsFaulted) _lastCommit = call;
             // A call that ran within the last turn takes effect if that turn commits.
             else if (call.Outermost == _lastCommit && _lastCommit is not null)
                 call.Abort(CallResponse.Of(failure).AfterPossibleWrites().Reply.Failure);

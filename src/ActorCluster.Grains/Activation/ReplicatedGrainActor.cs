@@ -40,12 +40,6 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     /// <summary>Ends the activation if it is still idle by then.</summary>
     internal sealed record Passivate(long IdleMs, string Reason);
 
-    /// <summary>The report of a call or a batch is complete.</summary>
-    sealed record Reported(object Subject, IRootContext Root, PID Activation) : IIgnoreDeadLetterLogging
-    {
-        public void Send() => Root.Send(Activation, this);
-    }
-
     sealed record Late(GrainTurnCall Call, Lateness Lateness);
 
     /// <summary>Checks whether a work item that kept a call from starting still runs.</summary>
@@ -61,9 +55,9 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
             case CheckedCall call:
                 Take(context, call.Call);
                 break;
-            case Reported when _ended:
+            case TurnExecution when _ended:
                 break;
-            case Reported reported:
+            case TurnExecution reported:
                 ReleaseMessage(context);
                 if (reported.Subject is GrainBatch batch) Conclude(context, batch);
                 else Conclude(context, (GrainTurnCall)reported.Subject);
@@ -205,7 +199,8 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     void Begin(IContext context, GrainTurnCall call)
     {
         _order.Begin(call, NewTurn(context, call, null));
-        NotifyAfter(context, call.Report = Commits.ExecuteAsync(_context, call), call);
+        call.Execution = NewExecution(context, call);
+        Commits.Start(_context, call);
     }
 
     /// <summary>Starts the waiting calls as a batch, if they qualify.</summary>
@@ -214,23 +209,17 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
         if (_order.Waiting < 2 || log is not LocalGrainLog || !shared.Kinds.OptionsOf(activation.Kind).GroupCommit) return false;
         if ((_groupCommit ??= new GroupCommit(activation, turns, _order, shared)).TryBegin() is not { } batch) return false;
         foreach (var call in batch.Calls) call.Begin(NewTurn(context, call, null), null);
-        NotifyAfter(context, batch.Report = Commits.ExecuteAsync(_context, batch), batch);
+        batch.Execution = NewExecution(context, batch);
+        batch.Execution.FinishAfter(Commits.ExecuteAsync(_context, batch));
         return true;
     }
 
-    /// <summary>
-    /// Sends <see cref="Reported"/> to this actor when a report is complete. <c>ReenterAfter</c> would allocate more for each turn, and would leave
-    /// a cancellation source and other bookkeeping in the context of every idle activation.
-    /// </summary>
-    void NotifyAfter(IContext context, Task report, object subject)
+    /// <remarks><c>ReenterAfter</c> needs a task, and would leave a cancellation source in the context of every idle activation.</remarks>
+    TurnExecution NewExecution(IContext context, object subject)
     {
-        shared.Awaiting?.Invoke(report);
-        _ = report.ContinueWith(
-            static (_, reported) => ((Reported)reported!).Send(),
-            new Reported(subject, context.System.Root, context.Self),
-            CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
+        var execution = new TurnExecution(subject, Commits, context.System.Root, context.Self);
+        shared.Awaiting?.Invoke(execution.WaitAsync());
+        return execution;
     }
 
     /// <summary>Starts a call for which a running turn waits, as a part of that turn.</summary>
@@ -238,7 +227,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     {
         _order.Begin(call, NewTurn(context, call, outermost), outermost);
         TurnRunner.Post(_context, turns, call);
-        context.ReenterAfter(call.Result, async ended =>
+        context.ReenterAfter(call.WaitForResultAsync(), async ended =>
         {
             var result = await ended;
             LogError(call, result);
@@ -263,7 +252,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     /// <summary>Replies to a call whose report is complete, and starts the calls that waited for it.</summary>
     void Conclude(IContext context, GrainTurnCall call)
     {
-        var report = call.Report!.GetAwaiter().GetResult();
+        var report = call.Execution!.Report;
         if (call.Handler.IsReadOnly && report.GrainVersionRead?.Version > turns.Version && _order.MayBeCommitting)
         {
             (_unconfirmed ??= []).Add(call);

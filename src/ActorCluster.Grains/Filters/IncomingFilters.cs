@@ -14,7 +14,7 @@ sealed class IncomingFilters(string kind, IReadOnlyList<IIncomingGrainFilter> fi
         },
     };
 
-    async Task<object?> InvokeAsync(GrainRequest request, GrainHandler handler, object argument, CancellationToken deadline)
+    async ValueTask<object?> InvokeAsync(GrainRequest request, GrainHandler handler, object argument, CancellationToken deadline)
     {
         var call = new IncomingGrainCall(Turn.Current!, request);
         object? reply = null;

@@ -1,3 +1,5 @@
+using ActorCluster.Links;
+
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>How late a call is.</summary>
@@ -11,14 +13,19 @@ enum Lateness
 }
 
 /// <summary>The deadline of a call that has its turn, with the tokens that its handler sees. It is safe to use from any thread.</summary>
+/// <remarks>Almost every call ends long before its deadline, so a call gets its own timer only shortly before that.</remarks>
 sealed class CallDeadline
 {
+    /// <summary>The time before the deadline at which the shared token is due. It may fire one slice late.</summary>
+    const int LeadMs = 2 * DeadlineTokens.GranularityMs;
+
     readonly GrainHost.Shared _shared;
     readonly Action<Lateness> _report;
     readonly CancellationTokenSource _signal = new();
     readonly CancellationTokenSource _expired = new();
-    readonly ITimer _timer;
+    readonly CancellationTokenRegistration _approach;
     readonly long _latestMs;
+    ITimer? _timer;
     long _expiresMs;
     bool _hasExpired;
     bool _isStopped;
@@ -31,8 +38,14 @@ sealed class CallDeadline
         var nowMs = shared.NowMs;
         (_shared, _report, _expiresMs) = (shared, report, expiresMs);
         _latestMs = nowMs + (long)CallTimeouts.Longest.TotalMilliseconds;
-        lock (this)
-            _timer = shared.Time.CreateTimer(static self => ((CallDeadline)self!).Check(), this, Until(expiresMs, nowMs), Timeout.InfiniteTimeSpan);
+        if (expiresMs - nowMs > LeadMs)
+        {
+            _approach = shared.TurnDeadlines.After(Until(expiresMs - LeadMs, nowMs))
+                .UnsafeRegister(static self => ((CallDeadline)self!).Approach(), this);
+            return;
+        }
+
+        lock (this) CheckAfter(Until(expiresMs, nowMs));
     }
 
     /// <summary>Becomes <see cref="Turn.Deadline"/>.</summary>
@@ -59,7 +72,7 @@ sealed class CallDeadline
         {
             if (_isStopped) return;
             IsCanceled = true;
-            if (!_hasExpired && expiresMs < _expiresMs) _timer.Change(Until(_expiresMs = expiresMs, _shared.NowMs), Timeout.InfiniteTimeSpan);
+            if (!_hasExpired && expiresMs < _expiresMs) CheckAfter(Until(_expiresMs = expiresMs, _shared.NowMs));
         }
 
         _shared.Background(() => Trigger(_signal));
@@ -77,8 +90,22 @@ sealed class CallDeadline
         lock (this)
         {
             _isStopped = true;
-            _timer.Dispose();
+            _approach.Unregister();
+            _timer?.Dispose();
         }
+    }
+
+    void CheckAfter(TimeSpan delay)
+    {
+        if (_timer is null) _timer = _shared.Time.CreateTimer(static self => ((CallDeadline)self!).Check(), this, delay, Timeout.InfiniteTimeSpan);
+        else _timer.Change(delay, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Only starts the timer, because a handler's cancellation callback must not delay the other calls that share the token.</summary>
+    void Approach()
+    {
+        lock (this)
+            if (!_isStopped && _timer is null) CheckAfter(TimeSpan.FromMilliseconds(Math.Max(0, _expiresMs - _shared.NowMs)));
     }
 
     void Check()
@@ -89,12 +116,12 @@ sealed class CallDeadline
             if (_isStopped) return;
             if (!_hasExpired && _shared.NowMs is var nowMs && nowMs < _expiresMs)
             {
-                _timer.Change(Until(_expiresMs, nowMs), Timeout.InfiniteTimeSpan);
+                CheckAfter(Until(_expiresMs, nowMs));
                 return;
             }
 
             lateness = _hasExpired ? Lateness.Overdue : Lateness.Expired;
-            if (!_hasExpired) _timer.Change(_shared.Options.HandlerGrace, Timeout.InfiniteTimeSpan);
+            if (!_hasExpired) CheckAfter(_shared.Options.HandlerGrace);
             _hasExpired = true;
         }
 

@@ -36,8 +36,8 @@ sealed class GrainBatch(IReadOnlyList<GrainTurnCall> calls, GrainTurns turns, Gr
     /// <summary>Completes with its turns, or with null if it was discarded. The task completes without a synchronization context.</summary>
     public Task<TurnBatch?> Result => _result.Task;
 
-    /// <summary>Completes when the batch has been committed or confirmed.</summary>
-    public Task<TurnReport>? Report { get; set; }
+    /// <summary>Reports when the batch has been committed or confirmed.</summary>
+    public TurnExecution? Execution { get; set; }
 
     /// <summary>The hold on the requests of its turns. The actor and the context may both be the first to need it.</summary>
     RequestHold Hold => LazyInitializer.EnsureInitialized(ref field, () => new RequestHold(WatchForBlocking, shared.Background));
@@ -80,7 +80,7 @@ sealed class GrainBatch(IReadOnlyList<GrainTurnCall> calls, GrainTurns turns, Gr
         var results = new List<(GrainTurnCall, TurnResult)>(calls.Count);
         foreach (var call in calls)
         {
-            if (call.Phase == CallPhase.Dropped) results.Add((call, call.Result.GetAwaiter().GetResult()));
+            if (call.Phase == CallPhase.Dropped) results.Add((call, call.WaitForResultAsync().GetAwaiter().GetResult()));
             else if (call.HasStarted) results.Add((call, failure is null ? call.Tentative! : TurnResult.Of(failure.Clone())));
         }
 

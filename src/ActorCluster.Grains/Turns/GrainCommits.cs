@@ -43,28 +43,50 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
     /// Runs an outermost call and commits or confirms its turn, outside the mailbox. The version that it builds on cannot change meanwhile,
     /// because only the conclusion of the one writing turn changes it.
     /// </summary>
-    public async Task<TurnReport> ExecuteAsync(ActivationContext context, GrainTurnCall call)
+    public void Start(ActivationContext context, GrainTurnCall call)
     {
-        var request = call.Request;
-        if (call.Handler is { Run: null, IsReadOnly: false } && request.Call is { Repeated: true, Session: not null })
-        {
-            // What the handler does outside the cluster must not happen again when an earlier attempt has committed.
-            var earlier = ReportOf(null, await ReadVersionAsync(request));
-            if (earlier.Failure is not null || earlier.GrainVersionRead?.Stored is not null) return earlier;
-        }
-
-        TurnRunner.Post(context, turns, call);
-        var turn = await call.Result;
-        if (call.Phase != CallPhase.Returned) return new TurnReport(turn);
-        if (call.Trace is not null) Activity.Current = call.Trace;
-        if (!turn.ChangesSomething) return call.IsAwaited ? ReportOf(turn, await ReadVersionAsync(request)) : new TurnReport(turn);
-        var entry = EntryOf(turn);
-        using var activity = GrainTracing.Commit();
-        return ReportOf(turn, await log.CommitAsync(entry, request.Session, request.Hash, Deadline));
+        if (call.Handler is { Run: null, IsReadOnly: false } && call.Request.Call is { Repeated: true, Session: not null })
+            call.Execution!.FinishAfter(RunUnlessCommittedAsync(context, call));
+        else Run(context, call);
     }
 
+    /// <summary>Commits or confirms the turn of an outermost call whose handler has ended.</summary>
+    public void CommitOrConfirm(GrainTurnCall call, TurnExecution execution)
+    {
+        var (request, turn) = (call.Request, call.Result);
+        if (call.Trace is not null) Activity.Current = call.Trace;
+        if (call.Phase != CallPhase.Returned || !(turn.ChangesSomething || call.IsAwaited)) execution.Finish(new TurnReport(turn));
+        else if (!turn.ChangesSomething) execution.FinishAfter(ReadVersionAsync(request), turn, ReportOf);
+        else if (call.Trace is not null) execution.FinishAfter(CommitTracedAsync(request, turn));
+        else execution.FinishAfter(CommitAsync(request, turn), turn, ReportOf);
+    }
+
+    void Run(ActivationContext context, GrainTurnCall call)
+    {
+        call.ContinueAfterHandler();
+        TurnRunner.Post(context, turns, call);
+    }
+
+    /// <summary>What the handler does outside the cluster must not happen again when an earlier attempt has committed.</summary>
+    async Task<TurnReport?> RunUnlessCommittedAsync(ActivationContext context, GrainTurnCall call)
+    {
+        var earlier = ReportOf(null, await ReadVersionAsync(call.Request));
+        if (earlier.Failure is not null || earlier.GrainVersionRead?.Stored is not null) return earlier;
+        Run(context, call);
+        return null;
+    }
+
+    async Task<TurnReport?> CommitTracedAsync(GrainRequest request, TurnResult turn)
+    {
+        using var activity = GrainTracing.Commit();
+        return ReportOf(turn, await CommitAsync(request, turn));
+    }
+
+    ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(GrainRequest request, TurnResult turn) =>
+        log.CommitAsync(EntryOf(turn), request.Session, request.Hash, Deadline);
+
     /// <summary>Runs a batch and commits or confirms it, outside the mailbox. Only an activation on its partition's leader runs batches.</summary>
-    public async Task<TurnReport> ExecuteAsync(ActivationContext context, GrainBatch running)
+    public async Task<TurnReport?> ExecuteAsync(ActivationContext context, GrainBatch running)
     {
         context.Post(static running => ((GrainBatch)running!).Run(), running);
         if (await running.Result is not { } batch) return new TurnReport(null) { Failure = BatchLost("it was discarded") };
@@ -96,7 +118,7 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
     /// <summary>Applies the report of a batch to the activation. Any failure ends the activation, and its callers retry at the next one.</summary>
     public TurnOutcome Conclude(GrainBatch batch)
     {
-        var outcome = Conclude(batch.Report!.GetAwaiter().GetResult(), batch.Seen);
+        var outcome = Conclude(batch.Execution!.Report, batch.Seen);
         if (outcome is not { Ends: null, Answer.Reply.Failure: { } rejection }) return outcome;
         shared.BatchExclusions.Pause(activation, shared.NowMs);
         return Failed(BatchLost(rejection.Message));

@@ -31,7 +31,11 @@ enum CallPhase
 sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarget? asker, long nowMs, TimeSpan patience)
     : AcceptedCall(request, handler)
 {
-    readonly TaskCompletionSource<TurnResult> _result = new();
+    LazyTask<TurnResult> _result;
+
+    /// <summary>Counts <see cref="Complete"/> and <see cref="ContinueAfterHandler"/>. The later of the two continues the execution.</summary>
+    int _arrivals;
+
     long _expiresMs = nowMs + (long)patience.TotalMilliseconds;
     List<ReplyTarget>? _retries;
     CallResponse? _answer;
@@ -55,11 +59,11 @@ sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarg
     /// <summary>The call's deadline, or null while the call waits for its turn.</summary>
     public CallDeadline? Deadline { get; private set; }
 
-    /// <summary>The result of the call's handler. The task completes without a synchronization context.</summary>
-    public Task<TurnResult> Result => _result.Task;
+    /// <summary>The result of the call's handler, once it has one.</summary>
+    public TurnResult Result => _result.Value;
 
-    /// <summary>For an outermost call, a task that completes when its turn has been committed or confirmed.</summary>
-    public Task<TurnReport>? Report { get; set; }
+    /// <summary>For an outermost call, reports when its turn has been committed or confirmed.</summary>
+    public TurnExecution? Execution { get; set; }
 
     /// <summary>For an outermost call, the number of handlers in its turn that are still running. Only the activation's context uses it.</summary>
     public int RunningHandlers { get; set; }
@@ -87,12 +91,26 @@ sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarg
         Deadline = null;
     }
 
-    /// <summary>Starts the timer of its deadline.</summary>
+    /// <summary>Starts to watch its deadline.</summary>
     public CallDeadline StartDeadline(GrainHost.Shared shared, Action<Lateness> report) =>
         Deadline = new CallDeadline(shared, IsAwaited ? _expiresMs : shared.NowMs + (long)patience.TotalMilliseconds, report);
 
-    /// <summary>Completes <see cref="Result"/>.</summary>
-    public void Complete(TurnResult? result, Exception? brokenInvariant = null) => _result.CompleteWithoutContext(result!, brokenInvariant);
+    /// <summary>Waits for <see cref="Result"/>. The task completes without a synchronization context.</summary>
+    public Task<TurnResult> WaitForResultAsync() => _result.AsTask();
+
+    /// <summary>Sets <see cref="Result"/>. This is safe from any thread.</summary>
+    public void Complete(TurnResult? result, Exception? brokenInvariant = null)
+    {
+        if (_result.TrySet(result, brokenInvariant)) Arrive();
+    }
+
+    /// <summary>Has <see cref="Execution"/> continue as soon as the call has a result. This is safe from any thread.</summary>
+    public void ContinueAfterHandler() => Arrive();
+
+    void Arrive()
+    {
+        if (Interlocked.Increment(ref _arrivals) == 2) Execution!.HandlerEnded(this);
+    }
 
     /// <summary>Keeps its handler from starting. This is safe from any thread.</summary>
     /// <returns>False when the handler has started already.</returns>

@@ -4,7 +4,7 @@ namespace ActorCluster.Grains.Actors;
 static class InterfaceCall
 {
     /// <summary>Returns a handler that calls the grain of the current turn, and records in the reply whether the caller discards it.</summary>
-    public static Func<object, CancellationToken, Task<object?>> For<TInterface, TMessage, TReply>(
+    public static Func<object, CancellationToken, ValueTask<object?>> For<TInterface, TMessage, TReply>(
         Func<TInterface, TMessage, CancellationToken, Task<TReply>> call)
         where TInterface : class => async (argument, deadline) =>
     {

@@ -13,14 +13,14 @@ static class Waiting
 {
     static readonly ConcurrentDictionary<System.Type, PropertyInfo?> Results = new();
 
-    public static Func<object, CancellationToken, Task<object?>> For<TMessage, TReply>(Func<TMessage, CancellationToken, Task<TReply>> handle) =>
-        async (message, deadline) => await handle((TMessage)message, deadline);
+    public static Func<object, CancellationToken, ValueTask<object?>> For<TMessage, TReply>(
+        Func<TMessage, CancellationToken, Task<TReply>> handle) => async (message, deadline) => await handle((TMessage)message, deadline);
 
     /// <summary>
     /// Adapts a handler whose reply is <see cref="Empty"/> unless its task's result is a message. That case exists because a method that returns such
     /// a task also matches a delegate that returns a plain task.
     /// </summary>
-    public static Func<object, CancellationToken, Task<object?>> ForTask<TMessage>(Func<TMessage, CancellationToken, Task> handle) =>
+    public static Func<object, CancellationToken, ValueTask<object?>> ForTask<TMessage>(Func<TMessage, CancellationToken, Task> handle) =>
         async (message, deadline) =>
     {
         var task = handle((TMessage)message, deadline);
@@ -35,7 +35,7 @@ static class Waiting
     }
 
     /// <summary>Adapts a handler that all grains of a class share. The handler receives the grain of the current turn.</summary>
-    public static Func<object, CancellationToken, Task<object?>> For<TGrain, TMessage, TReply>(
+    public static Func<object, CancellationToken, ValueTask<object?>> For<TGrain, TMessage, TReply>(
         Func<TGrain, TMessage, CancellationToken, Task<TReply>> handle)
         where TGrain : ReplicatedGrain => async (message, deadline) => await handle((TGrain)Turn.Current!.Work.Grain, (TMessage)message, deadline);
 }

@@ -16,7 +16,7 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     public Func<object, object?>? Run { get; init; }
 
     /// <summary>The asynchronous handler.</summary>
-    public Func<object, CancellationToken, Task<object?>>? RunAsync { get; init; }
+    public Func<object, CancellationToken, ValueTask<object?>>? RunAsync { get; init; }
 
     /// <summary>Whether <see cref="RunAsync"/> is known to return only completed tasks.</summary>
     public bool NeverAwaits { get; init; }
