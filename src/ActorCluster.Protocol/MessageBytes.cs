@@ -14,4 +14,17 @@ static class MessageBytes
         message.WriteTo(bytes.AsSpan());
         return UnsafeByteOperations.UnsafeWrap(bytes);
     }
+
+    /// <summary>Parses a message except for one length-delimited field, whose bytes it returns without copying them.</summary>
+    /// <returns>Whether the message has that field.</returns>
+    public static bool TryParseWithout<T>(
+        this MessageParser<T> parser, ReadOnlyMemory<byte> bytes, int field, out T message, out ReadOnlyMemory<byte> value) where T : IMessage<T>
+    {
+        var span = bytes.Span;
+        var fields = new WireFields(span);
+        var hasField = fields.MoveTo(field);
+        (message, value) = hasField ? (parser.ParseFrom(span[..fields.Start]), bytes[fields.Value]) : (parser.ParseFrom(span), default);
+        if (hasField && span[fields.Value.End..] is { IsEmpty: false } rest) message.MergeFrom(rest);
+        return hasField;
+    }
 }

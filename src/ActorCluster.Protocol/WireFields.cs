@@ -39,6 +39,14 @@ ref struct WireFields(ReadOnlySpan<byte> message)
         return true;
     }
 
+    /// <summary>Moves to the next length-delimited field with a number.</summary>
+    public bool MoveTo(int number)
+    {
+        while (MoveNext())
+            if (Number == number && Type == WireType.LengthDelimited) return true;
+        return false;
+    }
+
     ulong? ReadVarint()
     {
         var value = 0UL;

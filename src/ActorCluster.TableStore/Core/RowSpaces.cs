@@ -196,15 +196,6 @@ readonly record struct StoredItem(ulong Version, ByteString Bytes)
     public static StoredItem Of(ByteString row) =>
         new(BinaryPrimitives.ReadUInt64BigEndian(row.Span), UnsafeByteOperations.UnsafeWrap(row.Memory[8..]));
 
-    /// <summary>Serializes an item's row in a single pass.</summary>
-    public static ByteString RowOf(ulong version, Item item)
-    {
-        var row = new byte[8 + item.CalculateSize()];
-        BinaryPrimitives.WriteUInt64BigEndian(row, version);
-        item.WriteTo(row.AsSpan(8));
-        return UnsafeByteOperations.UnsafeWrap(row);
-    }
-
     public ByteString ToRow()
     {
         var row = new byte[8 + Bytes.Length];

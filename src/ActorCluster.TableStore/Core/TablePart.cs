@@ -53,7 +53,7 @@ public sealed class TablePart : IPartitionPart
 
     public CommandReply Apply(ByteString payload, in ApplyContext context)
     {
-        var command = TableCommand.Parser.ParseFrom(payload.Span);
+        var command = WriteCommand.Parse(payload, _tables, out var puts);
         // A drop succeeds even if the table is unknown or has another version.
         if (command.CommandCase != TableCommand.CommandOneofCase.Drop && Check(command.Table, TablesOf(command.Prepare)) is { } wrong)
             return new CommandReply { Failure = wrong };
@@ -61,7 +61,7 @@ public sealed class TablePart : IPartitionPart
             return new CommandReply { Failure = elsewhere };
         var reply = command.CommandCase switch
         {
-            TableCommand.CommandOneofCase.Write => Write(_tables.Find(command.Table!.Id)!, command.Write, context),
+            TableCommand.CommandOneofCase.Write => Write(_tables.Find(command.Table!.Id)!, command.Write, puts, context),
             TableCommand.CommandOneofCase.Define => Define(command, context),
             TableCommand.CommandOneofCase.Drop => Drop(command.Table!.Id),
             TableCommand.CommandOneofCase.Chores => new TableReply
@@ -160,8 +160,8 @@ public sealed class TablePart : IPartitionPart
 
     TableDefinition[] Find(IEnumerable<TableRef> tables) => [.. tables.Select(t => _tables.Find(t.Id)!)];
 
-    TableReply Write(TableDefinition table, WriteItems request, in ApplyContext context) =>
-        Write([.. request.Writes.Select(w => (table, w))], null, context);
+    TableReply Write(TableDefinition table, WriteItems request, List<SizedItem>? puts, in ApplyContext context) =>
+        Write([.. request.Writes.Select(w => (table, w))], null, context, puts);
 
     TableReply Prepare(TableCommand command, in ApplyContext context)
     {
@@ -171,10 +171,11 @@ public sealed class TablePart : IPartitionPart
         return reply;
     }
 
-    TableReply Write(IReadOnlyList<(TableDefinition Table, ItemWrite Write)> writes, TransactionId? transaction, in ApplyContext context)
+    TableReply Write(
+        IReadOnlyList<(TableDefinition, ItemWrite)> writes, TransactionId? transaction, in ApplyContext context, List<SizedItem>? puts = null)
     {
         var items = new EntryRows(_rows, _tables, context);
-        var written = new ItemWriter(_rows, _locks, items).Write(writes, transaction);
+        var written = new ItemWriter(_rows, _locks, items).Write(writes, transaction, puts);
         Complete(items);
         return new TableReply { Written = written };
     }

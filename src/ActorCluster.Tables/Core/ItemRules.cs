@@ -34,9 +34,16 @@ public static class ItemRules
     /// <inheritdoc cref="CheckSize(Item, bool)"/>
     public static string? CheckSize(Item item, int size, bool isUpdate)
     {
-        for (var i = 0; i < item.Values.Count; i++)
-            if (AttributeValues.DepthOf(item.Values[i]) > MaxDepth) return TooDeep;
-        if (size <= MaxStoredBytes / MostGrowth || (size <= MaxItemBytes && item.CalculateSize() <= MaxStoredBytes)) return null;
+        var depth = 0;
+        for (var i = 0; i < item.Values.Count; i++) depth = Math.Max(depth, AttributeValues.DepthOf(item.Values[i]));
+        return CheckSize(size, depth, size <= MaxStoredBytes / MostGrowth ? 0 : item.CalculateSize(), isUpdate);
+    }
+
+    /// <summary>Checks an item's counted size, its nesting depth and the length of its serialized form.</summary>
+    public static string? CheckSize(int size, int depth, int storedBytes, bool isUpdate)
+    {
+        if (depth > MaxDepth) return TooDeep;
+        if (size <= MaxStoredBytes / MostGrowth || (size <= MaxItemBytes && storedBytes <= MaxStoredBytes)) return null;
         return isUpdate ? UpdateTooLarge : "Item size has exceeded the maximum allowed size";
     }
 

@@ -40,17 +40,9 @@ static class SharedEntry
     /// <summary>Parses a command. The payload for a part refers to the given bytes, so only the part reads it.</summary>
     public static PartitionCommand Parse(ReadOnlyMemory<byte> bytes)
     {
-        var span = bytes.Span;
-        for (var fields = new WireFields(span); fields.MoveNext();)
-        {
-            if (fields.Number != PartitionCommand.PartFieldNumber) continue;
-            var command = PartitionCommand.Parser.ParseFrom(span[..fields.Start]);
-            command.Part = PartOf(bytes[fields.Value]);
-            if (span[fields.Value.End..] is { IsEmpty: false } rest) command.MergeFrom(rest);
-            return command;
-        }
-
-        return PartitionCommand.Parser.ParseFrom(span);
+        if (PartitionCommand.Parser.TryParseWithout(bytes, PartitionCommand.PartFieldNumber, out var command, out var part))
+            command.Part = PartOf(part);
+        return command;
     }
 
     static PartCommand PartOf(ReadOnlyMemory<byte> bytes)

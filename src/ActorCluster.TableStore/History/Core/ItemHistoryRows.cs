@@ -21,19 +21,19 @@ static class ItemHistoryRows
     /// <param name="counts">The table's counts.</param>
     /// <param name="table">The table, which must keep a history.</param>
     /// <param name="place">The item's row key.</param>
-    /// <param name="before">The previous item, or null if it did not exist.</param>
-    /// <param name="after">The new item, or null if it is deleted.</param>
+    /// <param name="before">The previous item, which is missing if it did not exist.</param>
+    /// <param name="after">The new item, which is missing if it is deleted.</param>
     /// <param name="timeMs">The time of the change: its transaction's commit time, or the history clock.</param>
     /// <param name="position">The position of the change in the log.</param>
     public static void Keep(
-        OldestRows rows, CountRow counts, TableDefinition table, byte[] place, Item? before, Item? after, ulong timeMs, ulong position)
+        OldestRows rows, CountRow counts, TableDefinition table, byte[] place, SizedItem before, SizedItem after, ulong timeMs, ulong position)
     {
         if (timeMs < counts.HistoryTrimmedMs) return; // The transaction was resolved after its part of the history had been removed.
         var record = new StreamRecord
         {
             TimeMs = timeMs,
-            Key = (after ?? before)!.Only(TableKeys.NamesOf(table)),
-            Old = before?.ToByteString() ?? ByteString.Empty,
+            Key = (after.Indexed ?? before.Indexed)!.Only(TableKeys.NamesOf(table)),
+            Old = before.Bytes,
         };
         var row = record.ToByteString();
         rows.Add(RowSpaces.Past(table.Id, table.History.SinceMs, timeMs, place, position), row);

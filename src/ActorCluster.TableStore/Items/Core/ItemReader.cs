@@ -3,7 +3,6 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Expressions;
 using ActorCluster.Tables.Keys;
-using ActorCluster.Tables.Values;
 using ActorCluster.TableStore.Transactions;
 using Google.Protobuf;
 
@@ -49,9 +48,8 @@ sealed class ItemReader(IRowReader rows, ItemLocks locks, Func<int, Failure?>? a
         var stored = StoredItem.Of(row);
         (read.Found, read.Version) = (true, stored.Version);
         if (onlyVersion) return read;
-        var item = stored.Item;
-        read.Size = (uint)AttributeValues.SizeOf(item);
-        read.Item = projection.Count == 0 ? stored.Bytes : item.Project(projection).ToByteString();
+        read.Size = (uint)ItemBytes.Measure(stored.Bytes.Span).Size;
+        read.Item = projection.Count == 0 ? stored.Bytes : stored.Item.Project(projection).ToByteString();
         return read;
     }
 }

@@ -30,14 +30,15 @@ sealed class ItemRows(IRowStore rows, DefinedTables tables, TableDefinition tabl
         Change(place, new SizedItem(before), new SizedItem(after), expiryKey: null, commitMs);
 
     /// <inheritdoc cref="Change(byte[], Item?, Item?, ulong)"/>
-    public void Change(byte[] place, SizedItem was, SizedItem will) => Change(place, was, will, expiryKey: null, commitMs: 0);
+    public void Change(byte[] place, SizedItem was, SizedItem will, ulong commitMs = 0) => Change(place, was, will, expiryKey: null, commitMs);
 
-    /// <summary>Removes an item that has expired, given the key of its row in the expiry index.</summary>
-    public void Expire(byte[] place, Item? item, byte[] expiryKey) => Change(place, new SizedItem(item), default, expiryKey, commitMs: 0);
+    /// <summary>Removes an item that has expired, given its row and the key of its row in the expiry index.</summary>
+    public void Expire(byte[] place, ByteString? row, byte[] expiryKey) =>
+        Change(place, row is null ? default : new SizedItem(table, StoredItem.Of(row).Bytes), default, expiryKey, commitMs: 0);
 
     void Change(byte[] place, SizedItem was, SizedItem will, byte[]? expiryKey, ulong commitMs)
     {
-        var (before, after) = (was.Item, will.Item);
+        var (before, after) = (was.Indexed, will.Indexed);
         if (ReferenceEquals(before, after)) return; // a condition check, or a delete of a missing item
         var key = RowSpaces.Item(table.Id, place);
         if (after is null)
@@ -47,21 +48,21 @@ sealed class ItemRows(IRowStore rows, DefinedTables tables, TableDefinition tabl
         }
         else
         {
-            rows.Set(key, StoredItem.RowOf(_context.Index, after));
+            rows.Set(key, new StoredItem(_context.Index, will.Bytes).ToRow());
         }
 
         _counts.Add(0, (after is null ? 0 : 1) - (before is null ? 0 : 1), will.Size - was.Size);
         foreach (var index in table.Indexes) Move(index, place, was, will);
         if (expiryKey is not null && tables.IsBuiltAt(table.Id, table.Expiry.Id, place)) rows.Remove(expiryKey);
         else if (table.Expiry is { } expiry) Move(expiry, place, was, will);
-        if ((table.Stream is null && table.History is null) || Equals(before, after)) return;
+        if ((table.Stream is null && table.History is null) || was.HasSameContent(will)) return;
         var position = ChangeLog.FirstPositionOf(_context.Index) + _changes++;
-        if (table.Stream is { } stream) Record(stream, before, after, hasExpired: expiryKey is not null, position);
+        if (table.Stream is { } stream) Record(stream, was, will, hasExpired: expiryKey is not null, position);
         if (table.History is not { } history) return;
         var timeMs = commitMs > 0 ? commitMs : HistoryClock.NowMs(rows, _context.TimeMs);
         // The count cannot show whether there was history before, because it is not exact after a split.
         EarliestMs = Math.Min(EarliestMs, ItemHistoryRows.EndOf(timeMs, history));
-        ItemHistoryRows.Keep(tables.Oldest, _counts, table, place, before, after, timeMs, position);
+        ItemHistoryRows.Keep(tables.Oldest, _counts, table, place, was, will, timeMs, position);
     }
 
     /// <summary>Adds an existing item to an index that is being built.</summary>
@@ -73,8 +74,8 @@ sealed class ItemRows(IRowStore rows, DefinedTables tables, TableDefinition tabl
     void Move(TableIndex index, byte[] place, SizedItem before, SizedItem after, bool isBuilding = false)
     {
         if (!isBuilding && !tables.IsBuiltAt(table.Id, index.Id, place)) return;
-        var from = before.Item is null ? null : TableKeys.PlaceOf(table, index, before.Item, place);
-        var to = after.Item is null ? null : TableKeys.PlaceOf(table, index, after.Item, place);
+        var from = before.Indexed is null ? null : TableKeys.PlaceOf(table, index, before.Indexed, place);
+        var to = after.Indexed is null ? null : TableKeys.PlaceOf(table, index, after.Indexed, place);
         if (from is null && to is null) return;
         if (from is null || to is null || !from.AsSpan().SequenceEqual(to))
         {
@@ -86,24 +87,25 @@ sealed class ItemRows(IRowStore rows, DefinedTables tables, TableDefinition tabl
 
         if (ReferenceEquals(index, table.Expiry))
         {
-            if (to is not null) EarliestMs = Math.Min(EarliestMs, Expiry.TimeOf(index, after.Item!));
+            if (to is not null) EarliestMs = Math.Min(EarliestMs, Expiry.TimeOf(index, after.Indexed!));
             return;
         }
 
-        var was = from is null ? 0 : Projections.SizeIn(table, index, before.Item!, before.Size);
-        var will = to is null ? 0 : Projections.SizeIn(table, index, after.Item!, after.Size);
+        var was = from is null ? 0 : Projections.SizeIn(table, index, before.Indexed!, before.Size);
+        var will = to is null ? 0 : Projections.SizeIn(table, index, after.Indexed!, after.Size);
         _counts.Add(index.Id, (to is null ? 0 : 1) - (from is null ? 0 : 1), will - was);
     }
 
-    void Record(TableStream stream, Item? before, Item? after, bool hasExpired, ulong position)
+    void Record(TableStream stream, SizedItem was, SizedItem will, bool hasExpired, ulong position)
     {
+        var (before, after) = (was.Indexed, will.Indexed);
         var record = new StreamRecord
         {
             TimeMs = _context.TimeMs,
             Key = (after ?? before)!.Only(TableKeys.NamesOf(table)),
             Event = before is null ? StreamEvent.Inserted : after is null ? StreamEvent.Removed : StreamEvent.Modified,
-            Old = stream.HasOld && before is not null ? before.ToByteString() : ByteString.Empty,
-            New = stream.HasNew && after is not null ? after.ToByteString() : ByteString.Empty,
+            Old = stream.HasOld ? was.Bytes : ByteString.Empty,
+            New = stream.HasNew ? will.Bytes : ByteString.Empty,
             Expired = hasExpired,
         };
         if (_counts.StreamBytes == 0) EarliestMs = Math.Min(EarliestMs, record.TimeMs + ChangeLog.KeptMs);

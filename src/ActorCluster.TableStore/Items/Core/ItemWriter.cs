@@ -19,14 +19,16 @@ sealed class ItemWriter(IRowReader rows, ItemLocks locks, EntryRows items)
     /// <summary>Writes items.</summary>
     /// <param name="writes">The writes and their tables.</param>
     /// <param name="transaction">The transaction that locks the items and changes them on commit, or null to change them now.</param>
-    public ItemsWritten Write(IReadOnlyList<(TableDefinition Table, ItemWrite Write)> writes, TransactionId? transaction = null)
+    /// <param name="puts">The items that <see cref="WriteCommand"/> has left as bytes, or null if the writes contain their whole items.</param>
+    public ItemsWritten Write(
+        IReadOnlyList<(TableDefinition Table, ItemWrite Write)> writes, TransactionId? transaction = null, IReadOnlyList<SizedItem>? puts = null)
     {
         var planned = new PlannedWrite[writes.Count];
         var places = new HashSet<string>(StringComparer.Ordinal);
         var refused = false;
         for (var i = 0; i < planned.Length; i++)
         {
-            planned[i] = Plan(writes[i].Table, writes[i].Write);
+            planned[i] = Plan(writes[i].Table, writes[i].Write, puts?[i]);
             if (planned.Length > 1 && !places.Add(Convert.ToBase64String(planned[i].RowKey)))
                 planned[i] = planned[i].Refuse("an item is written twice");
             refused |= planned[i].Refusal != WriteRefusal.Accepted;
@@ -51,24 +53,26 @@ sealed class ItemWriter(IRowReader rows, ItemLocks locks, EntryRows items)
     public void Write(TableDefinition table, byte[] place, LockedItem locked, ulong commitMs)
     {
         if (!locked.Changes) return;
-        var old = rows.TryGet(RowSpaces.Item(table.Id, place), out var row) ? StoredItem.Of(row).Item : null;
-        items.Of(table).Change(place, old, locked.Item.Length == 0 ? null : Item.Parser.ParseFrom(locked.Item), commitMs: commitMs);
+        items.Of(table).Change(place, Find(table, place), locked.Item.Length == 0 ? default : new SizedItem(table, locked.Item), commitMs);
     }
 
-    PlannedWrite Plan(TableDefinition table, ItemWrite write)
+    SizedItem Find(TableDefinition table, byte[] place) =>
+        rows.TryGet(RowSpaces.Item(table.Id, place), out var row) ? new SizedItem(table, StoredItem.Of(row).Bytes) : default;
+
+    PlannedWrite Plan(TableDefinition table, ItemWrite write, SizedItem? put)
     {
         var place = TableKeys.PlaceOf(table, write.ChangeCase == ItemWrite.ChangeOneofCase.Put ? write.Put : write.Key);
-        var old = rows.TryGet(RowSpaces.Item(table.Id, place), out var row) ? StoredItem.Of(row).Item : null;
-        var known = new SizedItem(old);
+        var known = Find(table, place);
         var planned = new PlannedWrite(table, place, known, known);
         if (locks.Find(table.Id, place) is { } locked) return planned with { Refusal = WriteRefusal.Conflict, LockedBy = locked.Transaction };
+        var old = write.Condition is null && write.ChangeCase != ItemWrite.ChangeOneofCase.Update ? null : known.Build();
         if (write.Condition is { } condition && !condition.Holds(old ?? new Item())) return planned with { Refusal = WriteRefusal.ConditionFailed };
         switch (write.ChangeCase)
         {
             case ItemWrite.ChangeOneofCase.Put:
-                return Checked(planned with { New = new SizedItem(write.Put) }, isUpdate: false);
+                return Checked(planned with { New = put ?? new SizedItem(write.Put) }, isUpdate: false);
             case ItemWrite.ChangeOneofCase.Update:
-                var changed = old?.Clone() ?? write.Key.Clone();
+                var changed = old ?? write.Key.Clone();
                 try
                 {
                     write.Update.Apply(changed);
@@ -89,7 +93,8 @@ sealed class ItemWriter(IRowReader rows, ItemLocks locks, EntryRows items)
     }
 
     static PlannedWrite Checked(PlannedWrite planned, bool isUpdate) =>
-        (ItemRules.CheckSize(planned.New.Item!, planned.New.Size, isUpdate) ?? ItemRules.CheckIndexes(planned.Table, planned.New.Item!)) is { } wrong
+        (ItemRules.CheckSize(planned.New.Size, planned.New.Depth, planned.New.Bytes.Length, isUpdate)
+            ?? ItemRules.CheckIndexes(planned.Table, planned.New.Indexed!)) is { } wrong
             ? planned.Refuse(wrong)
             : planned;
 }
@@ -99,7 +104,7 @@ readonly record struct PlannedWrite(
     TableDefinition Table, byte[] Place, SizedItem Old, SizedItem New, WriteRefusal Refusal = WriteRefusal.Accepted, string Message = "")
 {
     /// <summary>Whether the write changes the item. False for a condition check or a delete of a missing item.</summary>
-    public bool Changes => !ReferenceEquals(Old.Item, New.Item);
+    public bool Changes => !ReferenceEquals(Old.Indexed, New.Indexed);
 
     /// <summary>The transaction that holds the item's lock, if that caused the rejection.</summary>
     public TransactionId? LockedBy { get; init; }
@@ -110,17 +115,17 @@ readonly record struct PlannedWrite(
 
     public ItemWritten Report(ItemWrite write, bool refused)
     {
-        var report =
-            new ItemWritten { Refusal = Refusal, Message = Message, Existed = Old.Item is not null, OldSize = (uint)Old.Size, LockedBy = LockedBy };
+        var existed = Old.Indexed is not null;
+        var report = new ItemWritten { Refusal = Refusal, Message = Message, Existed = existed, OldSize = (uint)Old.Size, LockedBy = LockedBy };
         if (refused)
         {
-            if (write.ReturnOldWhenRefused && Old.Item is not null && Refusal == WriteRefusal.ConditionFailed) report.Old = Old.Item.ToByteString();
+            if (write.ReturnOldWhenRefused && Refusal == WriteRefusal.ConditionFailed) report.Old = Old.Bytes;
             return report;
         }
 
         report.NewSize = (uint)New.Size;
-        if (write.ReturnOld && Old.Item is not null) report.Old = Old.Item.ToByteString();
-        if (write.ReturnNew && New.Item is not null) report.New = New.Item.ToByteString();
+        if (write.ReturnOld) report.Old = Old.Bytes;
+        if (write.ReturnNew) report.New = New.Bytes;
         return report;
     }
 }

@@ -111,7 +111,7 @@ sealed class TableMaintenance(IRowStore rows, DefinedTables tables, ItemLocks lo
         foreach (var row in rows.Read(from, to).TakeWhile(r => Takes(r.Key.Length)).ToArray())
         {
             var place = IndexRow.PlaceOf(row);
-            if (!locks.HoldsBack(table.Id, place)) items.Expire(place, IndexRow.ItemOf(rows, table.Id, row), row.Key);
+            if (!locks.HoldsBack(table.Id, place)) items.Expire(place, IndexRow.Behind(rows, table.Id, row), row.Key);
         }
 
         items.Complete();

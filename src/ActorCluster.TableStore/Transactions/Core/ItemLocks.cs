@@ -57,7 +57,7 @@ sealed class ItemLocks
         foreach (var write in writes)
         {
             var locked = new LockedItem { Transaction = transaction, Changes = write.Changes };
-            if (write is { Changes: true, New.Item: { } item }) locked.Item = item.ToByteString();
+            if (write.Changes) locked.Item = write.New.Bytes;
             var place = RowSpaces.Lock(write.Table.Id, write.Place);
             _rows.Set(place, locked.ToByteString());
             prepared.Locks.Add(UnsafeByteOperations.UnsafeWrap(place));
