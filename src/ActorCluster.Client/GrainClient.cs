@@ -1,10 +1,12 @@
 using ActorCluster.Calls;
+using ActorCluster.Calls.Queries;
+using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
 namespace ActorCluster.Client;
 
 /// <summary>Calls replicated grains. Each call takes effect exactly once.</summary>
-public sealed class GrainClient : IGrainCaller
+public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
 {
     static readonly GrainCallerProfile Profile = new(ClusterRequestException.From, message => new InvalidCastException(message));
 
@@ -25,6 +27,9 @@ public sealed class GrainClient : IGrainCaller
     }
 
     IGrainCaller IGrainCaller.Once(string idempotencyKey) => Once(idempotencyKey);
+
+    Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
+        _caller.QueryAsync(query, after, ct);
 
     /// <summary>
     /// Calls a grain and waits for its reply, which the cluster sends only after a majority has written the change to disk. The call is retried with

@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Queries;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -149,6 +150,7 @@ public sealed class GrainRuntime
         service.Serve(links.Handlers);
         (_cuts = new CutService(State, _keyspace, links.Deadlines, _time)).Serve(links.Handlers);
         new ChannelService(State, _keyspace, links.Deadlines).Serve(links.Handlers);
+        new QueryService(shared).Serve();
         grains.Serve(links.Handlers);
         new DeploymentService(Hosts).Serve(links.Handlers);
         (_letters = new DeadLetterService(State, _kinds, _grains, links.Deadlines)).Serve(links.Handlers);

@@ -21,7 +21,7 @@ public sealed class RouteTableTests(MappedApiTests.Application application)
         ["Writer Keys"] = "ChangeKey DeleteKey GrantLease KeepLeaseAlive PutKey RevokeLease",
         ["Reader Tables"] = "GetItems GetTable ListTables",
         ["Writer Tables"] = "CreateTable DeleteItem DeleteTable PutItem UpdateItem",
-        ["Reader Kinds"] = "CallGrain GetGrainState LocateGrain",
+        ["Reader Kinds"] = "CallGrain CountGrains GetGrainState ListGrainIndexes ListGrains LocateGrain",
         ["Operator Cluster"] = "CreateToken DiscardDeadLetter GetAuditLog GetDeadLetter ListDeadLetters ListTokens OperateCluster RetryDeadLetter "
             + "RevokeToken RotateToken",
     };

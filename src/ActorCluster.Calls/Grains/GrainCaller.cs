@@ -1,3 +1,4 @@
+using ActorCluster.Calls.Queries;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
@@ -19,6 +20,10 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     /// <summary>The stateless workers of this process, or null if it has none.</summary>
     public StatelessWorkers? Workers { get; set; }
+
+    /// <inheritdoc cref="IGrainQueryProvider.QueryAsync"/>
+    public Task<GrainQueryResult> QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
+        QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct);
 
     /// <summary>Sends a protobuf message and returns the reply. A failure is thrown.</summary>
     public Task<TReply> CallAsync<TReply>(GrainTarget target, IMessage message, CancellationToken ct) where TReply : IMessage<TReply>, new() =>

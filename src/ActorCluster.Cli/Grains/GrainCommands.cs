@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Cli.Queries;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
 using Spectre.Console;
@@ -36,6 +37,7 @@ sealed class GrainCommands
             ctl.Command("call", "calls a method and prints its result", CallAsync, _kind, _identity, _method, _message, _key),
             ctl.Command("kinds", "lists all kinds with their methods and parameters", KindsAsync),
         };
+        new QueryCommands(ctl).AddTo(Root);
     }
 
     public Command Root { get; }

@@ -1,3 +1,5 @@
+using ActorCluster.Calls.Queries;
+using ActorCluster.Protocol.Grains;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -8,7 +10,7 @@ namespace ActorCluster.Client.Hosting;
 /// starts, and the next call retries. This class is thread-safe.
 /// </summary>
 sealed partial class ClientConnection(IReadOnlyList<string> seeds, ActorClusterClientOptions options, ILogger logger)
-    : IGrainCaller, IHostedService, IAsyncDisposable
+    : IGrainCaller, IGrainQueryProvider, IHostedService, IAsyncDisposable
 {
     readonly Lock _gate = new();
     readonly CancellationTokenSource _disposed = new();
@@ -33,6 +35,9 @@ sealed partial class ClientConnection(IReadOnlyList<string> seeds, ActorClusterC
         CallAsync("", method, kind, identity, message, ct);
 
     public IGrainCaller Once(string idempotencyKey) => new Named(this, idempotencyKey);
+
+    async Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
+        await ((IGrainQueryProvider)await Client.WaitAsync(ct)).QueryAsync(query, after, ct);
 
     async Task<TReply> CallAsync<TMessage, TReply>(
         string idempotencyKey, GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct)

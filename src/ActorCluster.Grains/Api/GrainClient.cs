@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Calls.Queries;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
@@ -10,7 +11,7 @@ namespace ActorCluster.Grains.Actors;
 /// once, however often it is retried. A call from a grain's handler is part of that turn: it ends at the turn's deadline, and the grains that wait
 /// for it accept reentrant calls from the same call chain. This class is thread-safe.
 /// </summary>
-public sealed class GrainClient : IGrainCaller
+public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
 {
     static readonly GrainCallerProfile Profile = new(failure => new GrainCallException(failure), message => new InvalidOperationException(message))
     {
@@ -47,6 +48,9 @@ public sealed class GrainClient : IGrainCaller
     public GrainClient Once(string idempotencyKey) => new(_caller, idempotencyKey);
 
     IGrainCaller IGrainCaller.Once(string idempotencyKey) => Once(idempotencyKey);
+
+    Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
+        _caller.QueryAsync(query, after, ct);
 
     /// <summary>Calls a grain.</summary>
     /// <typeparam name="TReply">The type of the reply.</typeparam>

@@ -21,6 +21,8 @@ public static class QuestionRights
         // Only the grain's host knows which methods are read-only: see OnlyReads.
         Content.GrainRequest => new(AccessRole.Reader, AccessScope.Kinds, question.GrainRequest.Kind),
         Content.Locate => new(question.Locate.Peek ? AccessRole.Reader : AccessRole.Writer, AccessScope.Kinds, question.Locate.Kind),
+        Content.GrainQueryRequest when question.GrainQueryRequest.Query is { } query =>
+            new(query.AllowsScan ? AccessRole.Operator : AccessRole.Reader, AccessScope.Kinds, query.Kind),
         // Partitions identify tables by ID, but token limits list them by name.
         Content.TableRequest => new(IsRead(question.TableRequest) ? AccessRole.Reader : AccessRole.Writer, AccessScope.Everything),
         // A summary holds only counts, kinds and methods, as metrics do. Letters hold arguments and stack traces.

@@ -1,9 +1,15 @@
+using ActorCluster.Calls.Queries;
+using ActorCluster.Protocol.Grains;
+
 namespace ActorCluster.Hosting;
 
 /// <summary>Calls grains through the application's node.</summary>
-sealed class NodeGrains(NodeWhenJoined node, string idempotencyKey = "") : IGrainCaller
+sealed class NodeGrains(NodeWhenJoined node, string idempotencyKey = "") : IGrainCaller, IGrainQueryProvider
 {
     public IGrainCaller Once(string idempotencyKey) => new NodeGrains(node, idempotencyKey);
+
+    async Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
+        await ((IGrainQueryProvider)(await node.GetAsync(ct).ConfigureAwait(false)).Grains).QueryAsync(query, after, ct).ConfigureAwait(false);
 
     public Task<TReply> CallAsync<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default)

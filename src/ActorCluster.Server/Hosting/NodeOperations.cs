@@ -37,6 +37,8 @@ sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
 
     public IAccessOperations? Access => node.Starting.Length == 0 ? node.Access.Service : null;
 
+    public GrainQuery? ListGrains(string kind) => node.Starting.Length == 0 ? node.Grains.ListGrains(kind) : null;
+
     public bool IsStopping => node.IsStopping;
 
     public string Starting => node.Starting;

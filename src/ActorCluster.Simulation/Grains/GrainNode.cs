@@ -3,6 +3,7 @@ using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Queries;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -79,6 +80,7 @@ sealed class GrainNode : IDisposable
         (Indexes, _indexBuilders) = (shared.Indexes, new IndexBuilders(shared));
         new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
         new ChannelService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
+        new QueryService(shared).Serve();
         grains.Serve(_links.Handlers);
         new DeadLetterService(_state, kinds, options, _links.Deadlines).Serve(_links.Handlers);
         new TableService(_state, _options, _links.Deadlines).Serve(_links.Handlers);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorCluster.Calls;
+using ActorCluster.Calls.Queries;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
@@ -29,7 +30,7 @@ namespace ActorCluster.Simulation.Grains;
 /// </code>
 /// This class is not thread-safe.
 /// </summary>
-public sealed class GrainTest : IGrainCaller, IDisposable
+public sealed class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
 {
     static readonly NodeUid Self = new(1);
 
@@ -268,6 +269,9 @@ public sealed class GrainTest : IGrainCaller, IDisposable
 
     /// <summary>Shuts down the simulated node that hosts the grains.</summary>
     public void Dispose() => _node.Dispose();
+
+    Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
+        Task.FromResult(Run(() => ((IGrainQueryProvider)_node.Grains).QueryAsync(query, after, ct)));
 
     ValueTask<LinkAnswer> Carry(string to, LinkMessage question, TimeSpan timeout, CancellationToken ct)
     {

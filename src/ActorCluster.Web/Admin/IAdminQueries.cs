@@ -27,6 +27,9 @@ public interface IAdminQueries
     /// <summary>Gets the token and audit log operations, or null if they are not available yet.</summary>
     IAccessOperations? Access => null;
 
+    /// <summary>Starts a query for the grains of a kind, or returns null while the node is starting.</summary>
+    GrainQuery? ListGrains(string kind) => null;
+
     /// <summary>Gets human-readable warnings about the node itself.</summary>
     IReadOnlyList<string> Warnings => [];
 

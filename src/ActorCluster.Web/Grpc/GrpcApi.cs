@@ -81,6 +81,7 @@ public sealed partial class GrpcApi
         Limit<KeysService>();
         Limit<TablesService>();
         Limit<GrainsService>();
+        Limit<GrainQueriesService>();
         Limit<ClusterService>();
         Limit<DeadLettersService>();
         Limit<HealthService>();
@@ -98,6 +99,7 @@ public sealed partial class GrpcApi
         routes.MapGrpcService<KeysService>();
         routes.MapGrpcService<TablesService>();
         routes.MapGrpcService<GrainsService>();
+        routes.MapGrpcService<GrainQueriesService>();
         routes.MapGrpcService<ClusterService>();
         routes.MapGrpcService<DeadLettersService>();
         if (!healthAndReflection) return;

@@ -2,6 +2,7 @@ using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.V1;
+using ActorCluster.Web.Queries;
 using Google.Protobuf;
 
 namespace ActorCluster.Web.Grpc;
@@ -32,6 +33,9 @@ static class GrpcRights
         PutItemRequest put => new(AccessRole.Writer, AccessScope.Tables, put.Table),
         UpdateItemRequest update => new(AccessRole.Writer, AccessScope.Tables, update.Table),
         DeleteItemRequest delete => new(AccessRole.Writer, AccessScope.Tables, delete.Table),
+        ListGrainsRequest list => GrainQueryOperations.RightOf(list.Kind, list.Scan),
+        GetGrainCountRequest count => GrainQueryOperations.RightOf(count.Kind, count.Scan),
+        ListGrainIndexesRequest indexes => GrainQueryOperations.RightOf(indexes.Kind, scans: false),
         // Whether a method is read-only is checked when the grain is called.
         CallGrainRequest call => new(AccessRole.Reader, AccessScope.Kinds, call.Kind),
         LocateGrainRequest locate => new(AccessRole.Reader, AccessScope.Kinds, locate.Kind),

@@ -5,6 +5,7 @@ using ActorCluster.Web.DeadLetters;
 using ActorCluster.Web.Grains;
 using ActorCluster.Web.Keys;
 using ActorCluster.Web.OpenId;
+using ActorCluster.Web.Queries;
 using ActorCluster.Web.Tables;
 
 namespace ActorCluster.Web.Input;
@@ -44,7 +45,7 @@ static class RequestCheck
             ("POST", _) when AccessHandler.Serves(path) => ["keep-old", "expires"],
             (_, DashboardHandler.StatePath) => ["kind", "identity"],
             (_, DashboardHandler.OperatePath) => ["do", "member", "partition"],
-            _ => [],
+            _ => GrainQueriesHandler.ParametersOf(path) ?? [],
         };
     }
 

@@ -7,6 +7,7 @@ using ActorCluster.Web.Description;
 using ActorCluster.Web.Grains;
 using ActorCluster.Web.Keys;
 using ActorCluster.Web.OpenId;
+using ActorCluster.Web.Queries;
 using ActorCluster.Web.Tables;
 
 namespace ActorCluster.Web.Routing;
@@ -23,6 +24,7 @@ sealed class HttpHandlers : IDisposable
         Kv = new KvHandler(kv, Keys, deadlines, memory.Bodies);
         Leases = new LeasesHandler(kv, deadlines);
         Tables = new TablesHandler(kv, deadlines, memory.Bodies);
+        Queries = new GrainQueriesHandler(admin, deadlines);
         Grains = new GrainsHandler(kv, deadlines, memory.Bodies, time);
         DeadLetters = new DeadLettersHandler(new DeadLetterOperations(admin), deadlines);
         Admin = new AdminHandler(settings.NodeName, admin);
@@ -38,6 +40,7 @@ sealed class HttpHandlers : IDisposable
     public KvHandler Kv { get; }
     public LeasesHandler Leases { get; }
     public TablesHandler Tables { get; }
+    public GrainQueriesHandler Queries { get; }
     public GrainsHandler Grains { get; }
     public DeadLettersHandler DeadLetters { get; }
     public AdminHandler Admin { get; }

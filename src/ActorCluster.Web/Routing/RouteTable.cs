@@ -18,6 +18,7 @@ static class RouteTable
         .. GrainRoutes.Declare(),
         .. DeadLetterRoutes.Declare(),
         .. ClusterRoutes.Declare(),
+        .. GrainQueryRoutes.Declare(),
         .. AccessRoutes.Declare(),
         .. PageRoutes.Declare(),
     ];

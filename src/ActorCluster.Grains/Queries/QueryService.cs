@@ -1,0 +1,154 @@
+using ActorCluster.Calls.Queries;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace.Rows;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Links;
+using static ActorCluster.Protocol.Grains.GrainQuerySpec.Types;
+
+namespace ActorCluster.Grains.Queries;
+
+/// <summary>
+/// Serves a partition's share of a query from a linearizable snapshot of any replica. The snapshot is read outside the replica's actor, so a query
+/// delays no write. The link has checked the caller's rights. This class is thread-safe.
+/// </summary>
+sealed class QueryService(GrainHost.Shared shared)
+{
+    const int MaxBatch = 512;
+
+    readonly RequestDispatcher _dispatcher = new(shared.State, shared.Deadlines);
+
+    public void Serve()
+    {
+        _dispatcher.Register(
+            shared.Links.Handlers,
+            LinkMessage.ContentOneofCase.GrainQueryRequest,
+            (_, message) => ExecuteAsync(message.GrainQueryRequest, RequestDispatcher.TimeLeft(message)),
+            reply => new LinkMessage { GrainQueryReply = reply },
+            reply => reply.Failure,
+            forClients: true);
+        shared.Links.Handlers.Answer(LinkMessage.ContentOneofCase.EvaluateStates, (_, message) =>
+        {
+            var evaluation = new Task<LinkMessage>(() => new() { GrainQueryReply = StateEvaluator.Evaluate(shared.Kinds, message.EvaluateStates) });
+            shared.Background(() => evaluation.RunSynchronously(TaskScheduler.Default));
+            return new(evaluation);
+        });
+    }
+
+    static Failure? Check(GrainQueryRequest request) => request switch
+    {
+        { Query: null } or { Slice: null } => QueryRules.Invalid("query or slice is missing"),
+        _ when request.Slice.FirstHash > request.Slice.LastHash => QueryRules.Invalid("first_hash is greater than last_hash"),
+        { MaxBytes: 0 or > QueryRules.MaxPageBytes } =>
+            QueryRules.Invalid($"max_bytes is {request.MaxBytes}; expected 1 to {QueryRules.MaxPageBytes}"),
+        _ => QueryRules.Check(request.Query),
+    };
+
+    async ValueTask<GrainQueryReply> ExecuteAsync(GrainQueryRequest request, TimeSpan timeLeft)
+    {
+        if (Check(request) is { } invalid) return Fail(invalid);
+        var admission = _dispatcher.Admit(RequestTarget.OfId(request.Partition), anyReplica: true);
+        if (admission.IsRejected) return Fail(admission.Failure);
+        var (kind, hashes) = (request.Query.Kind, new HashRange(request.Slice.FirstHash, request.Slice.LastHash));
+        var deadline = _dispatcher.Deadline(shared.Options.RequestTimeout, timeLeft);
+        // The partition's own log decides what it owns, because every map may be behind a split.
+        var (rows, failure) = await admission.Replica.ReadAsync(
+            hashes.Last, machine => machine.Place.Range.Contains(hashes.First) ? machine.Part<GrainStatePart>().CaptureRows() : null, deadline);
+        if (rows is null)
+            return Fail(failure ?? Failures.NotExecuted(ErrorCode.WrongPartition, $"partition {request.Partition} does not own the hashes {hashes}"));
+
+        using (rows)
+        {
+            var reply = request.Query.Operation == Operation.Indexes
+                ? new GrainQueryReply { Indexes = { shared.Indexes.StatusOf(rows, hashes, kind) } }
+                : await RunBestPlanAsync(request, rows, hashes, deadline);
+            var all = QueryPlan.RowsOf(kind, "");
+            reply.KnowsKind = shared.Hosts.IsKnown(kind) || rows.Read(all.From, all.To).Any();
+            return reply;
+        }
+    }
+
+    /// <summary>Runs the first plan whose index is complete. If there is none, the failure says why the best index cannot be used.</summary>
+    async ValueTask<GrainQueryReply> RunBestPlanAsync(GrainQueryRequest request, IRowReader rows, HashRange hashes, CancellationToken deadline)
+    {
+        List<QueryPlan> plans;
+        try
+        {
+            plans = QueryPlan.AllOf(request.Query, shared.Indexes.DefinitionsOf(rows, request.Query.Kind));
+        }
+        catch (FormatException e)
+        {
+            return Fail(QueryRules.Invalid(e.Message));
+        }
+
+        Failure? first = null;
+        foreach (var plan in plans.Where(plan => !request.Slice.HasIndex || plan.Id == request.Slice.Index))
+        {
+            var (index, failure) = plan.Index is null ? default : await shared.Indexes.OpenAsync(rows, hashes, plan.Index, deadline);
+            first ??= failure;
+            if (failure is not null) continue;
+            using var candidates = new CandidateReader(rows, request, plan, index);
+            return await CollectAsync(request, plan, candidates, deadline);
+        }
+
+        return Fail(first ?? Failures.NotExecuted(ErrorCode.Conflict, "the index that this query was reading has changed; start the query again"));
+    }
+
+    async ValueTask<GrainQueryReply> CollectAsync(GrainQueryRequest request, QueryPlan plan, CandidateReader candidates, CancellationToken deadline)
+    {
+        var (query, reply) = (request.Query, new GrainQueryReply { Index = plan.Id });
+        var isCount = query.Operation == Operation.Count;
+        var (size, bytes, isFull) = (isCount ? MaxBatch : (int)query.Limit, 0L, false);
+        if (isCount && !candidates.NeedsStates) reply.Count = candidates.Count();
+        do
+        {
+            IReadOnlyList<FoundGrain> matches = candidates.Read(size, request.MaxBytes);
+            // A filter is evaluated even without candidates, so that a misspelled property is an error whatever the data is.
+            if (plan.Residual.Count > 0 || (candidates.NeedsStates && matches.Count > 0))
+            {
+                var evaluated = await EvaluateAsync(query, plan, matches, deadline);
+                if (evaluated.Failure is not null) return evaluated;
+                matches = evaluated.Grains;
+            }
+
+            (reply.Examined, reply.StoppedAt, size) = (candidates.Examined, candidates.StoppedAt, Math.Min(4 * size, MaxBatch));
+            if (isCount) reply.Count += (ulong)matches.Count;
+            else Add(matches);
+        }
+        while (!isFull && candidates.CanRead);
+        return reply;
+
+        void Add(IReadOnlyList<FoundGrain> matches)
+        {
+            var taken = 0;
+            for (; taken < matches.Count && !isFull; taken++)
+            {
+                reply.Grains.Add(matches[taken]);
+                bytes += matches[taken].CalculateSize();
+                isFull = reply.Grains.Count == query.Limit || bytes >= request.MaxBytes;
+            }
+
+            if (taken < matches.Count) reply.StoppedAt = reply.Grains[^1].Position;
+        }
+    }
+
+    async ValueTask<GrainQueryReply> EvaluateAsync(GrainQuerySpec query, QueryPlan plan, IReadOnlyList<FoundGrain> batch, CancellationToken deadline)
+    {
+        var request = new EvaluateStates
+        {
+            Query = new() { Kind = query.Kind, Conditions = { plan.Residual }, StateForm = query.StateForm, MessageType = query.MessageType },
+            Grains = { batch },
+        };
+        var newest = batch.Select(grain => grain.StateVersion).DefaultIfEmpty().Max();
+        var (response, failure) = await shared.Hosts.AskAsync(
+            query.Kind, new LinkMessage { EvaluateStates = request }, shared.Options.RequestTimeout, deadline, newest);
+        if (failure is null) return response!.GrainQueryReply;
+        return failure.Code == ErrorCode.UnknownKind && query.StateForm == StateForm.Json && plan.Residual.Count == 0
+            ? new GrainQueryReply { Grains = { batch.Select(grain => StateEvaluator.AsStored(grain, "no node has the code to read this state")) } }
+            : Fail(Failures.NotExecuted(failure.Code, failure.Message));
+    }
+
+    static GrainQueryReply Fail(Failure failure) => new() { Failure = failure };
+}
