@@ -25,6 +25,7 @@ public partial class SnippetTests
     [InlineData("grains")]
     [InlineData("grain-failures")]
     [InlineData("client")]
+    [InlineData("queries")]
     [InlineData("serialization")]
     [InlineData("tables")]
     [InlineData("dead-letters")]

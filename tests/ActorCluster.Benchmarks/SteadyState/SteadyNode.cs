@@ -48,7 +48,7 @@ sealed class SteadyNode(ClusterNode node, string directory, IReadOnlyList<Semaph
         Directory.Delete(directory, recursive: true);
     }
 
-    static string FreeAddress()
+    public static string FreeAddress()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

@@ -33,6 +33,8 @@ public sealed class MailCluster : IAsyncLifetime
 
     internal Action<ActorClusterOptions>? Configure { get; init; }
 
+    internal Func<GrainKinds, GrainKinds> MoreKinds { get; init; } = kinds => kinds;
+
     public async Task InitializeAsync()
     {
         await File.WriteAllTextAsync(_secret, new string('s', 40));
@@ -104,7 +106,7 @@ public sealed class MailCluster : IAsyncLifetime
                 (node.RequestTimeout, node.DeadLetterAfter) = (Timeout, TimeSpan.FromMilliseconds(50));
                 Configure?.Invoke(node);
             },
-            kinds => kinds.Add<OrderGrain>("order").Add("mail", () => new MailGrain(this)).Add("fax", () => new MailGrain(this))
+            kinds => MoreKinds(kinds).Add<OrderGrain>("order").Add("mail", () => new MailGrain(this)).Add("fax", () => new MailGrain(this))
                 .Add("broken", () => _tokens.Count == 0 ? new MailGrain(this) : throw new InvalidOperationException("Cannot send after startup")));
         return builder.Build();
     }

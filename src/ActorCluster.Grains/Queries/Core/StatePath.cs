@@ -1,6 +1,9 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -11,6 +14,8 @@ namespace ActorCluster.Grains.Queries;
 sealed class StatePath
 {
     const int MaxSteps = 16;
+
+    static readonly ConcurrentDictionary<Type, GrainIndexColumn> Columns = new();
 
     readonly List<Func<object, object?>> _steps = [];
 
@@ -26,8 +31,7 @@ sealed class StatePath
             _steps.Add(step);
         }
 
-        Column = IndexEncoding.TypeOf(type) is { } comparable ? new() { Path = path, Type = comparable } : null;
-        if (type.IsEnum) Column!.Members.Add(MembersOfEnum(type));
+        Column = IndexEncoding.TypeOf(type) is null ? null : new(Columns.GetOrAdd(type, ColumnOf)) { Path = path };
     }
 
     /// <summary>Gets the value's type, or null if the value is an object or a collection.</summary>
@@ -39,6 +43,9 @@ sealed class StatePath
 
     /// <summary>Returns the value, or null if any step is null. Getters are application code, and may throw.</summary>
     public object? Read(object state) => _steps.Aggregate((object?)state, static (owner, step) => owner is null ? null : step(owner));
+
+    /// <summary>Describes a type as an index does, so that a scan accepts the same values.</summary>
+    static GrainIndexColumn ColumnOf(Type type) => new IndexColumn(typeof(StrongBox<>).MakeGenericType(type), nameof(StrongBox<>.Value)).Definition;
 
     static (Type Type, Func<object, object?> Read) StepOf(Type type, string name)
     {
@@ -58,8 +65,8 @@ sealed class StatePath
         };
     }
 
-    static IEnumerable<MemberInfo> MembersOf(Type type) => type.GetMembers(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-        .Where(member => member is FieldInfo { IsPublic: true } || member.IsDefined(typeof(IndexedAttribute))
+    static IEnumerable<MemberInfo> MembersOf(Type type) => type.GetMembers(BindingFlags.Instance | BindingFlags.Public)
+        .Where(member => member is FieldInfo
             || (member is PropertyInfo { GetMethod.IsPublic: true } property && property.GetIndexParameters().Length == 0));
 
     static bool IsTextDictionary(Type type) => type.GenericTypeArguments is [var key, _] && key == typeof(string)
