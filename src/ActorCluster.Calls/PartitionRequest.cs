@@ -116,22 +116,30 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <param name="identity">The grain's identity.</param>
     internal PartitionRequest Named(string idempotencyKey, string kind, string identity)
     {
-        // The leading newline distinguishes it from the idempotency keys of key requests. Neither the key nor the kind contains one.
-        var name = $"\n{BoundKey.KeyOf(idempotencyKey)}\n{kind}/{identity}";
-        // Duplicates in flight are detected by these numbers. A node without idempotency keys rejects them, because no such session exists.
-        var reference = new SessionRef { SessionId = (StableHash.Of(name) >> 1) | 1, Sequence = 1, LowestPending = 1, IdempotencyKey = name };
+        var reference = SessionOf(idempotencyKey, kind, identity);
         return this with
         {
             Effect = Effect.Numbered,
             Build = _ =>
             {
-                var message = Build(new SessionRef(reference) { Principal = BoundKey.PrincipalOf(idempotencyKey) });
+                var message = Build(reference.Clone());
                 CallSignature.Detach(message.GrainRequest.Call);
                 // The call may be a retry, and its reply must be stored even if it changes nothing.
                 (message.GrainRequest.Call.Repeated, message.GrainRequest.Call.UsesNumber) = (true, true);
                 return message;
             },
         };
+    }
+
+    /// <summary>Returns the session reference that stands for the idempotency key of a request to a grain.</summary>
+    internal static SessionRef SessionOf(string idempotencyKey, string kind, string identity)
+    {
+        // The leading newline distinguishes it from the idempotency keys of key requests. Neither the key nor the kind contains one.
+        var name = $"\n{BoundKey.KeyOf(idempotencyKey)}\n{kind}/{identity}";
+        // Duplicates in flight are detected by these numbers. A node without idempotency keys rejects them, because no such session exists.
+        var reference = new SessionRef { SessionId = (StableHash.Of(name) >> 1) | 1, Sequence = 1, LowestPending = 1, IdempotencyKey = name };
+        reference.Principal = BoundKey.PrincipalOf(idempotencyKey);
+        return reference;
     }
 }
 

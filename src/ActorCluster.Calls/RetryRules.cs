@@ -24,6 +24,7 @@ static class RetryRules
         LinkMessage.ContentOneofCase.KvReply => answer.KvReply.Failure,
         LinkMessage.ContentOneofCase.GrainReply => answer.GrainReply.Failure,
         LinkMessage.ContentOneofCase.GrainQueryReply => answer.GrainQueryReply.Failure,
+        LinkMessage.ContentOneofCase.RepairReply => answer.RepairReply.Failure,
         LinkMessage.ContentOneofCase.ChannelReply => answer.ChannelReply.Failure,
         LinkMessage.ContentOneofCase.TableReply => answer.TableReply.Failure,
         LinkMessage.ContentOneofCase.CutReply => answer.CutReply.Failure,

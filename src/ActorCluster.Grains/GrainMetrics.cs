@@ -28,6 +28,9 @@ static class GrainMetrics
     public static readonly Counter<long> GivenUp = Meter.CreateCounter<long>(
         "actorcluster.grains.given_up", "{message}", "Messages and reminders for a `kind` that moved to a dead-letter queue");
 
+    public static readonly Counter<long> Expired = Meter.CreateCounter<long>(
+        "actorcluster.grains.expired", "{grain}", "Idle grains that were deleted after their time to live, by `kind`");
+
     public static readonly Counter<long> Stuck = Meter.CreateCounter<long>(
         "actorcluster.grains.stuck", "{turn}", "Handlers that still ran after their deadline and grace period, and were abandoned, by `kind`");
 

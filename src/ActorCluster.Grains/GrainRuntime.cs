@@ -36,6 +36,7 @@ public sealed class GrainRuntime
     ActorSystem? _system;
     PID? _grainHost;
     PID? _effects;
+    ExpirySweeper? _expiry;
     PID? _guests;
     NodeLossTokens? _lives;
     PID? _partitionHost;
@@ -85,6 +86,12 @@ public sealed class GrainRuntime
 
     /// <summary>Gets the dead letters and the delayed deliveries of the partitions that this node leads, without I/O.</summary>
     internal DeliverySummary LocalDeliveries => _letters?.LocalSummary() ?? new DeliverySummary();
+
+    /// <summary>Gets the client that inspects and repairs grains. It is available after <see cref="Start"/>.</summary>
+    internal GrainRepairClient Repair { get; private set; } = null!;
+
+    /// <summary>Gets or sets the function that adds a repair to the audit log. Set it before <see cref="Start"/>.</summary>
+    internal Action<Protocol.Access.AuditEntry> Audit { get; set; } = static _ => { };
 
     /// <summary>Gets the caller through which this node calls partitions. It is available after <see cref="Start"/>.</summary>
     public PartitionCaller Caller { get; private set; } = null!;
@@ -152,6 +159,10 @@ public sealed class GrainRuntime
         new ChannelService(State, _keyspace, links.Deadlines).Serve(links.Handlers);
         new QueryService(shared).Serve();
         grains.Serve(links.Handlers);
+        var activations = new ActivationControl(system.Root, _grainHost);
+        new RepairService(shared, activations, Audit).Serve(links.Handlers);
+        Repair = new GrainRepairClient(caller, static failure => new GrainCallException(failure));
+        _expiry = new ExpirySweeper(shared, activations);
         new DeploymentService(Hosts).Serve(links.Handlers);
         (_letters = new DeadLetterService(State, _kinds, _grains, links.Deadlines)).Serve(links.Handlers);
         GrainMetrics.Watch(_letters);
@@ -198,6 +209,7 @@ public sealed class GrainRuntime
         _cuts!.Dispose();
         GrainMetrics.Forget(_letters!);
         await system.Root.StopAsync(_effects!);
+        await _expiry!.DisposeAsync();
         await system.Root.StopAsync(_guests!);
         await system.Root.StopAsync(_grainHost!);
         await system.Root.StopAsync(_partitionHost!);

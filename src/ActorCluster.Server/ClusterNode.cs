@@ -90,6 +90,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
     /// <summary>Gets the client that calls replicated grains with retries and sessions. Available after <see cref="StartAsync"/>.</summary>
     public GrainClient Grains => _keyspace.Grains;
 
+    /// <summary>Gets the client that inspects and repairs single grains. It is available after <see cref="StartAsync"/>.</summary>
+    public GrainRepairClient Repair => _keyspace.Repair;
+
     /// <summary>Gets the messages and reminders whose handlers kept failing. It is available after <see cref="StartAsync"/>.</summary>
     public DeadLetterClient DeadLetters => _keyspace.DeadLetters;
 
@@ -337,6 +340,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _rows = new NodeRowStores(_options, _setup, cacheBytes, _member, Fail);
         _keyspace = new KeyspaceHost(Name, _setup, _options.Keyspace with { Memory = Memory }, _options.Grains, _rows, _member, Fail);
         Cluster = _keyspace.MakeCluster(System);
+        _keyspace.AuditRepairsWith(Access.Audit);
     }
 
     async Task StopClusterAsync()

@@ -53,6 +53,10 @@ sealed class KeyspaceHost(
 
     public KvRouter Kv => _runtime.Kv;
 
+    public GrainRepairClient Repair => _runtime.Repair;
+
+    public void AuditRepairsWith(Action<Protocol.Access.AuditEntry> audit) => _runtime.Audit = audit;
+
     public GrainClient Grains => _runtime.Grains;
 
     public DeadLetterClient DeadLetters => _runtime.DeadLetters;

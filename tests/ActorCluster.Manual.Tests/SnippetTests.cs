@@ -28,6 +28,7 @@ public partial class SnippetTests
     [InlineData("queries")]
     [InlineData("serialization")]
     [InlineData("tables")]
+    [InlineData("repair")]
     [InlineData("dead-letters")]
     [InlineData("collections")]
     public void Every_snippet_compiles(string page)

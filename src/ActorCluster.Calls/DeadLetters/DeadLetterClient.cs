@@ -33,13 +33,17 @@ public sealed class DeadLetterClient
     /// <param name="after">The <see cref="DeadLetterPage.Next"/> of the previous page, or null for the first page.</param>
     /// <param name="limit">The maximum number of letters, from 1 to <see cref="MaxPageSize"/>.</param>
     /// <param name="ct">Cancels the request.</param>
-    public async Task<DeadLetterPage> ListAsync(string? kind = null, string? after = null, int limit = 100, CancellationToken ct = default)
+    public Task<DeadLetterPage> ListAsync(string? kind = null, string? after = null, int limit = 100, CancellationToken ct = default) =>
+        ListForAsync(kind ?? "", "", after, limit, ct);
+
+    /// <summary>Returns one page of the letters for a receiver. An empty kind or identity matches all.</summary>
+    internal async Task<DeadLetterPage> ListForAsync(string kind, string identity, string? after, int limit, CancellationToken ct)
     {
         if (CheckLimit(limit) is { } invalid) throw _exceptionOf(invalid);
         var page = new DeadLetterPage();
         for (var hash = string.IsNullOrEmpty(after) ? 0 : Parse(after, nameof(after)).Hash; ;)
         {
-            var list = new ListDeadLetters { Kind = kind ?? "", After = after ?? "", Limit = (uint)(limit - page.Letters.Count) };
+            var list = new ListDeadLetters { Kind = kind, Identity = identity, After = after ?? "", Limit = (uint)(limit - page.Letters.Count) };
             var (reply, lastHash) = await CallAsync(hash, new DeadLetterRequest { List = list }, ct).ConfigureAwait(false);
             page.Letters.Add(reply.Page.Letters);
             page.Next = reply.Page.Next;

@@ -38,6 +38,7 @@ sealed class GrainCommands
             ctl.Command("kinds", "lists all kinds with their methods and parameters", KindsAsync),
         };
         new QueryCommands(ctl).AddTo(Root);
+        foreach (var command in new Repair.RepairCommands(ctl).All) Root.Subcommands.Add(command);
     }
 
     public Command Root { get; }

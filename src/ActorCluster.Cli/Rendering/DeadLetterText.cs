@@ -59,7 +59,7 @@ static class DeadLetterText
                 $"  {d.Reason}: {d.Kind} {d.Method}; {d.Messages} messages and {d.Reminders} reminders since {At(d.SinceMs, zone)}");
     }
 
-    static IEnumerable<string> Of(ExceptionView thrown) =>
+    public static IEnumerable<string> Of(ExceptionView thrown) =>
     [
         $"{thrown.Type}: {thrown.Message}",
         .. thrown.StackTrace.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries),
@@ -69,7 +69,7 @@ static class DeadLetterText
     static string OriginOf(DeadLetterView letter) =>
         letter.Reminder is { } name ? $"reminder '{name}'" : $"sent by {letter.SenderKind}/{letter.SenderIdentity}";
 
-    static string At(ulong unixMs, TimeZoneInfo zone) =>
+    public static string At(ulong unixMs, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs), zone)
             .ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
 }

@@ -151,6 +151,12 @@ public sealed class GrainHost : IActor, IActivationHost
             case Ended ended:
                 End(context, ended.Activation, ended.What, ended.Reason);
                 break;
+            case ActivationControl.Deactivate deactivate:
+                context.Respond(Deactivate(context, _table.Find(deactivate.Kind, deactivate.Identity)));
+                break;
+            case ActivationControl.FindInactive find:
+                context.Respond(find.Identities.Where(identity => _table.Find(find.Kind, identity) is null).ToArray());
+                break;
             case StartFailed failed:
                 context.System.Root.Stop(PidOf(context, failed.Activation));
                 _shared.FaultLog.Threw(failed.Activation.Kind, failed.Activation.Identity, "its activation", failed.Reason);
@@ -205,6 +211,16 @@ public sealed class GrainHost : IActor, IActivationHost
             context.System.Root.Stop(PidOf(context, activation));
             End(context, activation, GrainEventKind.Deactivated, reason);
         }
+    }
+
+    /// <returns>Whether the grain had an activation.</returns>
+    bool Deactivate(IContext context, Activation? activation)
+    {
+        if (activation is null) return false;
+        activation.Reason = DeactivationReason.Operator;
+        context.System.Root.Stop(PidOf(context, activation));
+        End(context, activation, GrainEventKind.Deactivated, "an operator deactivated or repaired it");
+        return true;
     }
 
     void LeadershipChanged(IContext context, PartitionLeadership change)

@@ -37,7 +37,8 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
         var (kind, identity) = (activation.Kind, activation.Identity);
         // The grains of a kind with a placement have no collections even when they run here, so that they behave alike on every node.
         var isLocal = shared.Kinds.OptionsOf(kind).Placement is null;
-        var read = replica.ReadAsync(
+        var read = replica.ReadForUseAsync(
+            kind,
             identity,
             m => (
                 isLocal ? m.Part<GrainStatePart>().Open(kind, identity) : m.Part<GrainStatePart>().Find(kind, identity),

@@ -26,7 +26,7 @@ sealed class LocalActivations
         if (Find(kind, identity) is { } activation && pid.Equals(activation.Pid)) Remove(activation);
     }
 
-    Activation? Find(string kind, string identity) =>
+    public Activation? Find(string kind, string identity) =>
         _kinds.TryGetValue(kind, out var active) && active.TryGetValue(identity, out var activation) ? activation : null;
 
     ConcurrentDictionary<string, Activation> OfKind(string kind) => _kinds.GetOrAdd(kind, static _ => new(StringComparer.Ordinal));

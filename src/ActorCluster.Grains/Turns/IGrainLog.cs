@@ -44,7 +44,7 @@ sealed class LocalGrainLog(PartitionReplica replica, string kind, string identit
     {
         var ((version, areNew), failure) = await replica.ReadAsync(
             identity,
-            machine => (machine.Part<GrainStatePart>().Find(kind, identity).Version, BatchedCalls.AreNew(machine.Sessions, batch.Calls)),
+            machine => (machine.Part<GrainStatePart>().Find(kind, identity).ConfirmedVersion, BatchedCalls.AreNew(machine.Sessions, batch.Calls)),
             deadline);
         return (new GrainVersionRead(version, null), failure ?? (areNew ? null : BatchedCalls.Conflict()));
     }
@@ -52,7 +52,8 @@ sealed class LocalGrainLog(PartitionReplica replica, string kind, string identit
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
         replica.ReadSharedAsync(
             identity,
-            m => new GrainVersionRead(m.Part<GrainStatePart>().Find(kind, identity).Version, session is null ? null : m.Look(session, hash)),
+            m => new GrainVersionRead(
+                m.Part<GrainStatePart>().Find(kind, identity).ConfirmedVersion, session is null ? null : m.Look(session, hash)),
             continuesInline: true,
             deadline);
 

@@ -20,6 +20,8 @@ public static class QuestionRights
         Content.KvRequest => Of(question.KvRequest),
         // Only the grain's host knows which methods are read-only: see OnlyReads.
         Content.GrainRequest => new(AccessRole.Reader, AccessScope.Kinds, question.GrainRequest.Kind),
+        Content.RepairRequest when question.RepairRequest is { Inspect: not null } or { ReadCollection: not null } =>
+            new(AccessRole.Reader, AccessScope.Kinds, question.RepairRequest.Kind),
         Content.Locate => new(question.Locate.Peek ? AccessRole.Reader : AccessRole.Writer, AccessScope.Kinds, question.Locate.Kind),
         Content.GrainQueryRequest when question.GrainQueryRequest.Query is { } query =>
             new(query.AllowsScan ? AccessRole.Operator : AccessRole.Reader, AccessScope.Kinds, query.Kind),
@@ -47,6 +49,8 @@ public static class QuestionRights
     internal static void RestrictToRole(AccessRole role, LinkMessage question)
     {
         if (question.GrainRequest is { } request) (request.Call ??= new GrainCall()).OnlyReads = role < AccessRole.Writer;
+        // Sends, dead letters and exceptions name other grains and hold stack traces.
+        question.RepairRequest?.Inspect?.Restricted |= role < AccessRole.Operator;
     }
 
     /// <summary>

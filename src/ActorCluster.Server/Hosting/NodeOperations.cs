@@ -51,6 +51,8 @@ sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
 
     public void Audit(AuditEntry entry) => node.Access.Audit(entry);
 
+    public GrainRepairClient? Repair => node.Starting.Length == 0 ? node.Repair : null;
+
     public IMemberFigures? Figures => node.Starting.Length == 0 ? node.Figures : null;
 
     public ValueTask<Failure?> OperateAsync(IMessage order, string by, string from, CancellationToken ct) => node.Starting.Length == 0

@@ -36,6 +36,9 @@ public interface IAdminQueries
     /// <summary>Gets the warnings about dead letters and delayed deliveries that other members have reported.</summary>
     IReadOnlyList<string> ClusterWarnings => [];
 
+    /// <summary>Gets the client that inspects and repairs grains, or null while the node is starting.</summary>
+    GrainRepairClient? Repair => null;
+
     /// <summary>Gets the dead-letter queues of the cluster, or null while the node is starting.</summary>
     DeadLetterClient? DeadLetters => null;
 

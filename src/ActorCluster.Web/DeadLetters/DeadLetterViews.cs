@@ -71,7 +71,7 @@ sealed record DeadLetterView(
     }
 
     /// <summary>Returns null for arguments that cannot be embedded in JSON. Malformed arguments may be the reason why the delivery failed.</summary>
-    static JsonElement? Parse(string json)
+    public static JsonElement? Parse(string json)
     {
         if (json.Length == 0) return null;
         try

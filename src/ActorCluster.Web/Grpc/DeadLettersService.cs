@@ -59,7 +59,7 @@ sealed class DeadLettersService(GrpcApi api) : Service.DeadLettersBase
     static T ResultOf<T>((T? Result, Failure? Failure) outcome) where T : class =>
         outcome.Failure is { } failure ? throw GrpcErrors.Of(failure) : outcome.Result!;
 
-    static DeadLetterInfo InfoOf(DeadLetter letter) => new()
+    public static DeadLetterInfo InfoOf(DeadLetter letter) => new()
     {
         Id = letter.Id,
         Kind = letter.Kind,
@@ -82,6 +82,6 @@ sealed class DeadLettersService(GrpcApi api) : Service.DeadLettersBase
         Exception = letter.Failure?.Exception is { } thrown ? InfoOf(thrown) : null,
     };
 
-    static ExceptionInfo InfoOf(ExceptionDetail thrown) =>
+    public static ExceptionInfo InfoOf(ExceptionDetail thrown) =>
         new() { Type = thrown.Type, Message = thrown.Message, StackTrace = thrown.StackTrace, Inner = { thrown.Inner.Select(InfoOf) } };
 }

@@ -83,6 +83,7 @@ public sealed partial class GrpcApi
         Limit<GrainsService>();
         Limit<GrainQueriesService>();
         Limit<ClusterService>();
+        Limit<GrainRepairService>();
         Limit<DeadLettersService>();
         Limit<HealthService>();
         Limit<ReflectionService>();
@@ -101,6 +102,7 @@ public sealed partial class GrpcApi
         routes.MapGrpcService<GrainsService>();
         routes.MapGrpcService<GrainQueriesService>();
         routes.MapGrpcService<ClusterService>();
+        routes.MapGrpcService<GrainRepairService>();
         routes.MapGrpcService<DeadLettersService>();
         if (!healthAndReflection) return;
         routes.MapGrpcService<HealthService>();

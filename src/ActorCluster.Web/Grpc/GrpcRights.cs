@@ -36,6 +36,8 @@ static class GrpcRights
         ListGrainsRequest list => GrainQueryOperations.RightOf(list.Kind, list.Scan),
         GetGrainCountRequest count => GrainQueryOperations.RightOf(count.Kind, count.Scan),
         ListGrainIndexesRequest indexes => GrainQueryOperations.RightOf(indexes.Kind, scans: false),
+        InspectGrainRequest inspect => new(AccessRole.Reader, AccessScope.Kinds, inspect.Kind),
+        ListGrainItemsRequest items => new(AccessRole.Reader, AccessScope.Kinds, items.Kind),
         // Whether a method is read-only is checked when the grain is called.
         CallGrainRequest call => new(AccessRole.Reader, AccessScope.Kinds, call.Kind),
         LocateGrainRequest locate => new(AccessRole.Reader, AccessScope.Kinds, locate.Kind),

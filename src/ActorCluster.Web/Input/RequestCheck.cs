@@ -6,6 +6,7 @@ using ActorCluster.Web.Grains;
 using ActorCluster.Web.Keys;
 using ActorCluster.Web.OpenId;
 using ActorCluster.Web.Queries;
+using ActorCluster.Web.Repair;
 using ActorCluster.Web.Tables;
 
 namespace ActorCluster.Web.Input;
@@ -35,6 +36,7 @@ static class RequestCheck
         if (path is KeysHandler.Path or KvPath.Prefix && method == HttpMethods.Get)
             return KeysHandler.IsWatch(http) ? ["prefix", "watch"] : ["prefix", "from", "to", "after", "lease", "limit", "reverse", "keys", "watch"];
         if (path.StartsWith(KvPath.Prefix, StringComparison.Ordinal)) return KeyParameters(method);
+        if (RepairPaths.ParametersOf(method, path) is { } ofRepair) return ofRepair;
         if (TablesHandler.Serves(path)) return TableParameters(method, TablesHandler.IsOfItems(path.ToString()));
         return (method, path.TrimEnd('/').ToString()) switch
         {
@@ -76,6 +78,8 @@ static class RequestCheck
         if (headers.ContentEncoding.ToString() is not ("" or "identity"))
             return Invalid("Content-Encoding is not supported; send the body unencoded");
         if (path.StartsWith(KvPath.Prefix, StringComparison.Ordinal)) return null;
+        if (headers.IfMatch.Count + headers.IfNoneMatch.Count > 0 && RepairPaths.ParametersOf(HttpMethods.Put, path) is not null)
+            return Invalid("If-Match and If-None-Match apply only to keys; use ?version= for a grain's state");
         if (headers.IfMatch.Count > 0) return OnlyForKeys("If-Match", path);
         if (headers.IfNoneMatch.Count == 0) return null;
         // A PUT of a table or a token never replaces one.

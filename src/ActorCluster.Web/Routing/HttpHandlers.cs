@@ -8,6 +8,7 @@ using ActorCluster.Web.Grains;
 using ActorCluster.Web.Keys;
 using ActorCluster.Web.OpenId;
 using ActorCluster.Web.Queries;
+using ActorCluster.Web.Repair;
 using ActorCluster.Web.Tables;
 
 namespace ActorCluster.Web.Routing;
@@ -30,6 +31,7 @@ sealed class HttpHandlers : IDisposable
         Admin = new AdminHandler(settings.NodeName, admin);
         Dashboard = new DashboardHandler(admin, new DashboardHub(admin, time, logs.CreateLogger("dashboard")), deadlines);
         Operator = new OperatorHandler(admin, deadlines);
+        Repair = new RepairHandler(new RepairOperations(admin), deadlines, memory.Bodies);
         Access = new AccessHandler(admin, deadlines);
         Sessions = new SessionHandler(settings.Guard is not null);
         SignIn = new SignInHandler(settings.Issuer, settings.Origins, logs.CreateLogger("sign-in"));
@@ -46,6 +48,7 @@ sealed class HttpHandlers : IDisposable
     public AdminHandler Admin { get; }
     public DashboardHandler Dashboard { get; }
     public OperatorHandler Operator { get; }
+    public RepairHandler Repair { get; }
     public AccessHandler Access { get; }
     public SessionHandler Sessions { get; }
     public SignInHandler SignIn { get; }

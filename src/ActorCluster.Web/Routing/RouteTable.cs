@@ -15,6 +15,7 @@ static class RouteTable
     [
         .. KeyRoutes.Declare(),
         .. TableRoutes.Declare(),
+        .. RepairRoutes.Declare(),
         .. GrainRoutes.Declare(),
         .. DeadLetterRoutes.Declare(),
         .. ClusterRoutes.Declare(),

@@ -37,6 +37,9 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
     static readonly HashSet<string> ForOperators =
     [
         "GET /v1/tokens", "PUT /v1/tokens/{name}", "POST /v1/tokens/{name}", "DELETE /v1/tokens/{name}", "GET /v1/audit", "POST /dashboard/operate",
+        "PUT /v1/kinds/{kind}/grains/{identity}/state", "DELETE /v1/kinds/{kind}/grains/{identity}/state",
+        "DELETE /v1/kinds/{kind}/grains/{identity}/reminders/{name}", "POST /v1/kinds/{kind}/grains/{identity}/reminders/{name}/fire",
+        "POST /v1/kinds/{kind}/grains/{identity}/deactivate",
         "GET /v1/dead-letters", "GET /v1/dead-letters/{id}", "POST /v1/dead-letters/{id}/retry", "DELETE /v1/dead-letters/{id}",
     ];
 

@@ -20,4 +20,7 @@ public enum DeactivationReason
 
     /// <summary>The grain deleted its state.</summary>
     StateDeleted,
+
+    /// <summary>An operator deactivated or repaired the grain.</summary>
+    Operator,
 }

@@ -64,6 +64,9 @@ public sealed record GrainKindOptions
     /// </summary>
     public Func<uint, ByteString, ByteString>? Migrate { get; init; }
 
+    /// <summary>The time to live in milliseconds, or 0 if there is none.</summary>
+    internal ulong TimeToLiveMs => (ulong)((TimeToLive?.Ticks ?? 0) / TimeSpan.TicksPerMillisecond);
+
     /// <summary>Returns the idle timeout. The time to live counts from the end of an activation, so a short one lowers the node's default.</summary>
     internal TimeSpan IdleOr(TimeSpan usual) => Idle ?? (TimeToLive / 4 is { } quarter && quarter < usual ? quarter : usual);
 

@@ -14,10 +14,18 @@ static class DeadLetterViews
     public static DeadLetterPage PageOf(IRowReader rows, HashRange range, ListDeadLetters list)
     {
         var after = DeadLetterId.TryParse(list.After, out var id) ? id : default;
+        var letters = DeadLetterQueue.Read(rows, range, after)
+            .Where(letter => (list.Kind.Length == 0 || letter.Kind == list.Kind) && (list.Identity.Length == 0 || letter.Identity == list.Identity));
+        return PageOf(letters, list.Limit);
+    }
+
+    /// <summary>Returns the first page of some letters.</summary>
+    public static DeadLetterPage PageOf(IEnumerable<DeadLetter> letters, uint limit)
+    {
         var (page, bytes) = (new DeadLetterPage(), 0);
-        foreach (var letter in DeadLetterQueue.Read(rows, range, after).Where(letter => list.Kind.Length == 0 || letter.Kind == list.Kind))
+        foreach (var letter in letters)
         {
-            if (page.Letters.Count == list.Limit || bytes >= DeadLetterClient.MaxPageBytes)
+            if (page.Letters.Count == limit || bytes >= DeadLetterClient.MaxPageBytes)
             {
                 page.Next = page.Letters[^1].Id;
                 break;
@@ -34,15 +42,16 @@ static class DeadLetterViews
 
     /// <summary>Returns a letter with its arguments as JSON, if they are JSON or a protobuf message that this node knows.</summary>
     public static DeadLetter DetailsOf(DeadLetter letter, GrainKinds kinds) =>
-        new(letter) { MessageBytes = (uint)letter.Message.Length, MessageJson = JsonOf(letter, kinds) };
+        new(letter) { MessageBytes = (uint)letter.Message.Length, MessageJson = JsonOf(letter.MessageType, letter.Message, kinds) };
 
-    static string JsonOf(DeadLetter letter, GrainKinds kinds)
+    /// <summary>Returns a message's arguments as JSON, or an empty string if this node cannot read them.</summary>
+    public static string JsonOf(string type, ByteString bytes, GrainKinds kinds)
     {
         try
         {
-            if (kinds.ReadMessage(letter.MessageType, letter.Message) is { } message)
+            if (kinds.ReadMessage(type, bytes) is { } message)
                 return new JsonFormatter(JsonFormatter.Settings.Default.WithTypeRegistry(kinds.Types)).Format(message);
-            var arguments = CallSignature.Split(letter.Message).Arguments;
+            var arguments = CallSignature.Split(bytes).Arguments;
             using var json = JsonDocument.Parse(arguments.Memory);
             return arguments.ToStringUtf8();
         }

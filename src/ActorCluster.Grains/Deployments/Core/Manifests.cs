@@ -25,6 +25,7 @@ static class Manifests
         IsSingleton = kind.IsSingleton,
         Workers = (int)kind.Workers,
         Idle = kind.IdleMs > 0 ? TimeSpan.FromMilliseconds((long)kind.IdleMs) : null,
+        TimeToLive = kind.TimeToLiveMs > 0 ? TimeSpan.FromMilliseconds((long)kind.TimeToLiveMs) : null,
         MaxCalls = kind.MaxCalls > 0 ? (int)kind.MaxCalls : null,
     };
 
@@ -41,6 +42,7 @@ static class Manifests
             Workers = (uint)options.Workers,
             HasPlacement = options.Placement is not null,
             IdleMs = (ulong)((options.Idle?.Ticks ?? 0) / TimeSpan.TicksPerMillisecond),
+            TimeToLiveMs = options.TimeToLiveMs,
             MaxCalls = (uint)(options.MaxCalls ?? 0),
             FormerKinds = { kinds.FormerKindsOf(kind) },
         };

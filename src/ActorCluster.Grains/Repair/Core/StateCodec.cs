@@ -97,7 +97,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
             var stored = replaced is null ? null : Serializer.Decode(type, replaced.Memory).Unknown;
             if (NamesIn(unknown).Except(NamesIn(stored), StringComparer.Ordinal).Take(MaxNamesInError).ToList() is [_, ..] names)
                 throw new InvalidDataException(
-                    $"{TypeNames.Display(type)} has no property '{string.Join("', '", names)}'; correct the name, or use allow-unknown to store it");
+                    $"{TypeNames.Display(type)} has no property '{string.Join("', '", names)}'; check its spelling and case, or use allow-unknown");
         }
 
         var encoded = Serializer.Encode(type, state.Value, state.Unknown);

@@ -80,6 +80,7 @@ sealed class GrainRestore(IRowLoad rows, Action<IRowStore> complete) : IPartRest
         var grain = new StoredGrain(state.State, Epoch.From(state.Epoch), state.Version)
         {
             IndexValues = state.IndexValues,
+            IdleSinceMs = state.IdleSinceMs,
             StateVersion = state.StateVersion,
             Reminders = ReminderSet.Of(state.Reminders),
         };

@@ -58,9 +58,10 @@ static class GrainRows
     {
         Span<byte> header = stackalloc byte[GrainRowHeader.MaxBytes];
         header = header[..GrainRowHeader.Write(grain, header)];
-        // The reminders are the last field of the metadata, and protobuf messages concatenate.
-        var reminders = grain.Reminders.Count == 0 ? null : new GrainState { Reminders = { grain.Reminders.All } };
-        var length = header.Length + (reminders?.CalculateSize() ?? 0);
+        // The reminders and the idle mark are the last fields of the metadata, and protobuf messages concatenate.
+        var rest = grain.Reminders.Count == 0 ? null : new GrainState { Reminders = { grain.Reminders.All } };
+        if (grain.IdleSinceMs > 0) (rest ??= new()).IdleSinceMs = grain.IdleSinceMs;
+        var length = header.Length + (rest?.CalculateSize() ?? 0);
         var indexed = grain.IndexValues.Span;
         var trailer = indexed.IsEmpty ? 0 : indexed.Length + LengthBytes;
         var value = GC.AllocateUninitializedArray<byte>(LengthBytes + length + grain.State.Length + trailer);
@@ -68,7 +69,7 @@ static class GrainRows
         indexed.CopyTo(value.AsSpan(^trailer));
         if (!indexed.IsEmpty) BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(^LengthBytes), indexed.Length);
         header.CopyTo(value.AsSpan(LengthBytes));
-        reminders?.WriteTo(value.AsSpan(LengthBytes + header.Length, length - header.Length));
+        rest?.WriteTo(value.AsSpan(LengthBytes + header.Length, length - header.Length));
         grain.State.Span.CopyTo(value.AsSpan(LengthBytes + length));
         return UnsafeByteOperations.UnsafeWrap(value);
     }
@@ -90,6 +91,7 @@ static class GrainRows
         var known = GrainState.Parser.ParseFrom(metadata);
         return new StoredGrain(state, Epoch.From(known.Epoch), known.Version)
         {
+            IdleSinceMs = known.IdleSinceMs,
             StateVersion = known.StateVersion,
             Reminders = ReminderSet.Of(known.Reminders),
         };

@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.DeadLetters;
 using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Expiry;
 using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Repair;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -102,10 +104,13 @@ public sealed class GrainStatePart : IPartitionPart
     public CommandReply Apply(GrainCommand command, in ApplyContext context)
     {
         if (command.Index is { } step) return _indexes.Apply(step);
+        if (command.Expiry is { } expiry) return ExpiryRules.Apply(this, command.Kind, expiry, context);
         if (command.Progress is { } progress) return Apply(progress, context);
         if (command.DeadLetter is { } decision) return Apply(decision, context);
         if (!_range.Contains(command.Identity))
             return Refuse(ErrorCode.WrongPartition, $"{command.Kind}/{command.Identity} lives in another partition since this one was split");
+        if (command.Repair is not null && RepairCommands.Complete(command, Find(command.Kind, command.Identity)) is { } rejected)
+            return new CommandReply { Failure = rejected };
         var key = KeyOf(command.Kind, command.Identity);
         var epoch = Epoch.From(command.Epoch);
         var row = GrainRows.Of(key);
@@ -120,6 +125,7 @@ public sealed class GrainStatePart : IPartitionPart
         if (command.Effects?.Tick is { } tick && !grain.Reminders.IsDue(tick))
             return Refuse(ErrorCode.Conflict, $"{key}: reminder '{tick.Name}' is not due at {tick.DueMs} any more");
 
+        if (grain.IdleSinceMs > 0) grain = grain with { IdleSinceMs = 0 };
         var state = !command.HasState ? grain.State
             : command.Appends ? Joined(grain.State, command.State)
             : StateDelta.Expand(command, grain.State.Span);
@@ -155,6 +161,13 @@ public sealed class GrainStatePart : IPartitionPart
 
     /// <summary>Returns all dead letters, ordered by id.</summary>
     internal IReadOnlyList<DeadLetter> AllDeadLetters() => [.. DeadLetterQueue.Read(_rows, HashRange.All)];
+
+    /// <summary>Sets or removes the mark from which a grain's time to live counts. The grain's version stays.</summary>
+    internal void SetIdleSince(string kind, string identity, ulong timeMs)
+    {
+        var key = KeyOf(kind, identity);
+        if (_range.Contains(identity) && TryGet(key, out var grain)) Set(key, grain, grain with { IdleSinceMs = timeMs });
+    }
 
     /// <summary>Returns whether a tick has not been settled, moved or canceled.</summary>
     internal bool IsDue(TickId tick) => _rows.TryGet(GrainRows.Of(tick), out _);
@@ -473,6 +486,7 @@ public sealed class GrainStatePart : IPartitionPart
                 IndexValues = grain.IndexValues,
                 Epoch = grain.Epoch.ToMessage(),
                 Version = grain.Version,
+                IdleSinceMs = grain.IdleSinceMs,
                 StateVersion = grain.StateVersion,
                 Reminders = { grain.Reminders.All },
             });

@@ -27,6 +27,12 @@ public readonly record struct StoredGrain(ByteString State, Epoch Epoch, ulong V
         init => field = value.IsEmpty ? null : value;
     }
 
+    /// <summary>The time from which the grain's time to live counts, in milliseconds since 1970, or 0 if it is not marked as idle.</summary>
+    internal ulong IdleSinceMs { get; init; }
+
+    /// <summary>The version that confirms a read. No activation has that of an idle grain, so the next activation must remove the mark.</summary>
+    internal ulong ConfirmedVersion => IdleSinceMs == 0 ? Version : ulong.MaxValue;
+
     readonly ReminderSet? _reminders;
 
     /// <summary>The grain's reminders.</summary>

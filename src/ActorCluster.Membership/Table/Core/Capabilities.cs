@@ -40,6 +40,9 @@ public static class Capabilities
     /// <summary>The level from which a node advertises its application, kinds and methods.</summary>
     public const uint Deployments = 6;
 
+    /// <summary>The level that introduced the repair of grains and their time to live.</summary>
+    public const uint Repair = 6;
+
     /// <summary>The level from which the coordinator records whether an operator ordered a leave.</summary>
     internal const uint OrderedLeaves = 6;
 

@@ -1,0 +1,135 @@
+using ActorCluster.Grains.Expiry;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>
+/// Periodically applies <see cref="ExpiryRules"/> to the partitions that this node leads, with one log entry in flight. It has no timer while no kind
+/// has a time to live.
+/// </summary>
+sealed partial class ExpirySweeper : IAsyncDisposable
+{
+    const ulong SweepsPerTimeToLive = 10;
+    const ulong MaxPeriodMs = 6 * 3_600_000;
+
+    /// <summary>The longest wait before a newly led partition is swept, or a failed sweep is retried.</summary>
+    const long MaxPauseMs = 60_000;
+
+    readonly GrainHost.Shared _shared;
+    readonly ActivationControl _activations;
+    readonly ILogger _logger = Proto.Log.CreateLogger("ActorCluster.Grains");
+    readonly CancellationTokenSource _stop = new();
+    readonly Task _running;
+    volatile TaskCompletionSource? _changed;
+
+    /// <summary>When the last complete sweep began, for the partitions that this node leads.</summary>
+    Dictionary<(uint Partition, string Kind), long> _sweptMs = [];
+
+    public ExpirySweeper(GrainHost.Shared shared, ActivationControl activations)
+    {
+        (_shared, _activations) = (shared, activations);
+        shared.Hosts.Changed += () => _changed?.TrySetResult();
+        _running = RunAsync();
+    }
+
+    /// <summary>
+    /// Returns the time to live on which all builds with a kind agree, which is the longest one. It is 0 if a build has none or is not known yet. So
+    /// a canary never deletes more, and the first node with a longer setting protects the grains of all partitions.
+    /// </summary>
+    public static ulong TimeToLiveMs(GrainHost.Shared shared, string kind)
+    {
+        if (shared.State.Members.Capability < Capabilities.Repair || shared.Hosts.Catalog is not { Members.Count: > 0, Pending.Count: 0 }) return 0;
+        var settings = SettingsOf(shared, kind).DefaultIfEmpty().ToList();
+        return settings.Contains(0) ? 0 : settings.Max();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running;
+    }
+
+    /// <summary>Built-in kinds are not advertised, so only this node's setting is known for them.</summary>
+    static IEnumerable<ulong> SettingsOf(GrainHost.Shared shared, string kind) => shared.Hosts.ManifestsOf(kind).Select(other => other.TimeToLiveMs)
+        .Concat(shared.Kinds.Contains(kind) ? [shared.Kinds.OptionsOf(kind).TimeToLiveMs] : []);
+
+    static long PeriodMs(ulong timeToLiveMs) => (long)Math.Min(timeToLiveMs / SweepsPerTimeToLive, MaxPeriodMs);
+
+    async Task RunAsync()
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var shortest = _shared.Hosts.Names.SelectMany(kind => SettingsOf(_shared, kind)).Where(ms => ms > 0).DefaultIfEmpty().Min();
+            var pause = TimeSpan.FromMilliseconds(shortest == 0 ? Timeout.Infinite : Math.Min(PeriodMs(shortest), MaxPauseMs));
+            await _changed.Task.WaitAsync(pause, _shared.Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            try
+            {
+                await SweepDueAsync();
+            }
+            catch (Exception e)
+            {
+                LogFailed(e);
+            }
+        }
+    }
+
+    async Task SweepDueAsync()
+    {
+        var swept = new Dictionary<(uint, string), long>();
+        foreach (var kind in _shared.Hosts.Names)
+        {
+            if (TimeToLiveMs(_shared, kind) is not (> 0 and var timeToLive)) continue;
+            foreach (var replica in _shared.State.Led.Select(led => _shared.State.Replica(led.Partition.Group)).OfType<PartitionReplica>())
+            {
+                var (key, now) = ((replica.Partition.Id, kind), _shared.NowMs);
+                if (_sweptMs.TryGetValue(key, out var last) && now - last < PeriodMs(timeToLive)) swept[key] = last;
+                else if (await SweepAsync(replica, kind) is { } failure) LogInterrupted(kind, replica.Partition.Id, failure.Message);
+                else swept[key] = now;
+            }
+        }
+
+        _sweptMs = swept;
+    }
+
+    async Task<Failure?> SweepAsync(PartitionReplica replica, string kind)
+    {
+        // Each step reads the setting again, so that a deployment also stops a sweep that is in progress.
+        for (byte[]? from = null; !_stop.IsCancellationRequested && TimeToLiveMs(_shared, kind) is > 0 and var timeToLive;)
+        {
+            var timeout = _shared.Deadlines.After(_shared.Options.RequestTimeout);
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, timeout);
+            (from, var failure) = await StepAsync(replica, kind, from, Math.Max(replica.NowMs, timeToLive) - timeToLive, deadline.Token);
+            if (failure is not null || from is null) return failure;
+        }
+
+        return null;
+    }
+
+    async Task<(byte[]? Next, Failure? Failure)> StepAsync(
+        PartitionReplica replica, string kind, byte[]? from, ulong idleBeforeMs, CancellationToken deadline)
+    {
+        var (captured, unread) = await replica.ReadAsync(m => m.Part<GrainStatePart>().CaptureRows(), deadline);
+        if (unread is not null) return (null, unread);
+        using var rows = captured!;
+        await Task.Yield(); // The read may have completed on the replica's thread.
+        var (command, next) = ExpiryRules.Scan(rows, kind, from, idleBeforeMs);
+        var inactive = command.Idle.Count == 0 ? null : await _activations.FindInactiveAsync(kind, [.. command.Idle], deadline);
+        command.Idle.Clear();
+        command.Idle.Add(inactive ?? []);
+        if (command.Idle.Count + command.Expired.Count == 0) return (next, null);
+
+        var (deleted, failure) = await IdleMarks.CommitAsync(replica, kind, command, deadline);
+        if (deleted > 0) GrainMetrics.Expired.Add(deleted, new KeyValuePair<string, object?>("kind", kind));
+        return (next, failure);
+    }
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "The search for expired grains of kind '{Kind}' in partition {Partition} ended early: {Reason}")]
+    partial void LogInterrupted(string kind, uint partition, string reason);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The search for expired grains failed and will be retried")]
+    partial void LogFailed(Exception exception);
+}

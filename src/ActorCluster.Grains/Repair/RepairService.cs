@@ -1,0 +1,154 @@
+using ActorCluster.Calls;
+using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Links;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Access;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Links;
+using Google.Protobuf;
+using Op = ActorCluster.Protocol.Grains.RepairRequest.OpOneofCase;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>
+/// Serves repair requests for the partitions that this node leads, and audits the changes of all APIs. The caller's rights have been checked. This
+/// class is thread-safe.
+/// </summary>
+sealed class RepairService
+{
+    readonly GrainHost.Shared _shared;
+    readonly ActivationControl _activations;
+    readonly Action<AuditEntry> _audit;
+    readonly RequestDispatcher _dispatcher;
+    readonly StateConversions _conversions;
+    readonly GrainInspector _inspector;
+
+    public RepairService(GrainHost.Shared shared, ActivationControl activations, Action<AuditEntry> audit)
+    {
+        (_shared, _activations, _audit) = (shared, activations, audit);
+        _dispatcher = new RequestDispatcher(shared.State, shared.Deadlines);
+        _conversions = new StateConversions(shared);
+        _inspector = new GrainInspector(shared, _conversions);
+    }
+
+    public void Serve(LinkHandlers handlers)
+    {
+        _conversions.Serve(handlers);
+        _inspector.Serve(handlers);
+        _dispatcher.Register(
+            handlers,
+            LinkMessage.ContentOneofCase.RepairRequest,
+            (from, message) => ExecuteAsync(from, message.RepairRequest),
+            reply => new LinkMessage { RepairReply = reply },
+            reply => reply.Failure,
+            forClients: true);
+    }
+
+    static Failure? Check(RepairRequest request) => RepairRules.Check(request)
+        ?? (GrainAddress.CheckKind(request.Kind) is { } wrong ? Failures.NotExecuted(ErrorCode.InvalidArgument, wrong) : null)
+        ?? (request.Session is { } session ? RequestValidation.CheckCaller(session) ?? RequestValidation.CheckCall(session) : null);
+
+    async ValueTask<RepairReply> ExecuteAsync(LinkPeer from, RepairRequest request)
+    {
+        if (Check(request) is { } invalid) return Fail(invalid);
+        var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity), level: Capabilities.Repair);
+        if (admission.IsRejected) return Fail(admission.Failure);
+        var deadline = _dispatcher.Deadline(_shared.Options.RequestTimeout);
+        if (RepairRules.IsRead(request)) return await _inspector.ReadAsync(admission.Replica, request, deadline);
+
+        var reply = await ChangeAsync(admission.Replica, request, deadline);
+        if (reply.Failure is { Outcome: OutcomeKind.NotExecuted } failure && Failures.IsTransient(failure.Code)) return reply;
+        _audit(new AuditEntry
+        {
+            By = from.IsNode ? request.By : from.Name,
+            From = !from.IsNode ? from.Caller?.ToString() ?? "" : request.From.Length > 0 ? request.From : from.Address,
+            What = Printable.Of(Describe(request, reply.Result)),
+            // The message of a failure may quote the state.
+            Outcome = reply.Failure is { } failed ? $"{failed.Code} ({failed.Outcome})" : "",
+            // A retry is audited too, because the first leader may have crashed after the commit. The version tells changes apart.
+            Once = !request.HasDeactivate,
+        });
+        if (request.HasDelete) reply.Result?.Version = 0;
+        return reply;
+    }
+
+    async ValueTask<RepairReply> ChangeAsync(PartitionReplica replica, RepairRequest request, CancellationToken deadline)
+    {
+        var (kind, identity, hash) = (request.Kind, request.Identity, HashOf(request));
+        var ((stored, earlier), failure) = await replica.ReadAsync(
+            identity, m => (m.Part<GrainStatePart>().Find(kind, identity), request.Session is { } session ? m.Look(session, hash) : null), deadline);
+        if (failure is not null) return Fail(failure);
+        if (request.HasDeactivate) return await DeactivateAsync(request, stored, deadline);
+
+        var applied = earlier ?? await CommitAsync(replica, request, stored, hash, deadline);
+        if (applied.Failure is not null) return Fail(applied.Failure.Clone());
+        // The new version has fenced the activation. Ending it now also stops its timers.
+        var wasActive = earlier is null && await _activations.DeactivateAsync(kind, identity, deadline) == true;
+        return new RepairReply { Result = new() { Version = applied.Version, WasActive = wasActive } };
+    }
+
+    async ValueTask<RepairReply> DeactivateAsync(RepairRequest request, StoredGrain stored, CancellationToken deadline) =>
+        !_shared.Hosts.IsKnown(request.Kind) ? Fail(GrainInspector.UnknownKind(request.Kind))
+        : await _activations.DeactivateAsync(request.Kind, request.Identity, deadline) is { } wasActive
+            ? new RepairReply { Result = new() { Version = stored.Version, WasActive = wasActive } }
+            : Fail(Failures.Unknown(ErrorCode.DeadlineExceeded, $"node {_shared.NodeName} did not deactivate the grain before the deadline"));
+
+    async ValueTask<CommandReply> CommitAsync(
+        PartitionReplica replica, RepairRequest request, StoredGrain stored, ulong hash, CancellationToken deadline)
+    {
+        // Repairs that free space are allowed in a full partition.
+        var grows = request.HasFireReminder || request.Replace?.Json.Length > stored.State.Length;
+        if (grows && replica.Full() is { } full) return new CommandReply { Failure = full };
+        var command = CommandOf(request, replica);
+        if (request.Replace is { } replacement)
+        {
+            var (state, invalid) = await _conversions.ConvertAsync(request.Kind, stored, replacement, deadline);
+            if (state is null) return new CommandReply { Failure = invalid };
+            (command.HasState, command.State, command.StateVersion) = (true, state.Result, state.StateVersion);
+            command.IndexValues = state.IndexValues;
+            if (state.DependsOnVersion && !request.HasIfVersion) command.Repair.IfVersion = stored.Version;
+        }
+
+        var entry = Commands.Of(GrainStatePart.PartName, command.Serialize(), request.Session, hash, replica.NowMs, StableHash.Of(request.Identity));
+        var (reply, failure, _) = await replica.ProposeWithIndexAsync(entry, deadline);
+        return reply?.Failure?.Code == ErrorCode.PreconditionFailed && !request.HasIfVersion
+            ? new CommandReply { Failure = Failures.NotExecuted(ErrorCode.StaleEpoch, "the grain raised events while its state was being replaced") }
+            : reply ?? new CommandReply { Failure = failure };
+    }
+
+    static GrainCommand CommandOf(RepairRequest request, PartitionReplica replica)
+    {
+        var repair = new RepairCommand();
+        if (request.HasIfVersion) repair.IfVersion = request.IfVersion;
+        if (request.HasCancelReminder) repair.Cancel = request.CancelReminder;
+        if (request.HasFireReminder) (repair.Fire, repair.NowMs, repair.Root) = (request.FireReminder, replica.NowMs, replica.Partition.Root);
+        var effects = request.HasDelete ? new TurnEffects { DeleteState = true } : null;
+        return new GrainCommand { Kind = request.Kind, Identity = request.Identity, Repair = repair, Effects = effects };
+    }
+
+    /// <summary>Returns the hash that a retry must match.</summary>
+    static ulong HashOf(RepairRequest request)
+    {
+        var hash = new RequestHash(LinkMessage.RepairRequestFieldNumber);
+        hash.Add(new RepairRequest(request) { Session = null, By = "", From = "" }.ToByteArray());
+        return hash.Value;
+    }
+
+    static string Describe(RepairRequest request, RepairResult? result)
+    {
+        var action = request.OpCase switch
+        {
+            Op.Replace => "replace the state of",
+            Op.Delete => "delete",
+            Op.CancelReminder => $"cancel reminder '{request.CancelReminder}' of",
+            Op.FireReminder => $"fire reminder '{request.FireReminder}' of",
+            _ => "deactivate",
+        };
+        return $"{action} grain {request.Kind}/{request.Identity}{(result is null ? "" : $" (version {result.Version})")}";
+    }
+
+    static RepairReply Fail(Failure failure) => new() { Failure = failure };
+}

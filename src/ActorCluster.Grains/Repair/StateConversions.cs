@@ -1,0 +1,59 @@
+using ActorCluster.Grains.Indexes;
+using ActorCluster.Links;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Links;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Runs a kind's <see cref="StateCodec"/> on a node that has the kind, because a partition's leader may lack it.</summary>
+sealed class StateConversions(GrainHost.Shared shared)
+{
+    /// <summary>Conversions run application code, which must not run on the thread that reads a link.</summary>
+    public void Serve(LinkHandlers handlers) =>
+        handlers.Answer(LinkMessage.ContentOneofCase.ConvertState, (_, message) => new(Task.Run(() => Convert(message.ConvertState))));
+
+    /// <summary>Converts a stored state to JSON or, if there is a replacement, converts that to the bytes to store.</summary>
+    public async ValueTask<(ConvertedState? State, Failure? Failure)> ConvertAsync(
+        string kind, StoredGrain stored, ReplaceState? replacement, CancellationToken ct)
+    {
+        var (reply, failure) = await AskAsync(stored.StateVersion);
+        // After a rollback, no node knows the stored version. An older node explains that, and can still replace the state.
+        if (failure?.Code == ErrorCode.UnknownKind && stored.StateVersion > 0) (reply, failure) = await AskAsync(0);
+        return (reply?.ConvertedState, failure is null ? null : Failures.NotExecuted(failure.Code, failure.Message));
+
+        ValueTask<(LinkMessage?, Failure?)> AskAsync(uint stateVersion)
+        {
+            var request = new ConvertState { Kind = kind, State = stored.State, StateVersion = stored.StateVersion, Version = stored.Version };
+            request.Replace = replacement;
+            return shared.Hosts.AskAsync(kind, new LinkMessage { ConvertState = request }, shared.Options.RequestTimeout, ct, stateVersion);
+        }
+    }
+
+    LinkMessage Convert(ConvertState request)
+    {
+        if (shared.Kinds.StateCodecOf(request.Kind) is not { } codec || shared.Kinds.OptionsOf(request.Kind).Workers > 0)
+            return new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.UnknownKind, $"kind '{request.Kind}' has no replicated state") };
+        var stored = new StoredGrain(request.State, Epoch.None, request.Version) { StateVersion = request.StateVersion };
+        try
+        {
+            if (request.Replace is not { } replace) return new LinkMessage { ConvertedState = new() { Result = codec.ToJson(stored) } };
+            var state = codec.FromJson(replace.Json.Memory, replace.AllowUnknown, stored);
+            return new LinkMessage
+            {
+                ConvertedState = new()
+                {
+                    Result = state,
+                    StateVersion = codec.StateVersion,
+                    IndexValues = shared.Kinds.IndexValuesOf(request.Kind, state, codec.StateVersion),
+                    DependsOnVersion = codec.IsEventSourced,
+                },
+            };
+        }
+        catch (InvalidDataException e)
+        {
+            var reason = e.Message[..Math.Min(e.Message.Length, GrainLimits.FailureTextLength)];
+            return new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid state of kind '{request.Kind}': {reason}") };
+        }
+    }
+}
