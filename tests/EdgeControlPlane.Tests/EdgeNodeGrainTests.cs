@@ -8,7 +8,7 @@ public sealed class EdgeNodeGrainTests : IDisposable
 {
     readonly GrainTest _test = new GrainTest(test => Grains.Node(test.Tables), "edgenode", "n")
         .Add("fleet", test => Grains.Fleet(test.Tables))
-        .Add("function", test => Grains.Function(test.Tables));
+        .Add("function", _ => Grains.Function());
 
     IEdgeNode Node => _test.EdgeNode("n");
 

@@ -5,22 +5,18 @@ namespace EdgeControlPlane.Tests;
 /// <summary>The control plane's grains with the tables that a test has.</summary>
 static class Grains
 {
-    public static EdgeNodeGrain Node(TableClient tables) => new(Nodes(tables), tables.Of("syncs", NodeTables.Syncs), Schemas(tables));
+    public static EdgeNodeGrain Node(TableClient tables) => new(tables.Of("syncs", NodeLists.Syncs), Schemas(tables));
 
-    public static FunctionGrain Function(TableClient tables) =>
-        new(tables.Of("functions", new TableShape<FunctionSummary>(f => f.Id)), Nodes(tables), new NoArtifacts());
+    public static FunctionGrain Function() => new(new NoArtifacts());
 
     public static FleetGrain Fleet(TableClient tables) => new(Schemas(tables));
 
     public static DeviceGrain Device(TableClient tables) => new(
-        tables.Of("devices", DeviceTables.Devices),
         Telemetry(tables),
         tables.Of("conflicts", DeviceTables.Conflicts),
         tables.Of("commands", DeviceTables.Commands));
 
     public static TelemetryStore Telemetry(TableClient tables) => new(tables.Of("telemetry", DeviceTables.Telemetry));
-
-    static Table<NodeInfo> Nodes(TableClient tables) => tables.Of("nodes", NodeTables.Nodes);
 
     static Table<SchemaRow> Schemas(TableClient tables) => tables.Of("schemas", SchemaRow.Shape);
 

@@ -56,7 +56,7 @@ public sealed class RolloutSimulationTests
 
     static GrainKinds Kinds(TimeProvider time, TableClient tables) => new GrainKinds()
         .Add("edgenode", () => Grains.Node(tables))
-        .Add("function", () => Grains.Function(tables))
+        .Add("function", () => Grains.Function())
         .Add("fleet", () => Grains.Fleet(tables));
 
     /// <summary>Executes plans, and retries when it gets no response.</summary>

@@ -18,13 +18,12 @@ public sealed class RowSimulationTests
     [Fact]
     public void No_late_write_brings_back_an_old_row()
     {
-        TableClient tables = null!;
-        GrainSimulation.Check((_, client) => new GrainKinds().Add("edgenode", () => Grains.Node(tables = client)), async cluster =>
+        GrainSimulation.Check((_, client) => new GrainKinds().Add("edgenode", () => Grains.Node(client)), async cluster =>
         {
             await Task.WhenAll(Enumerable.Range(0, Nodes).Select(number => ChangeAsync(cluster, number)));
             await cluster.HealAsync();
             await Task.Delay(TimeSpan.FromSeconds(30), cluster.Time); // all in-flight writes have arrived
-            var listed = await tables.Of("nodes", NodeTables.Nodes).ScanAsync().ToListAsync();
+            var listed = await cluster.Client().AllNodes().ToListAsync();
             Assert.Equal(Enumerable.Repeat($"name {Changes}", Nodes / 2), listed.Select(node => node.Name));
         }, Seeds);
     }

@@ -19,7 +19,7 @@ public interface IApiKey : IGrain
     /// <returns>Whether the key existed.</returns>
     Task<bool> Revoke();
 
-    /// <summary>Writes the key's row to the keys table. The grain sends this message to itself on every change.</summary>
+    /// <summary>Does nothing. Messages that an earlier version sent to this method may still be pending.</summary>
     Task List(ApiKeyInfo? row);
 }
 
@@ -69,7 +69,7 @@ public sealed record ApiKeyState
     public bool IsRevoked { get; set; }
 }
 
-public sealed class ApiKeyGrain(Table<ApiKeyInfo> keys) : Grain<ApiKeyState>, IApiKey
+public sealed class ApiKeyGrain : Grain<ApiKeyState>, IApiKey
 {
     const int MaxKept = 16;
 
@@ -80,7 +80,6 @@ public sealed class ApiKeyGrain(Table<ApiKeyInfo> keys) : Grain<ApiKeyState>, IA
         State.Requests.Add(request);
         if (State.Requests.Count > MaxKept) State.Requests.RemoveAt(0);
         State.Known = new KnownKey(hash, new ApiKeyInfo(Identity, key.Name, key.Role, key.Projects ?? [], key.PerMinute, Now));
-        Send(me => me.ApiKey(Identity).List(State.Known.Info));
         return Task.FromResult(State.Known.Info);
     }
 
@@ -89,12 +88,11 @@ public sealed class ApiKeyGrain(Table<ApiKeyInfo> keys) : Grain<ApiKeyState>, IA
     public Task<bool> Revoke()
     {
         if (State.Known is null) return Task.FromResult(false);
-        Send(me => me.ApiKey(Identity).List(null));
         State = new ApiKeyState { IsRevoked = true };
         return Task.FromResult(true);
     }
 
-    public Task List(ApiKeyInfo? row) => keys.ShowAsync(Identity, row);
+    public Task List(ApiKeyInfo? row) => Task.CompletedTask;
 
     ApiKeyInfo Repeat(string request, string hash)
     {

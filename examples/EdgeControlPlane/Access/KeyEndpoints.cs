@@ -12,8 +12,8 @@ public static class KeyEndpoints
             var made = await all.MakeAsync(id, request: id, key);
             return TypedResults.Created($"/api/v1/keys/{made.Info.Id}", made);
         });
-        keys.MapGet("/", (int? limit, string? from, Table<ApiKeyInfo> table, CancellationToken ct) =>
-            Paging.PageAsync(limit, options => table.ScanPartAsync(options, from, ct)));
+        keys.MapGet("/", (int? limit, string? from, IGrainCaller grains, CancellationToken ct) =>
+            grains.Query<ApiKeyState>("apikey").Where(key => key.Known != null).AllowScan().PageAsync(limit, from, key => key.State.Known?.Info, ct));
         keys.MapPost("/{id}/rotate", async (string id, HttpRequest request, ApiKeys all, IGrainCaller grains) =>
         {
             var info = (await grains.ApiKey(id).Find() ?? throw new NotFoundException($"key {id}")).Info;

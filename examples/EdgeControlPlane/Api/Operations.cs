@@ -31,12 +31,12 @@ public static class Operations
         app.MapHealthChecks("/ready");
         app.MapHealthChecks("/health/ready");
         _ = app.Services.GetRequiredService<PrometheusMetrics>(); // starts collecting metrics
-        app.MapGet("/metrics", async (PrometheusMetrics metrics, Table<NodeInfo> nodes, CancellationToken ct) =>
+        app.MapGet("/metrics", async (PrometheusMetrics metrics, IGrainCaller grains, CancellationToken ct) =>
         {
             var text = new StringBuilder(metrics.Write()).Append("# TYPE edge_nodes gauge\n");
             foreach (var status in Enum.GetValues<NodeStatus>())
             {
-                var count = await nodes.QueryAsync(status, options: new TableReadOptions { Index = "by_status" }, ct: ct).CountAsync(ct);
+                var count = await grains.Nodes().Where(node => node.Info!.Status == status).CountAsync(ct);
                 text.Append(CultureInfo.InvariantCulture, $"edge_nodes{{status=\"{status.ToString().ToLowerInvariant()}\"}} {count}\n");
             }
 

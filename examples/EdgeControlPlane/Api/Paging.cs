@@ -1,3 +1,5 @@
+using ActorCluster.Protocol;
+
 namespace EdgeControlPlane;
 
 /// <summary>Paginates lists: <c>?limit=20&amp;from=…</c>.</summary>
@@ -27,6 +29,21 @@ public static class Paging
         catch (ArgumentException e)
         {
             throw new InvalidRequestException("from", $"is not a valid page cursor: {e.Message}");
+        }
+    }
+
+    /// <summary>Reads a page of grains. The view returns null for a grain whose entity does not exist.</summary>
+    public static async Task<Page<T>> PageAsync<TState, T>(
+        this GrainQuery<TState> query, int? limit, string? from, Func<GrainEntry<TState>, T?> view, CancellationToken ct) where TState : class, new()
+    {
+        try
+        {
+            var page = await query.ToPageAsync(Limit(limit), from, ct);
+            return new Page<T>([.. page.Items.Select(view).OfType<T>()], Limit(limit), page.Next);
+        }
+        catch (RequestFailedException e) when (e.Error == ErrorCode.InvalidArgument && from is not null)
+        {
+            throw new InvalidRequestException("from", "is not a valid page cursor");
         }
     }
 }

@@ -7,11 +7,8 @@ namespace EdgeControlPlane;
 public static class Services
 {
     public static IServiceCollection AddFleetTables(this IServiceCollection services) => services
-        .AddTable("nodes", NodeTables.Nodes)
-        .AddTable("syncs", NodeTables.Syncs)
-        .AddTable("functions", new TableShape<FunctionSummary>(function => function.Id))
-        .AddTable("schemas", SchemaRow.Shape)
-        .AddTable("keys", new TableShape<ApiKeyInfo>(key => key.Id));
+        .AddTable("syncs", NodeLists.Syncs)
+        .AddTable("schemas", SchemaRow.Shape);
 
     public static IServiceCollection AddFleetRevision(this IServiceCollection services) =>
         services.AddSingleton<FleetRevision>().AddHostedService(provider => provider.GetRequiredService<FleetRevision>());

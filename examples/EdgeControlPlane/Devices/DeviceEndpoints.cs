@@ -26,8 +26,8 @@ public static class DeviceEndpoints
 
     static void MapLook(RouteGroupBuilder look)
     {
-        look.MapGet("/", (int? limit, string? from, Table<DeviceInfo> table, CancellationToken ct) =>
-            PartAsync(limit, options => table.ScanPartAsync(options, from, ct), device => device));
+        look.MapGet("/", (int? limit, string? from, IGrainCaller grains, CancellationToken ct) =>
+            grains.Query<DeviceState>("device").PageAsync(limit, from, device => device.State.Sync?.Device, ct));
         look.MapGet("/{device}", Show);
         look.MapGet("/{device}/telemetry", async (
             string device, DateTimeOffset? since, DateTimeOffset? until, int? limit, string? from,

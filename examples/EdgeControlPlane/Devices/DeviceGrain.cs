@@ -5,8 +5,7 @@ namespace EdgeControlPlane;
 /// <summary>
 /// Manages one device, one call at a time. Data is in the grain's state or in a table before it is acknowledged, and retries are harmless.
 /// </summary>
-public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore telemetry, Table<ConflictRow> conflicts, Table<CommandRow> commands)
-    : Grain<DeviceState>, IDevice
+public sealed class DeviceGrain(TelemetryStore telemetry, Table<ConflictRow> conflicts, Table<CommandRow> commands) : Grain<DeviceState>, IDevice
 {
     public const int MaxOpenCommands = 50;
     public const int MaxSettings = 100;
@@ -36,7 +35,6 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
         State.Give(tokenHash);
         var info = new DeviceInfo(Identity, device.DeviceName, device.DeviceType, device.Location, Now);
         State.Sync ??= new DeviceSync { Device = info, LastSeenAt = Now }; // a retry only adds a token
-        Send(me => me.Device(Identity).List());
         return Task.CompletedTask;
     }
 
@@ -128,7 +126,7 @@ public sealed class DeviceGrain(Table<DeviceInfo> devices, TelemetryStore teleme
     public Task<IReadOnlyList<DeviceConfig>> Config(long above) =>
         Task.FromResult<IReadOnlyList<DeviceConfig>>([.. State.Config.Values.Where(c => c.Version > above).OrderBy(c => c.Version)]);
 
-    public Task List() => devices.PutAsync(Sync.Device);
+    public Task List() => Task.CompletedTask;
 
     async Task KeepAsync(IEnumerable<TelemetryRecord> records)
     {

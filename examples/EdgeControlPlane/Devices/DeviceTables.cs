@@ -7,8 +7,6 @@ public static class DeviceTables
 {
     public static readonly TimeSpan KeptFor = TimeSpan.FromDays(90);
 
-    public static TableShape<DeviceInfo> Devices { get; } = new(device => device.DeviceId);
-
     public static TableShape<TelemetryRow> Telemetry { get; } = new(row => row.DeviceId, row => row.Place) { Expiry = row => row.GoesAt };
 
     public static TableShape<ConflictRow> Conflicts { get; } = new(row => row.DeviceId, row => row.Place) { Expiry = row => row.GoesAt };
@@ -18,7 +16,7 @@ public static class DeviceTables
     public static IServiceCollection AddDevices(this IServiceCollection services)
     {
         services.AddAuthentication().AddScheme<AuthenticationSchemeOptions, DeviceHandler>(DeviceHandler.Name, null);
-        return services.AddTable("devices", Devices).AddTable("commands", Commands)
+        return services.AddTable("commands", Commands)
             .AddTable("telemetry_slots", Telemetry).AddSingleton<TelemetryStore>().AddTable("telemetry_conflicts", Conflicts);
     }
 

@@ -39,7 +39,7 @@ public interface IDevice : IGrain
     [ReadOnly]
     Task<IReadOnlyList<DeviceConfig>> Config(long above);
 
-    /// <summary>Writes the device's row to the devices table.</summary>
+    /// <summary>Does nothing. Messages that an earlier version sent to this method may still be pending.</summary>
     Task List();
 }
 

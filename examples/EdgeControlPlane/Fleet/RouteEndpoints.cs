@@ -12,9 +12,9 @@ public static class RouteEndpoints
         var routes = app.MapGroup("/api/v1/routes").WithTags("Routes");
         routes.MapGet("/", (IGrainCaller grains) => grains.TheFleet().Routes()).RequireAuthorization(Access.Look);
         // Lists the routes for gateways, omitting offline nodes.
-        app.MapGet("/api/v1/gateway/routes", async (IGrainCaller grains, Table<NodeInfo> table, CancellationToken ct) =>
+        app.MapGet("/api/v1/gateway/routes", async (IGrainCaller grains, CancellationToken ct) =>
         {
-            var online = await table.ScanAsync(ct: ct).Where(node => node.Status != NodeStatus.Offline).ToListAsync(ct);
+            var online = await grains.AllNodes().Where(node => node.Status != NodeStatus.Offline).ToListAsync(ct);
             return (await grains.TheFleet().Routes())
                 .Select(route => new LiveRoute(route, [.. online.Where(PopSelector.Parse(route.PopSelector).Matches).Select(node => node.Id)]));
         }).WithTags("Routes").RequireAuthorization(Access.Look);

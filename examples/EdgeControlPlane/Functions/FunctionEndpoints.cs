@@ -9,8 +9,8 @@ public static class FunctionEndpoints
     {
         var functions = app.MapGroup("/api/v1/functions").WithTags("Functions");
         var look = functions.MapGroup("").RequireAuthorization(Access.Look);
-        look.MapGet("/", (int? limit, string? from, Table<FunctionSummary> table, CancellationToken ct) =>
-            Paging.PageAsync(limit, options => table.ScanPartAsync(options, from, ct)));
+        look.MapGet("/", (int? limit, string? from, IGrainCaller grains, CancellationToken ct) =>
+            grains.Query<FunctionRecord>("function").PageAsync(limit, from, function => function.State.Summarize(function.Identity), ct));
         look.MapGet("/{id}", async (string id, IGrainCaller grains) => await grains.Function(id).Show() ?? throw Missing(id));
 
         var develop = functions.MapGroup("").RequireAuthorization(Access.Develop);

@@ -1,7 +1,7 @@
 namespace EdgeControlPlane;
 
 /// <summary>Numbers and deploys the versions of one function, and rolls back automatically when nodes cannot run a version.</summary>
-public sealed class FunctionGrain(Table<FunctionSummary> functions, Table<NodeInfo> nodes, IArtifacts artifacts) : Grain<FunctionRecord>, IFunction
+public sealed class FunctionGrain(IArtifacts artifacts) : Grain<FunctionRecord>, IFunction
 {
     const int MaxVersions = 1000;
 
@@ -13,7 +13,6 @@ public sealed class FunctionGrain(Table<FunctionSummary> functions, Table<NodeIn
         if (State.Settings is null) State.CreatedAt = Now;
         else if (State.Settings.OwnerProjectId != function.OwnerProjectId) throw new GrainRefusedException($"{Identity} belongs to another project");
         State.Settings = function;
-        SendList();
         return Task.FromResult(Info);
     }
 
@@ -41,7 +40,6 @@ public sealed class FunctionGrain(Table<FunctionSummary> functions, Table<NodeIn
             return Task.FromResult<FunctionVersion?>(newest);
         CheckCompatible(next, module);
         State.Versions.Add(new StoredVersion(next, module.Exports));
-        SendList();
         return Task.FromResult<FunctionVersion?>(next);
     }
 
@@ -61,7 +59,7 @@ public sealed class FunctionGrain(Table<FunctionSummary> functions, Table<NodeIn
             FunctionId = Identity,
             Version = version,
             PopSelector = where,
-            TargetNodes = await nodes.ScanAsync().CountAsync(selector.Matches),
+            TargetNodes = await Grains.AllNodes().CountAsync(selector.Matches),
             MaxFailedNodes = deploy.MaxFailedNodes,
             CreatedAt = Now,
         });
@@ -99,12 +97,11 @@ public sealed class FunctionGrain(Table<FunctionSummary> functions, Table<NodeIn
         if (State.Settings is null) return false;
         await artifacts.DeleteAsync(Identity);
         Send(grains => grains.TheFleet().Forget(Identity));
-        Send(me => me.Function(Identity).List(null));
         DeleteState();
         return true;
     }
 
-    public Task List(FunctionSummary? row) => functions.ShowAsync(Identity, row);
+    public Task List(FunctionSummary? row) => Task.CompletedTask;
 
     FunctionInfo Info => new()
     {
@@ -126,7 +123,6 @@ public sealed class FunctionGrain(Table<FunctionSummary> functions, Table<NodeIn
     {
         var running = State.Rollouts.Running.Select(d => new Assignment(d.Id, State.Versions[d.Version - 1].Version, d.PopSelector)).ToArray();
         Send(grains => grains.TheFleet().Run(Identity, running));
-        SendList();
     }
 
     /// <summary>Checks that the next version keeps the running version's entry point and all of its exports.</summary>
@@ -138,12 +134,5 @@ public sealed class FunctionGrain(Table<FunctionSummary> functions, Table<NodeIn
             throw new GrainRefusedException($"the entrypoint is {next.Entrypoint}, but the running version uses {running.Version.Entrypoint}");
         if (running.Exports.Except(module.Exports, StringComparer.Ordinal).FirstOrDefault() is { } missing)
             throw new GrainRefusedException($"the module does not export {missing}, which the running version {deployment.Version} does");
-    }
-
-    void SendList()
-    {
-        var running = State.Rollouts.Running.FirstOrDefault()?.Version ?? 0;
-        var row = new FunctionSummary(Identity, State.Settings!.OwnerProjectId, State.Versions.Count, running, State.CreatedAt);
-        Send(me => me.Function(Identity).List(row));
     }
 }

@@ -32,7 +32,7 @@ public interface IFunction : IGrain
     /// <returns>Whether the function existed.</returns>
     Task<bool> Delete();
 
-    /// <summary>Writes the function's row to the functions table. The grain sends this message to itself whenever the row changes.</summary>
+    /// <summary>Does nothing. Messages that an earlier version sent to this method may still be pending.</summary>
     Task List(FunctionSummary? row);
 }
 
@@ -43,6 +43,9 @@ public sealed record FunctionRecord
     public DateTimeOffset CreatedAt { get; set; }
     public List<StoredVersion> Versions { get; init; } = [];
     public Rollouts Rollouts { get; set; } = new();
+
+    public FunctionSummary? Summarize(string id) =>
+        Settings is null ? null : new(id, Settings.OwnerProjectId, Versions.Count, Rollouts.Running.FirstOrDefault()?.Version ?? 0, CreatedAt);
 }
 
 /// <param name="Version">The metadata sent to nodes.</param>

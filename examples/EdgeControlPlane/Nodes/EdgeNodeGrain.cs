@@ -4,7 +4,7 @@ namespace EdgeControlPlane;
 /// Manages one edge node, one call at a time. Updates for functions and tables commit atomically with the state (<c>Send</c>), so they are delivered
 /// even if a cluster node fails.
 /// </summary>
-public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, Table<SchemaRow> schemas) : Grain<EdgeNodeState>, IEdgeNode
+public sealed class EdgeNodeGrain(Table<SyncRow> syncs, Table<SchemaRow> schemas) : Grain<EdgeNodeState>, IEdgeNode
 {
     public static readonly TimeSpan Silence = TimeSpan.FromMinutes(2);
     public static readonly TimeSpan Lateness = TimeSpan.FromMinutes(5);
@@ -29,7 +29,6 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
             LastHeartbeatAt = Now,
         };
         WatchAfter(Silence);
-        SendList();
         return Task.FromResult(Info);
     }
 
@@ -53,18 +52,16 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
         revision = Math.Max(revision, Info.Revision); // the caller's cached revision may be older than the node's
         if (Reminders is not [var watch] || watch.Due - Now < Silence / 3) WatchAfter(Silence);
         State.BehindSince = revision == Info.Revision ? null : State.BehindSince ?? Now;
-        var before = Info;
-        Info = before with
+        Info = Info with
         {
             Status = State.Pending is null ? NodeStatus.Online : NodeStatus.Syncing,
             LastHeartbeatAt = Now,
-            CpuPercent = beat.CpuPercent ?? before.CpuPercent,
-            MemBytes = beat.MemBytes ?? before.MemBytes,
-            Functions = beat.Functions ?? before.Functions,
+            CpuPercent = beat.CpuPercent ?? Info.CpuPercent,
+            MemBytes = beat.MemBytes ?? Info.MemBytes,
+            Functions = beat.Functions ?? Info.Functions,
             Warning = Now - State.BehindSince >= Lateness ? $"out of sync since {State.BehindSince:u}" : null,
         };
         TellFunctions();
-        if (Info.Status != before.Status || Info.Warning != before.Warning || !Info.Functions.SequenceEqual(before.Functions)) SendList();
         return Task.FromResult<HeartbeatReply?>(new HeartbeatReply("ok", revision));
     }
 
@@ -88,7 +85,6 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
         {
             State.Pending = new PendingSync(plan.SyncId, plan.Revision, Now, SyncPlanner.After(plan, State.Present), SyncCounts.Of(plan));
             Info = Info with { Status = NodeStatus.Syncing };
-            SendList();
         }
 
         TellFunctions();
@@ -130,7 +126,6 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
         };
         Send(me => me.EdgeNode(Identity).Record(row));
         TellFunctions();
-        SendList();
         return Task.CompletedTask;
     }
 
@@ -139,7 +134,6 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
         if (State.Info is null) return Task.FromResult(false);
         State.Assigned = [];
         TellFunctions();
-        Send(me => me.EdgeNode(Identity).List(null));
         DeleteState();
         return Task.FromResult(true);
     }
@@ -155,19 +149,16 @@ public sealed class EdgeNodeGrain(Table<NodeInfo> nodes, Table<SyncRow> syncs, T
         }
 
         Info = Info with { Status = NodeStatus.Offline, Warning = $"no heartbeat or sync since {Info.LastHeartbeatAt:u}" };
-        SendList();
         return Task.CompletedTask;
     }
 
-    public Task List(NodeInfo? row) => nodes.ShowAsync(Identity, row);
+    public Task List(NodeInfo? row) => Task.CompletedTask;
 
     public Task Record(SyncRow sync) => syncs.PutAsync(sync);
 
     bool IsOwn(string tokenHash) => State.Info is not null && State.Accept(tokenHash);
 
     void WatchAfter(TimeSpan time) => Remind("watch", time, me => me.EdgeNode(Identity).Watch());
-
-    void SendList() => Send(me => me.EdgeNode(Identity).List(Info));
 
     /// <summary>Records that the node has reached the fleet's desired state for a revision.</summary>
     void Arrive(long revision, PresentState present)

@@ -1,5 +1,6 @@
 namespace EdgeControlPlane;
 
+[GrainIndex("Info.Region"), GrainIndex("Info.Status")]
 public sealed record EdgeNodeState : TokenHolder
 {
     /// <summary>The node's details, or null if the node does not exist.</summary>

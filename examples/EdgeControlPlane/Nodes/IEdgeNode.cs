@@ -39,7 +39,7 @@ public interface IEdgeNode : IGrain
     /// <summary>Checks whether the node has stopped sending heartbeats. The grain's own reminder calls this method.</summary>
     Task Watch();
 
-    /// <summary>Writes the node's row to the nodes table. The grain sends this message to itself whenever the row changes.</summary>
+    /// <summary>Does nothing. Messages that an earlier version sent to this method may still be pending.</summary>
     Task List(NodeInfo? row);
 
     /// <summary>Adds a sync to the table of syncs.</summary>

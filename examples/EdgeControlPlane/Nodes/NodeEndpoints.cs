@@ -21,17 +21,11 @@ public static class NodeEndpoints
 
         var look = nodes.MapGroup("").RequireAuthorization(Access.Look);
         look.MapGet("/", async (
-            string? region, [FromQuery(Name = "status")] string? wanted, int? limit, string? from, Table<NodeInfo> table, CancellationToken ct) =>
+            string? region, [FromQuery(Name = "status")] string? wanted, int? limit, string? from, IGrainCaller grains, CancellationToken ct) =>
         {
             var status = StatusOf(wanted);
-            var values = new { status };
-            return await Paging.PageAsync(limit, options => (region, status) switch
-            {
-                (null, null) => table.ScanPartAsync(options, from, ct),
-                (null, _) => table.QueryPartAsync(status, null, options with { Index = "by_status" }, from, ct),
-                (_, null) => table.QueryPartAsync(region, null, options with { Index = "by_region" }, from, ct),
-                _ => table.QueryPartAsync(region, null, options with { Index = "by_region", Filter = "status = :status", Values = values }, from, ct),
-            });
+            return await grains.Nodes().Where(n => (region == null || n.Info!.Region == region) && (status == null || n.Info!.Status == status))
+                .PageAsync(limit, from, node => node.State.Info, ct);
         });
         look.MapGet("/{id}", async (string id, IGrainCaller grains) => await grains.EdgeNode(id).Show() ?? throw Missing(id));
         look.MapGet("/{id}/syncs", (string id, int? limit, string? from, Table<SyncRow> syncs, CancellationToken ct) =>

@@ -24,7 +24,7 @@ public sealed class NoticeOptions
 /// plane node that holds the lock publishes them.
 /// </summary>
 public sealed class FleetNotices(
-    ClusterNode node, IGrainCaller grains, Table<NodeInfo> nodes, IOptions<NoticeOptions> settings, TimeProvider time, ILogger<FleetNotices> logger)
+    ClusterNode node, IGrainCaller grains, IOptions<NoticeOptions> settings, TimeProvider time, ILogger<FleetNotices> logger)
     : BackgroundService, IHealthCheck
 {
     const string LockName = "edge/notices";
@@ -98,8 +98,8 @@ public sealed class FleetNotices(
 
     async Task TellAsync(IMqttClient client, long revision, string[] topics, CancellationToken ct)
     {
-        var reachable = new TableReadOptions { Filter = "status <> :offline", Values = new { offline = NodeStatus.Offline } };
-        var notices = nodes.ScanAsync(reachable, ct).SelectMany(there => topics.Select(topic => $"edge/{topic}/{there.Id}"));
+        var reachable = grains.AllNodes().Where(there => there.Status != NodeStatus.Offline);
+        var notices = reachable.SelectMany(there => topics.Select(topic => $"edge/{topic}/{there.Id}"));
         var (rejected, reason) = (0, "");
         await foreach (var batch in notices.Chunk(MaxInFlight).WithCancellation(ct))
         {

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace EdgeControlPlane;
 
 /// <summary>Polls the fleet while the page is open. All viewers share one poll, which runs less often when it is slow.</summary>
-public sealed class FleetView(ClusterNode node, IGrainCaller grains, Table<NodeInfo> nodes, Table<FunctionSummary> functions, TimeProvider time)
+public sealed class FleetView(ClusterNode node, IGrainCaller grains, TimeProvider time)
 {
     const int MostFunctions = 100;
     const int MostDeployments = 50;
@@ -45,7 +45,7 @@ public sealed class FleetView(ClusterNode node, IGrainCaller grains, Table<NodeI
             {
                 SeenBy = node.Name,
                 Revision = await grains.TheFleet().Revision(),
-                Regions = RegionPicture.Of(await nodes.ScanAsync().ToListAsync()),
+                Regions = RegionPicture.Of(await grains.AllNodes().ToListAsync()),
                 Deployments = await DeploymentsAsync(),
                 ControlPlane = Members(),
             };
@@ -63,9 +63,8 @@ public sealed class FleetView(ClusterNode node, IGrainCaller grains, Table<NodeI
 
     async Task<IReadOnlyList<Deployment>> DeploymentsAsync()
     {
-        var ids = await functions.ScanAsync(new TableReadOptions { Limit = MostFunctions }).Select(f => f.Id).ToListAsync();
-        var infos = await Task.WhenAll(ids.Select(id => grains.Function(id).Show()));
-        return [.. infos.OfType<FunctionInfo>().SelectMany(f => f.Deployments).OrderByDescending(d => d.CreatedAt).Take(MostDeployments)];
+        var functions = await grains.Query<FunctionRecord>("function").Take(MostFunctions).ToListAsync();
+        return [.. functions.SelectMany(f => f.State.Rollouts.All).OrderByDescending(d => d.CreatedAt).Take(MostDeployments)];
     }
 
     IReadOnlyList<MemberPicture> Members()

@@ -1,11 +1,12 @@
 namespace EdgeControlPlane;
 
-/// <summary>The tables for listing nodes and their syncs. Node grains write them.</summary>
-public static class NodeTables
+/// <summary>Lists nodes and their syncs.</summary>
+public static class NodeLists
 {
-    public static TableShape<NodeInfo> Nodes { get; } = new TableShape<NodeInfo>(node => node.Id)
-        .Index("by_region", node => node.Region, node => node.Id)
-        .Index("by_status", node => node.Status, node => node.Id);
+    /// <summary>Queries the node grains. A scan serves the query while an index is being built.</summary>
+    public static GrainQuery<EdgeNodeState> Nodes(this IGrainCaller grains) => grains.Query<EdgeNodeState>("edgenode").AllowScan();
+
+    public static IAsyncEnumerable<NodeInfo> AllNodes(this IGrainCaller grains) => grains.Nodes().Select(node => node.State.Info).OfType<NodeInfo>();
 
     public static TableShape<SyncRow> Syncs { get; } = new(sync => sync.NodeId, sync => sync.StartedAt) { Expiry = sync => sync.GoesAt };
 }
