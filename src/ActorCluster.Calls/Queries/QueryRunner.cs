@@ -6,7 +6,7 @@ using static ActorCluster.Protocol.Grains.GrainQuerySpec.Types;
 namespace ActorCluster.Calls.Queries;
 
 /// <summary>
-/// Executes one page of a query in rounds of partition requests. A round that meets a split or a merge is repeated with the new partition map, and
+/// Executes one page of a query in rounds of partition requests. A round that meets a split or a merge is retried with the new partition map, and
 /// any other failure of a partition fails the page, so results are never partial.
 /// </summary>
 sealed class QueryRunner(PartitionCaller caller, GrainQuerySpec query, Func<Failure, Exception> exceptionOf, CancellationToken deadline)
