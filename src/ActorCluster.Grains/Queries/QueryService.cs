@@ -29,12 +29,16 @@ sealed class QueryService(GrainHost.Shared shared)
             reply => new LinkMessage { GrainQueryReply = reply },
             reply => reply.Failure,
             forClients: true);
-        shared.Links.Handlers.Answer(LinkMessage.ContentOneofCase.EvaluateStates, (_, message) =>
-        {
-            var evaluation = new Task<LinkMessage>(() => new() { GrainQueryReply = StateEvaluator.Evaluate(shared.Kinds, message.EvaluateStates) });
-            shared.Background(() => evaluation.RunSynchronously(TaskScheduler.Default));
-            return new(evaluation);
-        });
+        shared.Links.Handlers.Answer(LinkMessage.ContentOneofCase.EvaluateStates, (_, message) => new(EvaluateHereAsync(message.EvaluateStates)));
+    }
+
+    Task<LinkMessage> EvaluateHereAsync(EvaluateStates request)
+    {
+        // A caller on this node must not continue on one of the few threads that run grains. A simulation has no other thread.
+        var options = shared.Awaiting is null ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
+        var evaluation = new Task<LinkMessage>(() => new() { GrainQueryReply = StateEvaluator.Evaluate(shared.Kinds, request) }, options);
+        shared.Background(() => evaluation.RunSynchronously(TaskScheduler.Default));
+        return evaluation;
     }
 
     static Failure? Check(GrainQueryRequest request) => request switch

@@ -63,6 +63,9 @@ public sealed class QueryClusterTests
 
         await UntilAsync(async () => (await ProgressAsync()).Phase == GrainIndexPhase.Ready);
         Assert.Equal(numbers.Count, await query.CountAsync());
+        // The few results of the upper partition must wait until the lower one has reached them.
+        var descending = await query.OrderBy("rank").Descending().Select(grain => grain.Identity).ToListAsync();
+        Assert.Equal(numbers.OrderDescending().Select(Invoice.IdOf), descending);
 
         async Task<GrainIndexProgress> ProgressAsync() => (await query.GetIndexesAsync()).Single(index => index.Name == "Rank");
     }
