@@ -189,8 +189,8 @@ public sealed class GrpcApiTests(MappedApiTests.Application application)
         string[] stream = ofApplication ? [] : ["actorcluster.v1.Streams"];
         string[] services =
         [
-            "actorcluster.v1.Cluster", "actorcluster.v1.DeadLetters", "actorcluster.v1.GrainQueries", "actorcluster.v1.Grains",
-            "actorcluster.v1.Keys", .. stream, "actorcluster.v1.Tables", "grpc.health.v1.Health",
+            "actorcluster.v1.Cluster", "actorcluster.v1.DeadLetters", "actorcluster.v1.GrainQueries", "actorcluster.v1.GrainRepair",
+            "actorcluster.v1.Grains", "actorcluster.v1.Keys", .. stream, "actorcluster.v1.Tables", "grpc.health.v1.Health",
         ];
         Assert.Equal(services, reflection.ResponseStream.Current.ListServicesResponse.Service.Select(s => s.Name).Order(StringComparer.Ordinal));
         foreach (var service in services)

@@ -68,7 +68,7 @@ sealed class RepairService
             What = Printable.Of(Describe(request, reply.Result)),
             // The message of a failure may quote the state.
             Outcome = reply.Failure is { } failed ? $"{failed.Code} ({failed.Outcome})" : "",
-            // A retry is audited too, because the first leader may have crashed after the commit. The version tells changes apart.
+            // A retry is audited too, because the first leader may have crashed after the commit. The version distinguishes changes.
             Once = !request.HasDeactivate,
         });
         if (request.HasDelete) reply.Result?.Version = 0;

@@ -7,6 +7,7 @@ namespace ActorCluster.Cli.Tests.Repair;
 
 sealed class Cart
 {
+    [Indexed]
     public long Total { get; set; }
 
     public string Note { get; set; } = "";

@@ -61,17 +61,19 @@ public sealed class RepairTests(RepairTests.Shop shop) : IClassFixture<RepairTes
         await FailsAsync(ErrorCode.NotFound, Repair.DeleteStateAsync("broken", "bob", null));
     }
 
-    [Fact]
-    public async Task A_running_turn_does_not_overwrite_a_repair()
+    [Theory]
+    [InlineData("cart")]
+    [InlineData("remote")]
+    public async Task A_running_turn_does_not_overwrite_a_repair(string kind)
     {
         const TaskCreationOptions Later = TaskCreationOptions.RunContinuationsAsynchronously;
         var (entered, released) = CartGrain.Gates["cat"] = (new(Later), new(Later));
-        var call = CallAsync("cat", new BoolValue());
+        var call = CallAsync("cat", new BoolValue(), kind);
         await entered.Task.WaitAsync(WaitTimeout);
-        await Repair.ReplaceStateAsync("cart", "cat", """{"Total": 100}""", ifVersion: 0);
+        await Repair.ReplaceStateAsync(kind, "cat", """{"Total": 100}""", ifVersion: 0);
         released.SetResult();
         await call;
-        await CallAsync("cat", new CounterValue { Value = 101 });
+        await CallAsync("cat", new CounterValue { Value = 101 }, kind);
     }
 
     [Fact]
@@ -153,6 +155,16 @@ public sealed class RepairTests(RepairTests.Shop shop) : IClassFixture<RepairTes
         Assert.True(await Repair.InspectAsync("cart", "g/us") is { Version: 0, Collections: [], Reminders: [], PendingSends: [_] });
     }
 
+    [Fact]
+    public async Task Indexes_follow_a_replacement_and_a_deletion()
+    {
+        foreach (var total in new[] { 7001, 7002 }) await Repair.ReplaceStateAsync("cart", "ida", $"{{\"Total\": {total}}}", ifVersion: null);
+        Assert.DoesNotContain("ida", await CtlAsync("list", "cart", "--filter", "total = 7001"));
+        Assert.Contains("ida", await CtlAsync("list", "cart", "--filter", "total = 7002"));
+        await Repair.DeleteStateAsync("cart", "ida", ifVersion: null);
+        Assert.DoesNotContain("ida", await CtlAsync("list", "cart", "--filter", "total = 7002"));
+    }
+
     [Theory]
     [InlineData("PUT", "cart/grains/x/state", "{}", 400, "version is missing")]
     [InlineData("PUT", "cart/grains/x/state?version=7", "{}", 412, "has version 0")]
@@ -217,7 +229,7 @@ public sealed class RepairTests(RepairTests.Shop shop) : IClassFixture<RepairTes
     static async Task FailsAsync<T>(StatusCode code, AsyncUnaryCall<T> call) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode);
 
-    Task CallAsync(string identity, IMessage message) => _cluster.Node.Grains.CallAsync<Empty>("cart", identity, message);
+    Task CallAsync(string identity, IMessage message, string kind = "cart") => _cluster.Node.Grains.CallAsync<Empty>(kind, identity, message);
 
     Task<string> AuditedAsync(string text) => UntilAsync(
         async () => (await _cluster.RunAsync("operator", "audit")).Output,
@@ -237,9 +249,15 @@ public sealed class RepairTests(RepairTests.Shop shop) : IClassFixture<RepairTes
         return JsonElement.Parse(response.Body);
     }
 
+    sealed class OffLeader : IGrainPlacement
+    {
+        public Membership.Member? Choose(PlacementRequest request) => request.Candidates.FirstOrDefault(node => node.Uid != request.Leader.Uid);
+    }
+
     public sealed class Shop : IAsyncLifetime
     {
-        public MailCluster Cluster { get; } = new() { MoreKinds = kinds => kinds.Add<CartGrain>("cart") };
+        public MailCluster Cluster { get; } =
+            new() { MoreKinds = kinds => kinds.Add<CartGrain>("cart").Add<CartGrain>("remote", new() { Placement = new OffLeader() }) };
 
         public Task InitializeAsync() => Cluster.InitializeAsync();
 

@@ -48,7 +48,8 @@ public sealed class StateCodecTests
         var added = new RaisedEvent { Type = CounterAdd.Descriptor.FullName, Event = new CounterAdd { Amount = 3 }.ToByteString() };
         var stored = Stored(new EventLog { Position = 10, Events = { added, added } }.ToByteString());
         Assert.Equal("""{ "value": "6" }""", ToJson("ledger", stored));
-        var log = EventLog.Parser.ParseFrom(FromJson("ledger", """{"value": 1}""", stored));
+        Assert.Contains("events", Assert.Throws<InvalidDataException>(() => FromJson("ledger", "{}", stored)).Message);
+        var log = EventLog.Parser.ParseFrom(FromJson("ledger", """{"value": 1}""", stored, allowUnknown: true));
         Assert.Equal(new EventLog { Position = 12, State = new CounterState { Value = 1 }.ToByteString() }, log);
     }
 

@@ -7,8 +7,8 @@ namespace ActorCluster.Grains.Expiry;
 
 /// <summary>
 /// Decides which grains are marked as idle and which are deleted. The mark is replicated, but the time to live is not, so a changed setting applies
-/// to all grains at once. Invariant: no call has succeeded since a grain's mark was applied. A write or an activation removes the mark, and no read
-/// of a marked grain is confirmed.
+/// to all grains immediately. Invariant: no call has succeeded since a grain's mark was applied. A write or an activation removes the mark, and no
+/// read of a marked grain is confirmed.
 /// </summary>
 static class ExpiryRules
 {

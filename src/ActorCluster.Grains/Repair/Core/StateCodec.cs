@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Keyspace;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -83,7 +84,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         var readable = allowUnknown ? null : ReadableBytesOf(replaced);
         if (readable is not null && HasHiddenData(readable))
             throw new InvalidDataException(
-                "the stored state has data that JSON does not show, such as the fields of another version; use allow-unknown to discard it");
+                "the stored state has data that JSON does not show, such as events or another version's fields; use allow-unknown to discard it");
         var bytes = prototype.JsonStateType is { } type ? JsonState(type, json, allowUnknown, readable) : ProtobufState(json, replaced);
         return RequestValidation.CheckValue("state", bytes.Length) is { } large ? throw new InvalidDataException(large.Message) : bytes;
     });
@@ -136,6 +137,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
             return trailer is not null;
         }
 
+        if (IsEventSourced && EventLog.Parser.ParseFrom(bytes).Events.Count > 0) return true;
         var state = (IMessage)prototype.ShowState(bytes);
         return state.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(state.ToByteString()).CalculateSize() != state.CalculateSize();
     }
