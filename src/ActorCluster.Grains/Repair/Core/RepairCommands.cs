@@ -39,7 +39,8 @@ static class RepairCommands
         if (reminder.Schedule is null)
             effects.Reminders.Add(new ReminderChange { Name = reminder.Name, DueMs = repair.NowMs, MessageType = type, Message = message });
         else
-            effects.Messages.Add(new OutgoingMessage { Partition = repair.Root, Kind = kind, Identity = identity, MessageType = type, Message = message });
+            effects.Messages.Add(
+                new OutgoingMessage { Partition = repair.Root, Kind = kind, Identity = identity, MessageType = type, Message = message });
         return effects;
     }
 }
