@@ -28,6 +28,7 @@ static class RetryRules
         LinkMessage.ContentOneofCase.ChannelReply => answer.ChannelReply.Failure,
         LinkMessage.ContentOneofCase.TableReply => answer.TableReply.Failure,
         LinkMessage.ContentOneofCase.CutReply => answer.CutReply.Failure,
+        LinkMessage.ContentOneofCase.TransferReply => answer.TransferReply.Failure,
         LinkMessage.ContentOneofCase.ImportReply => answer.ImportReply.Failure,
         LinkMessage.ContentOneofCase.DeadLetterReply => answer.DeadLetterReply.Failure,
         LinkMessage.ContentOneofCase.Failure => answer.Failure,

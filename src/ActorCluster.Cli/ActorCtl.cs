@@ -185,6 +185,11 @@ public sealed class ActorCtl
     /// </summary>
     internal IAnsiConsole? ProgressConsole { get; init; }
 
+    /// <summary>Gets the standard error terminal even if no data is redirected, or null if standard error is not a terminal.</summary>
+    internal IAnsiConsole? ErrorConsole { get; init; }
+
+    internal string? VariableOf(string name) => _environment(name);
+
     internal bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
     internal TlsFiles? TlsOf(ParseResult parsed) => _tls.FilesOf(parsed);

@@ -23,13 +23,16 @@ Console.CancelKeyPress += (_, e) =>
 // actorctl reports failures with its own messages; Proto.Actor's log would only clutter them.
 Proto.Log.SetLoggerFactory(NullLoggerFactory.Instance);
 
-var ctl = new ActorCtl(Console.Out, Console.Error, OpenConsole(), Environment.GetEnvironmentVariable) { ProgressConsole = OpenProgressConsole() };
-return await ctl.RunAsync(args, stop.Token);
-
-// If the data itself goes through the terminal, a progress bar would overwrite it.
-static IAnsiConsole? OpenProgressConsole() => Console.IsErrorRedirected || !(Console.IsInputRedirected || Console.IsOutputRedirected)
+var terminal = Console.IsErrorRedirected
     ? null
     : AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error), Interactive = InteractionSupport.Yes });
+var ctl = new ActorCtl(Console.Out, Console.Error, OpenConsole(), Environment.GetEnvironmentVariable)
+{
+    ErrorConsole = terminal,
+    // If the data itself goes through the terminal, a progress bar would overwrite it.
+    ProgressConsole = Console.IsInputRedirected || Console.IsOutputRedirected ? terminal : null,
+};
+return await ctl.RunAsync(args, stop.Token);
 
 // In a pipe or a file, use plain text and full-width rows, because truncated text cannot be searched.
 static IAnsiConsole OpenConsole()

@@ -2,6 +2,7 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Queries;
+using ActorCluster.Grains.Transfer;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -96,6 +97,9 @@ public sealed class GrainRuntime
     /// <summary>Gets the caller through which this node calls partitions. It is available after <see cref="Start"/>.</summary>
     public PartitionCaller Caller { get; private set; } = null!;
 
+    /// <summary>Gets the client that exports and imports grains. It is available after <see cref="Start"/>.</summary>
+    internal GrainTransferClient Transfer => field ??= TransferService.ClientOf(Caller);
+
     /// <summary>Gets the factory for the parts of a partition's state machine other than grains. It must be the same on every node.</summary>
     public Func<PartitionView, IReadOnlyList<IPartitionPart>> OtherParts { get; init; } = static _ => [];
 
@@ -160,6 +164,7 @@ public sealed class GrainRuntime
         new QueryService(shared).Serve();
         grains.Serve(links.Handlers);
         var activations = new ActivationControl(system.Root, _grainHost);
+        new TransferService(shared, activations).Serve(links.Handlers);
         new RepairService(shared, activations, Audit).Serve(links.Handlers);
         Repair = new GrainRepairClient(caller, static failure => new GrainCallException(failure));
         _expiry = new ExpirySweeper(shared, activations);

@@ -93,6 +93,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
     /// <summary>Gets the client that inspects and repairs single grains. It is available after <see cref="StartAsync"/>.</summary>
     public GrainRepairClient Repair => _keyspace.Repair;
 
+    /// <summary>Gets the client that exports and imports grains. It is available after <see cref="StartAsync"/>.</summary>
+    public GrainTransferClient Transfer => _keyspace.Transfer;
+
     /// <summary>Gets the messages and reminders whose handlers kept failing. It is available after <see cref="StartAsync"/>.</summary>
     public DeadLetterClient DeadLetters => _keyspace.DeadLetters;
 

@@ -59,6 +59,8 @@ sealed class KeyspaceHost(
 
     public GrainClient Grains => _runtime.Grains;
 
+    public GrainTransferClient Transfer => _runtime.Transfer;
+
     public DeadLetterClient DeadLetters => _runtime.DeadLetters;
 
     public DeliverySummary LocalDeliveries => _runtime.LocalDeliveries;

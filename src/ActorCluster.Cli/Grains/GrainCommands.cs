@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Cli.Queries;
 using ActorCluster.Cli.Rendering;
+using ActorCluster.Cli.Transfer;
 using ActorCluster.Client;
 using Spectre.Console;
 
@@ -36,6 +37,9 @@ sealed class GrainCommands
         {
             ctl.Command("call", "calls a method and prints its result", CallAsync, _kind, _identity, _method, _message, _key),
             ctl.Command("kinds", "lists all kinds with their methods and parameters", KindsAsync),
+            new GrainExportCommand(ctl).Root,
+            new GrainImportCommand(ctl).Root,
+            new OrleansImportCommand(ctl).Root,
         };
         new QueryCommands(ctl).AddTo(Root);
         foreach (var command in new Repair.RepairCommands(ctl).All) Root.Subcommands.Add(command);

@@ -25,6 +25,8 @@ public static class QuestionRights
         Content.Locate => new(question.Locate.Peek ? AccessRole.Reader : AccessRole.Writer, AccessScope.Kinds, question.Locate.Kind),
         Content.GrainQueryRequest when question.GrainQueryRequest.Query is { } query =>
             new(query.AllowsScan ? AccessRole.Operator : AccessRole.Reader, AccessScope.Kinds, query.Kind),
+        Content.TransferRequest when question.TransferRequest is { Page: not null } or { Part: not null } =>
+            new(AccessRole.Reader, AccessScope.Kinds, question.TransferRequest.Kind),
         // Partitions identify tables by ID, but token limits list them by name.
         Content.TableRequest => new(IsRead(question.TableRequest) ? AccessRole.Reader : AccessRole.Writer, AccessScope.Everything),
         // A summary holds only counts, kinds and methods, as metrics do. Letters hold arguments and stack traces.
@@ -36,6 +38,8 @@ public static class QuestionRights
     public static string? Deed(LinkMessage question) => question.ContentCase switch
     {
         Content.CutRequest when question.CutRequest.Step == CutStep.Begin => "start a cluster backup",
+        Content.TransferRequest when question.TransferRequest is { Write: { } batch } import =>
+            TransferAuditText("import", import.Kind, batch.Replaces),
         Content.ImportRequest => "start an import into the cluster",
         Content.DeadLetterRequest when question.DeadLetterRequest.HasRetry => DeadLetterAuditText("retry", question.DeadLetterRequest.Retry),
         Content.DeadLetterRequest when question.DeadLetterRequest.HasDiscard => DeadLetterAuditText("discard", question.DeadLetterRequest.Discard),
@@ -44,6 +48,16 @@ public static class QuestionRights
 
     /// <summary>Returns null for an invalid id: the request is rejected, and its text stays out of the audit log.</summary>
     static string? DeadLetterAuditText(string verb, string id) => id.Length == 32 && id.All(char.IsAsciiHexDigit) ? $"{verb} dead letter {id}" : null;
+
+    /// <summary>Returns the audit log description of an export or an import of grains, or null if the kind is too long to be valid.</summary>
+    public static string? TransferAuditText(string verb, string kind, bool replaces = false) =>
+        kind.Length > 64 ? null : $"{verb} grains of kind '{kind}'{(replaces ? ", replacing existing ones" : "")}";
+
+    /// <summary>An export is audited only if it returns grains, so that a reader cannot fill the audit log with the names of unknown kinds.</summary>
+    internal static string? ExportDeed(LinkMessage question, LinkMessage reply) =>
+        question.TransferRequest is { Encode: null, Describe: null } export && reply.TransferReply is { Grains.Count: > 0 }
+            ? TransferAuditText("export", export.Kind)
+            : null;
 
     /// <summary>Marks a reader's grain call so that methods that may write reject it.</summary>
     internal static void RestrictToRole(AccessRole role, LinkMessage question)

@@ -47,6 +47,8 @@ sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
 
     public IReadOnlyList<string> ClusterWarnings => [.. node.ClusterWarnings.Select(warning => $"{warning.Node}: {warning.Text}")];
 
+    public GrainTransferClient? Transfer => node.Starting.Length == 0 ? node.Transfer : null;
+
     public DeadLetterClient? DeadLetters => node.Starting.Length == 0 ? node.DeadLetters : null;
 
     public void Audit(AuditEntry entry) => node.Access.Audit(entry);

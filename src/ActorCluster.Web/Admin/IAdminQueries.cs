@@ -39,6 +39,9 @@ public interface IAdminQueries
     /// <summary>Gets the client that inspects and repairs grains, or null while the node is starting.</summary>
     GrainRepairClient? Repair => null;
 
+    /// <summary>Gets the client that exports and imports grains, or null while the node is starting.</summary>
+    GrainTransferClient? Transfer => null;
+
     /// <summary>Gets the dead-letter queues of the cluster, or null while the node is starting.</summary>
     DeadLetterClient? DeadLetters => null;
 

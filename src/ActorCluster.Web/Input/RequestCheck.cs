@@ -8,6 +8,7 @@ using ActorCluster.Web.OpenId;
 using ActorCluster.Web.Queries;
 using ActorCluster.Web.Repair;
 using ActorCluster.Web.Tables;
+using ActorCluster.Web.Transfer;
 
 namespace ActorCluster.Web.Input;
 
@@ -37,6 +38,7 @@ static class RequestCheck
             return KeysHandler.IsWatch(http) ? ["prefix", "watch"] : ["prefix", "from", "to", "after", "lease", "limit", "reverse", "keys", "watch"];
         if (path.StartsWith(KvPath.Prefix, StringComparison.Ordinal)) return KeyParameters(method);
         if (RepairPaths.ParametersOf(method, path) is { } ofRepair) return ofRepair;
+        if (TransferHandler.ParametersOf(path) is { } ofTransfer) return ofTransfer;
         if (TablesHandler.Serves(path)) return TableParameters(method, TablesHandler.IsOfItems(path.ToString()));
         return (method, path.TrimEnd('/').ToString()) switch
         {

@@ -10,6 +10,7 @@ using ActorCluster.Web.OpenId;
 using ActorCluster.Web.Queries;
 using ActorCluster.Web.Repair;
 using ActorCluster.Web.Tables;
+using ActorCluster.Web.Transfer;
 
 namespace ActorCluster.Web.Routing;
 
@@ -26,6 +27,7 @@ sealed class HttpHandlers : IDisposable
         Leases = new LeasesHandler(kv, deadlines);
         Tables = new TablesHandler(kv, deadlines, memory.Bodies);
         Queries = new GrainQueriesHandler(admin, deadlines);
+        Transfer = new TransferHandler(admin, deadlines, memory.Bodies);
         Grains = new GrainsHandler(kv, deadlines, memory.Bodies, time);
         DeadLetters = new DeadLettersHandler(new DeadLetterOperations(admin), deadlines);
         Admin = new AdminHandler(settings.NodeName, admin);
@@ -43,6 +45,7 @@ sealed class HttpHandlers : IDisposable
     public LeasesHandler Leases { get; }
     public TablesHandler Tables { get; }
     public GrainQueriesHandler Queries { get; }
+    public TransferHandler Transfer { get; }
     public GrainsHandler Grains { get; }
     public DeadLettersHandler DeadLetters { get; }
     public AdminHandler Admin { get; }

@@ -16,6 +16,7 @@ static class RouteTable
         .. KeyRoutes.Declare(),
         .. TableRoutes.Declare(),
         .. RepairRoutes.Declare(),
+        .. TransferRoutes.Declare(),
         .. GrainRoutes.Declare(),
         .. DeadLetterRoutes.Declare(),
         .. ClusterRoutes.Declare(),

@@ -50,15 +50,17 @@ sealed class CollectionStore(IRowStore rows)
         var (header, (from, to)) = (CollectionKeys.Stored(prefix, CollectionKeys.Header), CollectionKeys.InfosOf(prefix));
         var infos = rows.Read(from, to).ToArray();
         if (infos.Length == 0 && !rows.TryGet(header, out _)) return false;
-        foreach (var info in infos)
-        {
-            Drop(CollectionKeys.Stored(prefix, CollectionInfo.Parser.ParseFrom(info.Value).Prefix));
-            rows.Remove(info.Key);
-        }
-
+        foreach (var info in infos) Drop(prefix, info);
         rows.Remove(header);
         Sweep(SweptPerEntry);
         return true;
+    }
+
+    /// <summary>Drops one collection, given the prefix of its grain and the row that describes it.</summary>
+    public void Drop(byte[] prefix, Row info)
+    {
+        Drop(CollectionKeys.Stored(prefix, CollectionInfo.Parser.ParseFrom(info.Value).Prefix));
+        rows.Remove(info.Key);
     }
 
     /// <summary>Writes rows from a backup. The grain's earlier collections have been dropped.</summary>

@@ -250,6 +250,9 @@ public sealed class GrainKinds
     /// <summary>Parses a serialized reply. Returns null if this node does not know its type.</summary>
     internal IMessage? ReadMessage(string type, ByteString bytes) => Types.Find(type)?.Parser.ParseFrom(bytes);
 
+    /// <summary>Returns the instance that describes a registered kind. It is never activated.</summary>
+    internal ReplicatedGrain PrototypeOf(string kind) => _prototypes[kind];
+
     /// <summary>Returns the callable methods of a kind, or an empty list if the kind is not registered.</summary>
     internal IReadOnlyList<NamedMethod> MethodsOf(string kind) => _methods.GetValueOrDefault(kind, []);
 

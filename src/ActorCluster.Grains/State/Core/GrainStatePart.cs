@@ -5,6 +5,7 @@ using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.Expiry;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Repair;
+using ActorCluster.Grains.Transfer;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -106,6 +107,7 @@ public sealed class GrainStatePart : IPartitionPart
         if (command.Index is { } step) return _indexes.Apply(step);
         if (command.Expiry is { } expiry) return ExpiryRules.Apply(this, command.Kind, expiry, context);
         if (command.Progress is { } progress) return Apply(progress, context);
+        if (!command.Imported.IsEmpty) return ApplyImport(command, context.Index);
         if (command.DeadLetter is { } decision) return Apply(decision, context);
         if (!_range.Contains(command.Identity))
             return Refuse(ErrorCode.WrongPartition, $"{command.Kind}/{command.Identity} lives in another partition since this one was split");
@@ -242,6 +244,15 @@ public sealed class GrainStatePart : IPartitionPart
         var found = DeadLetterCommands.Apply(command, _letters, _outbox, context.VersionFloor, out var sent);
         if (sent is not null) NotifyWatcher([sent], ulong.MaxValue);
         return new CommandReply { Found = found, Version = context.Index };
+    }
+
+    CommandReply ApplyImport(GrainCommand command, ulong version)
+    {
+        var import = new ImportApplier(_rows, _collections, _range, Set);
+        var reply = import.Apply(command, version);
+        Publish();
+        NotifyWatcher([], import.EarliestDueMs);
+        return reply;
     }
 
     bool TryGetDue(GrainRef reference, ReminderTick tick, out string key, out StoredGrain grain) =>

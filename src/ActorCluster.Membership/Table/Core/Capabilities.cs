@@ -46,6 +46,9 @@ public static class Capabilities
     /// <summary>The level from which the coordinator records whether an operator ordered a leave.</summary>
     internal const uint OrderedLeaves = 6;
 
+    /// <summary>The level that introduced the export and import of grains.</summary>
+    public const uint GrainTransfer = 6;
+
     /// <summary>The level from which a restore or a forced recovery raises versions and epochs.</summary>
     public const uint NumberFloors = 6;
 

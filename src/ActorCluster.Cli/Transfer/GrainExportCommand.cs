@@ -1,0 +1,63 @@
+using System.CommandLine;
+using ActorCluster.Cli.Rendering;
+using ActorCluster.Client;
+
+namespace ActorCluster.Cli.Transfer;
+
+/// <summary><c>actorctl grain export</c> writes the grains of a kind to standard output or to a file.</summary>
+sealed class GrainExportCommand
+{
+    readonly ActorCtl _ctl;
+    readonly Argument<string> _kind = new("kind") { Description = "kind of the grains" };
+    readonly Argument<string> _file = new("file") { Description = "file to create; - is standard output", DefaultValueFactory = _ => "-" };
+    readonly Option<string?> _after = new("--after") { Description = "export only the grains after this identity", HelpName = "IDENTITY" };
+    readonly Option<bool> _resume = new("--resume") { Description = "continue the interrupted export in the file" };
+    readonly Option<bool> _dryRun = new("--dry-run") { Description = "read and count the grains, but write nothing" };
+
+    public GrainExportCommand(ActorCtl ctl)
+    {
+        _ctl = ctl;
+        const string description = "exports a kind as JSON Lines, with reminders and collections";
+        Root = ctl.Command("export", description, RunAsync, _kind, _file, _after, _resume, _dryRun);
+        Root.Validators.Add(result =>
+        {
+            if (IsGiven(_resume) && (result.GetValue(_file) == "-" || IsGiven(_after) || IsGiven(_dryRun)))
+                result.AddError("--resume needs a file, and cannot be combined with --after or --dry-run");
+
+            bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
+        });
+    }
+
+    public Command Root { get; }
+
+    async Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
+    {
+        var (kind, path) = (parsed.GetRequiredValue(_kind), parsed.GetRequiredValue(_file));
+        var (resumes, isDryRun) = (parsed.GetValue(_resume), parsed.GetValue(_dryRun));
+        var isPiped = path == "-" && !isDryRun;
+        await using var to = isDryRun ? Stream.Null : isPiped ? _ctl.Bytes.Output() : Open(path, resumes);
+        GrainExportResult result;
+        try
+        {
+            result = await TransferBar.ShowAsync(isPiped && _ctl.IsForPeople ? null : _ctl.ErrorConsole, bar => resumes
+                ? client.Transfer.ResumeExportAsync(kind, to, bar, ct)
+                : client.Transfer.ExportAsync(kind, to, parsed.GetValue(_after), bar, ct));
+        }
+        catch (Exception e) when (e is RequestFailedException or OperationCanceledException or IOException && !isPiped && !isDryRun)
+        {
+            await _ctl.Errors.WriteLineAsync($"'{path}' is incomplete. To continue, run the command again with --resume.");
+            throw;
+        }
+
+        if (result.Undelivered > 0)
+            await _ctl.Errors.WriteLineAsync($"Warning: {result.Undelivered} pending send(s) or dead letter(s) of these grains are not exported.");
+        await (isPiped ? _ctl.Errors : _ctl.Output).WriteLineAsync(_ctl.IsJson(parsed)
+            ? JsonText.Of(new { grains = result.Grains, undelivered = result.Undelivered }, indented: false)
+            : $"{result.Grains} grain(s) {(isDryRun ? "would be exported" : "exported")}");
+        return ActorCtl.Done;
+    }
+
+    static FileStream Open(string path, bool resumes) => resumes || new FileInfo(path) is not { Exists: true, Length: > 0 }
+        ? new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None)
+        : throw new IOException($"'{path}' already exists. Delete it, or add --resume to continue an interrupted export.");
+}

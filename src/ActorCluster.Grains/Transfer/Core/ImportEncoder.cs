@@ -1,0 +1,96 @@
+using ActorCluster.Calls.Transfer;
+using ActorCluster.Grains.Indexes;
+using ActorCluster.Keyspace;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Serialization;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains.Transfer;
+
+/// <summary>Validates the grains of one batch against the code of their kind, and converts them to the form that the log holds.</summary>
+sealed class ImportEncoder(GrainKinds kinds, string kind)
+{
+    readonly StateCodec _codec = kinds.StateCodecOf(kind)!;
+    readonly GrainKindOptions _options = kinds.OptionsOf(kind);
+    readonly ReplicatedGrain _prototype = kinds.PrototypeOf(kind);
+    readonly HashSet<string> _reported = new(StringComparer.Ordinal);
+    readonly List<string> _warnings = [];
+
+    GraphSerializer Serializer => field ??= GrainJsonAttribute.SerializerOf(_prototype.GetType(), Purpose.State);
+
+    OrleansJson Orleans => field ??= new OrleansJson(Serializer.Catalog, Warn);
+
+    /// <summary>Returns the grain to store, or only its identity if it is invalid. Its verdict has the reason or the warnings.</summary>
+    public TransferGrain Encode(TransferGrain given)
+    {
+        try
+        {
+            _warnings.Clear();
+            var stored = Convert(given);
+            if (_warnings.Count > 0) stored.Verdict = new ImportVerdict { Message = TransferSizes.Shorten(string.Join("; ", _warnings)) };
+            return stored;
+        }
+        catch (Exception e) when (e is not (Raft.InvariantViolationException or OutOfMemoryException))
+        {
+            // Migrations, converters and property setters are application code, which can throw anything.
+            return new() { Identity = given.Identity, Verdict = new() { Status = ImportStatus.Rejected, Message = TransferSizes.Shorten(e.Message) } };
+        }
+    }
+
+    TransferGrain Convert(TransferGrain given)
+    {
+        if (_options.Workers > 0) throw new InvalidDataException($"the grains of kind '{kind}' are stateless workers");
+        if (_options.IsSingleton && given.Identity != GrainKinds.SingletonIdentity)
+            throw new InvalidDataException($"kind '{kind}' is a singleton, whose identity is '{GrainKinds.SingletonIdentity}'");
+        if (_options.Placement is not null && given.Collections.Count > 0) Warn("the kind has a placement, so its grains cannot read collections");
+        var stored = new TransferGrain { Identity = given.Identity, Step = given.Step, Staging = given.Staging, StagedItems = given.StagedItems };
+        if (given.Collections.Count > 0) stored.Collections.Add(ImportRules.Collections(given.Collections));
+        if (given.Step != ImportStep.Commit) return stored;
+
+        if (given.Reminders.Count > 0) stored.Reminders.Add(ImportRules.Reminders(given.Reminders));
+        foreach (var reminder in stored.Reminders.Where(reminder => _prototype.Find(reminder.MessageType) is null))
+            Warn($"the kind has no method '{reminder.MessageType}', so a reminder waits for a deployment");
+
+        stored.StateVersion = given.HasStateVersion ? given.StateVersion : _codec.StateVersion;
+        stored.StateBytes = given.HasOrleansJson ? FromOrleans(given.OrleansJson)
+            : !given.HasStateJson ? given.StateBytes
+            : _codec.StoresJson ? given.StateJson // It is not serialized again, so that an export returns to the same bytes.
+            : _codec.FromJson(given.StateJson.Memory);
+        if (RequestValidation.CheckValue("state", stored.StateBytes.Length) is { } large) throw new InvalidDataException(large.Message);
+        Validate(new StoredGrain(stored.StateBytes, Epoch.None, Version: 1) { StateVersion = stored.StateVersion });
+        stored.IndexValues = kinds.IndexValuesOf(kind, stored.StateBytes, stored.StateVersion);
+        return stored;
+    }
+
+    ByteString FromOrleans(ByteString json) => _prototype.JsonStateType is { } type
+        ? _codec.FromJson(Orleans.Convert(type, json.Memory), allowUnknown: true)
+        : throw new InvalidDataException($"kind '{kind}' stores protobuf, but a state from Orleans needs a Grain<TState>");
+
+    void Validate(StoredGrain stored)
+    {
+        if (_prototype.JsonStateType is not { } type || _options.Read(stored).State is not { IsEmpty: false } migrated)
+        {
+            _codec.Read(stored);
+            return;
+        }
+
+        var (state, unknown) = Serializer.Decode(type, migrated.Memory);
+        if (state is null) throw new InvalidDataException("the state is null; omit it to import a grain with a new state");
+        if (unknown is not null) WarnOfUnknown(unknown.Root, []);
+    }
+
+    /// <summary>Another version of the application may have stored such a property, so it is not an error.</summary>
+    void WarnOfUnknown(Origin origin, HashSet<Origin> seen)
+    {
+        if (origin.Value is not { } value || !seen.Add(origin)) return;
+        foreach (var (name, _) in origin.Unknown ?? [])
+            Warn($"{TypeNames.Display(value.GetType())} has no property '{name}', so the grain keeps its value but cannot read it");
+        foreach (var (_, member) in origin.Named ?? []) WarnOfUnknown(member, seen);
+        foreach (var element in origin.Elements ?? []) WarnOfUnknown(element, seen);
+    }
+
+    void Warn(string text)
+    {
+        if (_reported.Count < TransferLimits.Messages && _reported.Add(text)) _warnings.Add(text);
+    }
+}
