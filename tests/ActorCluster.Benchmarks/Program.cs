@@ -15,6 +15,7 @@ using ActorCluster.Benchmarks.Shapes;
 using ActorCluster.Benchmarks.SteadyState;
 using ActorCluster.Benchmarks.StoredItems;
 using ActorCluster.Benchmarks.Tables;
+using ActorCluster.Benchmarks.Transfer;
 using ActorCluster.Benchmarks.VirtualActors;
 using ActorCluster.Benchmarks.VirtualActors.Orleans;
 
@@ -55,6 +56,7 @@ command.Add(ItemsCommand.MakeProcess());
 command.Add(SteadyCommand.Make(place));
 command.Add(IdleGrainsCommand.Make(place));
 command.Add(TablesCommand.Make(place));
+command.Add(TransferCommand.Make(place));
 command.Add(DashboardCommand.Make(place));
 command.Add(DoorsCommand.Make(place));
 command.Add(SimulatedNode.Make());

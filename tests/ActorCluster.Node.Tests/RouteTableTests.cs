@@ -21,10 +21,10 @@ public sealed class RouteTableTests(MappedApiTests.Application application)
         ["Writer Keys"] = "ChangeKey DeleteKey GrantLease KeepLeaseAlive PutKey RevokeLease",
         ["Reader Tables"] = "GetItems GetTable ListTables",
         ["Writer Tables"] = "CreateTable DeleteItem DeleteTable PutItem UpdateItem",
-        ["Reader Kinds"] = "CallGrain CountGrains GetGrainState InspectGrain ListGrainIndexes ListGrains LocateGrain ReadGrainCollection "
-            + "ReadGrainState",
+        ["Reader Kinds"] = "CallGrain CountGrains ExportGrains GetGrainState InspectGrain ListGrainIndexes ListGrains LocateGrain "
+            + "ReadGrainCollection ReadGrainState",
         ["Operator Cluster"] = "CancelReminder CreateToken DeactivateGrain DeleteGrainState DiscardDeadLetter FireReminder GetAuditLog "
-            + "GetDeadLetter ListDeadLetters ListTokens OperateCluster ReplaceGrainState RetryDeadLetter RevokeToken RotateToken",
+            + "GetDeadLetter ImportGrains ListDeadLetters ListTokens OperateCluster ReplaceGrainState RetryDeadLetter RevokeToken RotateToken",
     };
 
     readonly HttpClient _http = application.Http;

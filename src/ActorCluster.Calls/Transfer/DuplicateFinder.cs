@@ -14,7 +14,7 @@ sealed class DuplicateFinder(int perShare = 256 * 1024) : IDisposable
     const int HashBytes = 16, RecordBytes = HashBytes + sizeof(long);
 
     /// <summary>It exceeds the number of lines in the largest HTTP body, so that a node needs no temporary file.</summary>
-    const int RecordsInMemory = 64 * 1024;
+    const int RecordsInMemory = 80 * 1024;
 
     Stream _records = new MemoryStream();
     long _count;

@@ -12,7 +12,7 @@ sealed class ImportPass(TransferCalls calls, GrainLineReader reader, GrainImport
     public async Task<GrainImportResult> RunAsync()
     {
         using var identities = new DuplicateFinder();
-        Report(options.FromLine);
+        Report(Math.Max(1, options.FromLine));
         while (!_tally.MustStop)
         {
             try

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Cli.Transfer;
 
@@ -21,7 +22,7 @@ sealed class GrainExportCommand
         Root = ctl.Command("export", description, RunAsync, _kind, _file, _after, _resume, _dryRun);
         Root.Validators.Add(result =>
         {
-            if (IsGiven(_resume) && (result.GetValue(_file) == "-" || IsGiven(_after) || IsGiven(_dryRun)))
+            if (IsGiven(_resume) && (result.GetValue(_file) is null or "-" || IsGiven(_after) || IsGiven(_dryRun)))
                 result.AddError("--resume needs a file, and cannot be combined with --after or --dry-run");
 
             bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
@@ -39,9 +40,13 @@ sealed class GrainExportCommand
         GrainExportResult result;
         try
         {
-            result = await TransferBar.ShowAsync(isPiped && _ctl.IsForPeople ? null : _ctl.ErrorConsole, bar => resumes
-                ? client.Transfer.ResumeExportAsync(kind, to, bar, ct)
-                : client.Transfer.ExportAsync(kind, to, parsed.GetValue(_after), bar, ct));
+            var (terminal, after) = (isPiped && _ctl.IsForPeople ? null : _ctl.ErrorConsole, parsed.GetValue(_after));
+            result = await TransferBar.ShowAsync(terminal, async bar =>
+            {
+                if (resumes) return await client.Transfer.ResumeExportAsync(kind, to, bar, ct);
+                if (terminal is not null && after is null) bar.Total = await TryCountAsync(client, kind, ct);
+                return await client.Transfer.ExportAsync(kind, to, after, bar, ct);
+            });
         }
         catch (Exception e) when (e is RequestFailedException or OperationCanceledException or IOException && !isPiped && !isDryRun)
         {
@@ -55,6 +60,18 @@ sealed class GrainExportCommand
             ? JsonText.Of(new { grains = result.Grains, undelivered = result.Undelivered }, indented: false)
             : $"{result.Grains} grain(s) {(isDryRun ? "would be exported" : "exported")}");
         return ActorCtl.Done;
+    }
+
+    static async Task<long?> TryCountAsync(ActorClusterClient client, string kind, CancellationToken ct)
+    {
+        try
+        {
+            return await client.ListGrains(kind).CountAsync(ct);
+        }
+        catch (RequestFailedException)
+        {
+            return null; // Only the progress bar needs the total. The export reports a failure that persists.
+        }
     }
 
     static FileStream Open(string path, bool resumes) => resumes || new FileInfo(path) is not { Exists: true, Length: > 0 }

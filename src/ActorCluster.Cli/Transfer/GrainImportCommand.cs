@@ -35,7 +35,7 @@ sealed class GrainImportCommand
         var (kind, path) = (parsed.GetRequiredValue(_kind), parsed.GetRequiredValue(_file));
         if (Directory.Exists(path) && path != "-") throw new IOException($"'{path}' is a directory; specify a file. Nothing was imported.");
         await using var file = path == "-" ? _ctl.OpenInput() : File.OpenRead(path);
-        var options = _runner.OptionsOf(parsed) with { SinglePass = parsed.GetValue(_singlePass), FromLine = Math.Max(1, parsed.GetValue(_fromLine)) };
+        var options = _runner.OptionsOf(parsed) with { SinglePass = parsed.GetValue(_singlePass), FromLine = parsed.GetValue(_fromLine) };
         if (await _runner.RunAsync(client, kind, await DecodeAsync(file, ct), options, total: null, ct) is not { } result) return ActorCtl.Failed;
         _runner.Print(parsed, kind, result);
         return ActorCtl.Done;

@@ -30,7 +30,7 @@ sealed class ActorClusterShapes : IShapeSystem
 
     public string Processes => ServerProcess.Describe(Servers);
 
-    ActorClusterClient Client => _client!;
+    public ActorClusterClient Client => _client!;
 
     public async Task StartAsync(CancellationToken ct)
     {

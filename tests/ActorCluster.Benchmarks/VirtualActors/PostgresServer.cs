@@ -8,7 +8,7 @@ using Npgsql;
 namespace ActorCluster.Benchmarks.VirtualActors;
 
 /// <summary>A PostgreSQL server for this run only, with its own data directory, that syncs before it responds.</summary>
-sealed class PostgresServer : IDisposable
+sealed class PostgresServer : IDisposable, IAsyncDisposable
 {
     /// <summary>The user, created by Debian's package, as which root runs the server, because PostgreSQL does not run as root.</summary>
     const string User = "postgres";
@@ -60,6 +60,15 @@ sealed class PostgresServer : IDisposable
 
     public void Dispose() => _process.Dispose();
 
+    /// <summary>Shuts the server down and waits until none of its processes uses the data directory.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        const int immediateShutdown = 3; // SIGQUIT
+        if (_process.IsRunning) _process.Signal(immediateShutdown);
+        while (_process.IsRunning) await Task.Delay(TimeSpan.FromMilliseconds(20));
+        Dispose();
+    }
+
     static string ConnectionTo(IPEndPoint endpoint) => new NpgsqlConnectionStringBuilder
     {
         Host = endpoint.Address.ToString(),
@@ -81,7 +90,7 @@ sealed class PostgresServer : IDisposable
                 await using var connection = await database.OpenConnectionAsync(ct);
                 return;
             }
-            catch (NpgsqlException) when (attempt < 100)
+            catch (NpgsqlException) when (attempt < 1000)
             {
                 _process.ThrowIfEnded();
                 await Task.Delay(TimeSpan.FromMilliseconds(100), ct);

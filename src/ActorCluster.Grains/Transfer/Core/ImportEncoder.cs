@@ -33,7 +33,8 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
         catch (Exception e) when (e is not (Raft.InvariantViolationException or OutOfMemoryException))
         {
             // Migrations, converters and property setters are application code, which can throw anything.
-            return new() { Identity = given.Identity, Verdict = new() { Status = ImportStatus.Rejected, Message = TransferSizes.Shorten(e.Message) } };
+            var verdict = new ImportVerdict { Status = ImportStatus.Rejected, Message = TransferSizes.Shorten(e.Message) };
+            return new TransferGrain { Identity = given.Identity, Verdict = verdict };
         }
     }
 

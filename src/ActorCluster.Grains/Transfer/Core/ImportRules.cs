@@ -25,7 +25,7 @@ static class ImportRules
     /// <summary>Returns the collections with their stored keys.</summary>
     public static IEnumerable<TransferCollection> Collections(IReadOnlyCollection<TransferCollection> collections)
     {
-        CheckNames(collections.Select(collection => collection.Name), "collection", GrainLimits.CollectionsPerGrain, GrainLimits.CollectionNameLength);
+        CheckNames(collections.Select(given => given.Name), "collection", GrainLimits.CollectionsPerGrain, GrainLimits.CollectionNameLength);
         return collections.Where(collection => collection.Items.Count > 0).Select(Encode);
     }
 
