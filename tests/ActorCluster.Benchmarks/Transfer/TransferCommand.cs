@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Security.Cryptography;
+using ActorCluster.Benchmarks.Calls;
 using ActorCluster.Benchmarks.Limits;
 using ActorCluster.Benchmarks.Reports;
 using ActorCluster.Benchmarks.Shapes;
