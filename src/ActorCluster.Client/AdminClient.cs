@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using ActorCluster.Client.Membership;
 using ActorCluster.Client.Routing;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using Google.Protobuf;
 using Proto;
 
@@ -39,6 +40,14 @@ public sealed class AdminClient
     /// <exception cref="NotExecutedException">The node did not respond in time. Older nodes do not support this request.</exception>
     public Task<NodeVitals> VitalsAsync(string? address = null, CancellationToken ct = default) =>
         AskAsync<NodeVitals>(new GetNodeVitals(), ct, address);
+
+    /// <summary>
+    /// Returns the application, version, kinds and methods of each node, and the stored work that no available node can handle. The node at
+    /// <paramref name="address"/> responds, or any node if it is null. With tokens, it requires a reader without limits.
+    /// </summary>
+    /// <exception cref="NotExecutedException">The node did not respond in time. Nodes of release 0.2.0 do not support this request.</exception>
+    public Task<DeploymentReport> DeploymentAsync(string? address = null, CancellationToken ct = default) =>
+        AskAsync<DeploymentReport>(new GetDeployment(), ct, address);
 
     /// <summary>Returns the partition map, with the leaders that one node knows and the load of each partition.</summary>
     /// <exception cref="NotExecutedException">No node responded in time.</exception>

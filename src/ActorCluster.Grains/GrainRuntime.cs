@@ -70,6 +70,12 @@ public sealed class GrainRuntime
     /// <summary>Gets the nodes that have each kind. It is available after <see cref="Start"/>.</summary>
     internal KindHosts Hosts { get; private set; } = null!;
 
+    /// <summary>Gets the client that calls grains by method name. It is available after <see cref="Start"/>.</summary>
+    internal NamedCalls NamedCalls { get; private set; } = null!;
+
+    /// <summary>Gets the monitor of the deployed versions. It is available after <see cref="Start"/>.</summary>
+    internal DeploymentMonitor Deployment { get; private set; } = null!;
+
     /// <summary>Gets the identity lookup for the cluster's configuration.</summary>
     public ReplicatedIdentityLookup Lookup { get; }
 
@@ -168,7 +174,8 @@ public sealed class GrainRuntime
         new RepairService(shared, activations, Audit).Serve(links.Handlers);
         Repair = new GrainRepairClient(caller, static failure => new GrainCallException(failure));
         _expiry = new ExpirySweeper(shared, activations);
-        new DeploymentService(Hosts).Serve(links.Handlers);
+        (NamedCalls, Deployment) = (new(shared, new JsonCalls(_kinds, Grains, system)), new(shared, () => LocalDeliveries));
+        new DeploymentService(shared, grains, NamedCalls, Deployment).Serve(links.Handlers);
         (_letters = new DeadLetterService(State, _kinds, _grains, links.Deadlines)).Serve(links.Handlers);
         GrainMetrics.Watch(_letters);
         new PlacedGrainService(system, shared).Serve(links.Handlers);
@@ -217,6 +224,7 @@ public sealed class GrainRuntime
         await _expiry!.DisposeAsync();
         await system.Root.StopAsync(_guests!);
         await system.Root.StopAsync(_grainHost!);
+        await Deployment.StopAsync();
         await system.Root.StopAsync(_partitionHost!);
         await _service!.DisposeAsync();
     }

@@ -4,6 +4,7 @@ using ActorCluster.Admin;
 using ActorCluster.Features;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Hosting;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership.Actors;
@@ -56,7 +57,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     {
         ActorClusterOptionsValidator.ThrowIfWrong(options, setup.Time);
         _options = options;
-        _setup = setup = setup with { Time = CoalescedTimers.For(setup.Time) };
+        _setup = setup = setup with { Time = CoalescedTimers.For(setup.Time), Application = new(options.Application, options.ApplicationVersion) };
         _logger = setup.Loggers.CreateLogger<ClusterNode>();
         _tls = new(() => NodeTls.Open(options, setup.Time, setup.Loggers));
         _access = new(() => new AccessHost(options, _tls.Value, setup.Time, setup.Loggers));
@@ -103,7 +104,10 @@ public sealed partial class ClusterNode : IAsyncDisposable
     internal Protocol.Grains.DeliverySummary LocalDeliveries => _keyspace.LocalDeliveries;
 
     /// <summary>Gets the client that calls grains by method name with JSON. Available after <see cref="StartAsync"/>.</summary>
-    internal JsonCalls JsonGrains => field ??= new JsonCalls(_setup.Kinds, Grains, System);
+    internal NamedCalls JsonGrains => _keyspace.NamedCalls;
+
+    /// <summary>Gets the monitor that reports which node runs what. Available after <see cref="StartAsync"/>.</summary>
+    internal DeploymentMonitor Deployment => _keyspace.Deployment;
 
     /// <summary>The kinds of replicated grains that this node hosts.</summary>
     internal GrainKinds Kinds => _setup.Kinds;
@@ -378,9 +382,11 @@ public sealed partial class ClusterNode : IAsyncDisposable
     {
         _admin = new AdminHost(Name, _member, _keyspace.State, MapChanges, _keyspace.Loads, () => IsStopping, Access.Audit)
         {
+            Deployment = Deployment.ReportAsync,
             Tls = () => (_tls.Value?.ValidUntil, HttpTls is not null),
         };
         _admin.Start(System, Access.Actors, _setup.Time);
+        JsonGrains.IsStopping = () => IsStopping || Volatile.Read(ref _stopping) != 0;
         Joined = UpAsync();
     }
 

@@ -1,5 +1,6 @@
 using ActorCluster.Features;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Links;
 using ActorCluster.Raft.Storage;
 using Microsoft.Extensions.Logging;
@@ -12,7 +13,7 @@ namespace ActorCluster;
 /// <summary>The dependencies and grain kinds that an application supplies to a node in addition to its settings.</summary>
 public sealed record ClusterNodeSetup
 {
-    /// <summary>Gets the kinds of replicated grains. They must be the same on every node.</summary>
+    /// <summary>Gets the kinds of replicated grains that this node hosts. Other nodes may host other kinds.</summary>
     public GrainKinds Kinds { get; init; } = new();
 
     /// <summary>Gets the kinds of plain virtual actors, which are placed like grains but have no replicated state.</summary>
@@ -34,6 +35,9 @@ public sealed record ClusterNodeSetup
 
     /// <summary>Gets a function that adjusts the options of the connections to other nodes.</summary>
     internal Func<LinkOptions, LinkOptions> ConfigureLinks { get; init; } = static options => options;
+
+    /// <summary>Gets the name and the version that the node advertises.</summary>
+    internal ApplicationLabel Application { get; init; } = ApplicationLabel.None;
 
     /// <summary>Gets the health warning about security settings that the application ignores, or null if there are none.</summary>
     internal string? IgnoredProtection { get; init; }

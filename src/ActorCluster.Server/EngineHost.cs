@@ -2,6 +2,7 @@ using ActorCluster.Access;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using Proto;
 using Proto.Remote;
 using Proto.Remote.GrpcNet;
@@ -32,7 +33,7 @@ sealed class EngineHost(ActorClusterOptions options, ClusterNodeSetup setup)
             .WithAdvertisedPort(advertised.Port == 0 ? null : advertised.Port)
             .WithClientFilter(NodeClientAccess.Allows)
             .WithClientGate(access.Actors.Pass)
-            .WithProtoMessages(OutcomeReflection.Descriptor, AdminReflection.Descriptor);
+            .WithProtoMessages(OutcomeReflection.Descriptor, AdminReflection.Descriptor, DeploymentsReflection.Descriptor);
         System = new ActorSystem(setup.ConfigureSystem(ActorSystemConfig.Setup().ForActorCluster()));
         remote = tls is null
             ? remote.WithConnections(System, time: setup.Time, authorization: access.AuthorizationFor).WithConnectionFilter(access.Actors.Admits)

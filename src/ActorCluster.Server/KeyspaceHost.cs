@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Merging;
@@ -14,8 +15,8 @@ using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
-using ActorCluster.TableStore.Actors;
 using ActorCluster.Tables.Calls;
+using ActorCluster.TableStore.Actors;
 using Proto;
 using Proto.Cluster;
 using Proto.Remote;
@@ -39,6 +40,7 @@ sealed class KeyspaceHost(
 {
     readonly GrainRuntime _runtime = new(member.Identity.Uid, name, setup.Kinds, options, grains, setup.Time, MembershipHost.Chance())
     {
+        Application = setup.Application,
         OtherParts = partition => rows.Parts(partition.Group),
         KeyRows = partition => rows.Keys(partition.Group),
         GrainRows = partition => rows.Grains(partition.Group),
@@ -50,6 +52,10 @@ sealed class KeyspaceHost(
     TransactionKeeper? _transactions;
     SplitPlanner? _splits;
     LoadReports? _loads;
+
+    public NamedCalls NamedCalls => _runtime.NamedCalls;
+
+    public DeploymentMonitor Deployment => _runtime.Deployment;
 
     public KvRouter Kv => _runtime.Kv;
 
@@ -124,6 +130,7 @@ sealed class KeyspaceHost(
         member.Warnings.Watch(_runtime.IndexBuilders.Condition);
         member.Warnings.Watch(DeliveryConditions.Of(() => LocalDeliveries, setup.Time));
         member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));
+        member.Warnings.Watch(Deployment.Start(system));
         member.Membership.Changed += _runtime.Update;
         var placement = system.Root.SpawnNamed(Props.FromProducer(() => new PlacementActor(PlacementServices())), PlacementActor.ActorName);
         var settled = LinkMessage.ContentOneofCase.ReplicasSettled;

@@ -83,7 +83,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
         using var activity = GrainTracing.Call(target.Kind, target.Identity, method);
         add = GrainTracing.Inject(add);
-        GrainReply reply;
+        GrainReply? reply = null;
         if (workers is not null)
         {
             var call = new GrainCall { MessageType = method, Message = bytes, Caller = turn?.Grain, Chain = { turn?.Chain ?? [] } };
@@ -92,7 +92,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             reply = await workers.CallAsync(new CallGrain { Kind = target.Kind, Identity = target.Identity, Call = call }, timeout?.Token ?? ct)
                 .ConfigureAwait(false);
         }
-        else
+
+        // If this node's workers lack the method, the partition's leader finds a node whose workers have it.
+        if (reply is null or { Failure: { AwaitsDeployment: true, Code: ErrorCode.InvalidArgument } })
         {
             var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, turn?.Grain, turn?.Chain, add);
             if (ct.CanBeCanceled) request = request with { CanceledBy = ct };

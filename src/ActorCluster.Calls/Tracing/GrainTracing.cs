@@ -49,6 +49,9 @@ static class GrainTracing
             Source.StartActivity($"{what} {kind}", ActivityKind.Producer, default(ActivityContext), links: [new(sent)]), kind, identity, method);
     }
 
+    /// <summary>Continues the trace of an HTTP or gRPC call that another node has forwarded.</summary>
+    public static Activity? Forwarded(ActivityContext parent) => Source.StartActivity("forwarded call", ActivityKind.Server, parent);
+
     /// <summary>Adds the current trace context, if any, to each attempt of a call.</summary>
     /// <param name="add">Adds other fields to the envelope.</param>
     public static Action<GrainCall>? Inject(Action<GrainCall>? add)

@@ -11,7 +11,8 @@ static class NodeFlags
     [
         "Advertise", "DynamoDb", "DynamoDbKeys", "DynamoDbS3", "OlderKeys", "OlderRaft", "OlderTables", "TlsCertificate", "TlsKey", "TlsAuthority",
         "TlsMemberName", "HttpTls", "Tokens", "AllowedOrigins", "ClusterSecret", "Issuer", "IssuerAudience", "IssuerNameClaim", "IssuerRoleClaim",
-        "IssuerRoles", "IssuerClient", "IssuerClientSecret", "IssuerScope", "Roles", "Zone", "Partitions", "ReplicationFactor", "TablesOn",
+        "IssuerRoles", "IssuerClient", "IssuerClientSecret", "IssuerScope", "Roles", "Zone", "Application", "ApplicationVersion",
+        "Partitions", "ReplicationFactor", "TablesOn",
         "KeysOn", "GrainsOn", "CacheMegabytes", "SnapshotEntries", "MaxLogMegabytes", "SyncInterval", "BackgroundCollections",
         "ReplicaCheckInterval", "LeaveTimeout", "LeaderBalanceAfter", "SplitMegabytes", "SplitRequestsPerSecond", "MergeMegabytes", "MergeAfter",
         "SnapshotMegabytesPerSecond", "PlacementInterval", "GracePeriod", "Removal", "Tick", "HeartbeatTicks", "ElectionTicksMin", "LeaseReads",

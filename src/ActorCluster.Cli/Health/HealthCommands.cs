@@ -5,6 +5,7 @@ using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using Capabilities = ActorCluster.Membership.Capabilities;
 
 namespace ActorCluster.Cli.Health;
@@ -33,7 +34,7 @@ sealed class HealthCommands
     {
         var (members, partitions, nodes) = await LookAsync(client, ct);
         if (!_ctl.IsJson(parsed)) _ctl.Console.Write(Reports.Short(members));
-        return Tell(parsed, members, await FindAsync(client, members, partitions, nodes, ct));
+        return Tell(parsed, members, await FindAsync(client, members, partitions, nodes, await ReadDeploymentAsync(client, nodes, ct), ct));
     }
 
     async Task<int> DoctorAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
@@ -42,8 +43,33 @@ sealed class HealthCommands
         var via = _ctl.ViaOf(parsed);
         await Parallel.ForAsync(
             0, nodes.Length, ct, async (i, stop) => nodes[i] = nodes[i] with { HttpTrouble = await TryHttpAsync(nodes[i].Member, via, stop) });
+        var deployment = await ReadDeploymentAsync(client, nodes, ct);
+        var findings = await FindAsync(client, members, partitions, nodes, deployment, ct);
+        var checks = DoctorChecks.Of(nodes, OwnCertificate(parsed), _time.GetUtcNow());
+        return Tell(parsed, members, [.. findings, .. DeploymentFindings.Details(deployment), .. checks]);
+    }
+
+    /// <summary>Returns an empty report if no node provides one or the token has limits. The nodes' warnings then show unserved work.</summary>
+    static async Task<DeploymentReport> ReadDeploymentAsync(ActorClusterClient client, NodeReport[] nodes, CancellationToken ct)
+    {
+        if (Array.Find(nodes, n => n is { Vitals: not null, Member.Capability: >= Capabilities.Deployments }) is not { } node) return new();
+        try
+        {
+            return await client.Admin.DeploymentAsync(node.Member.Address, ct);
+        }
+        catch (RequestFailedException) when (!ct.IsCancellationRequested)
+        {
+            return new DeploymentReport();
+        }
+    }
+
+    static async Task<IReadOnlyList<Finding>> FindAsync(
+        ActorClusterClient client, Members members, Partitions partitions, NodeReport[] nodes, DeploymentReport deployment, CancellationToken ct)
+    {
         var findings = await FindAsync(client, members, partitions, nodes, ct);
-        return Tell(parsed, members, [.. findings, .. DoctorChecks.Of(nodes, OwnCertificate(parsed), _time.GetUtcNow())]);
+        // The totals of the cluster replace the warnings of the individual leaders.
+        var others = findings.Where(finding => deployment.Unserved.Count == 0 || finding.Remedy != DeploymentFindings.Remedy);
+        return [.. DeploymentFindings.Unserved(deployment), .. others, .. DeploymentFindings.Versions(deployment)];
     }
 
     /// <summary>Node warnings lag by a second or two, so a cluster that looks healthy is confirmed with the leaders of its partitions.</summary>

@@ -32,11 +32,13 @@ public sealed class GrainHost : IActor, IActivationHost
     readonly Dictionary<Activation, List<PID>> _waiting = [];
     readonly Dictionary<string, Activation> _plainByPid = new(StringComparer.Ordinal);
     readonly HashSet<Activation> _passivating = [];
+    readonly HashSet<string> _singletonRetries = new(StringComparer.Ordinal);
     readonly GrainFinder _finder;
     readonly ReplicatedActivator _replicated;
     readonly PlainActivator _plain;
     EventStreamSubscription<object>? _events;
     EventStreamSubscription<object>? _removals;
+    Action? _buildsChanged;
     ITimer? _sweep;
 
     GrainHost(ActorSystem system, Shared shared)
@@ -77,11 +79,19 @@ public sealed class GrainHost : IActor, IActivationHost
         /// <summary>The nodes that have each kind.</summary>
         internal KindHosts Hosts => field ?? Interlocked.CompareExchange(ref field, new KindHosts(this), null) ?? field;
 
+        internal GrainPins Pins { get; } = new();
+
+        /// <summary>The number of activations that other leaders have placed on this node.</summary>
+        internal int GuestCount { get; set; }
+
+        /// <summary>Replaces the blocking read of collection rows from a leader, which the one thread of a simulation cannot wait for.</summary>
+        internal Func<string, PlacedGrain, PlacedReply>? ReadRemoteRows { get; init; }
+
         /// <summary>
         /// The remote activations of the partitions that this node leads, by id. Only activations in this map may commit. <see cref="GrainHost"/>
         /// adds them, and removes each one before it begins the next activation of the same grain.
         /// </summary>
-        internal ConcurrentDictionary<string, IGrainLog> Placed { get; } = new(StringComparer.Ordinal);
+        internal ConcurrentDictionary<string, PlacedActivation> Placed { get; } = new(StringComparer.Ordinal);
 
         /// <summary>Runs application code, which never runs in a mailbox. A simulation, which has one thread, replaces it.</summary>
         internal Action<Action> Background { get; init; } = GrainScheduler.Shared.Schedule;
@@ -121,6 +131,8 @@ public sealed class GrainHost : IActor, IActivationHost
 
     internal sealed record StartFailed(Activation Activation, Exception Reason);
 
+    sealed class BuildsChanged : IIgnoreDeadLetterLogging;
+
     sealed class Sweep
     {
         public static readonly Sweep Instance = new();
@@ -144,6 +156,9 @@ public sealed class GrainHost : IActor, IActivationHost
                 break;
             case PartitionLeadership leadership:
                 LeadershipChanged(context, leadership);
+                break;
+            case BuildsChanged:
+                foreach (var kind in _shared.Hosts.Singletons) Keep(context, kind);
                 break;
             case RejoiningAfterRemoval removal:
                 EndAll(context, DeactivationReason.NodeRemoved, $"this node was removed from the cluster: {removal.Reason}");
@@ -189,6 +204,10 @@ public sealed class GrainHost : IActor, IActivationHost
         _events = context.System.EventStream.Subscribe<PartitionLeadership>(change => root.Send(self, change));
         _removals = context.System.EventStream.Subscribe<RejoiningAfterRemoval>(removal => root.Send(self, removal));
         _sweep = _shared.Time.CreateTimer(_ => root.Send(self, Sweep.Instance), null, every, every);
+        _shared.Hosts.Changed += _buildsChanged = () =>
+        {
+            if (_shared.Hosts.Catalog.IsMixed) root.Send(self, new BuildsChanged());
+        };
         // Pick up the partitions that this node already leads, because their events are not published again after this actor restarts.
         foreach (var leadership in _shared.State.Led) LeadershipChanged(context, leadership);
     }
@@ -197,6 +216,7 @@ public sealed class GrainHost : IActor, IActivationHost
     {
         _events?.Unsubscribe();
         _removals?.Unsubscribe();
+        _shared.Hosts.Changed -= _buildsChanged;
         _sweep?.Dispose();
         var pids = _table.All.Where(a => a.HasDeactivationWork).Select(a => PidOf(context, a)).ToArray();
         EndAll(context, DeactivationReason.NodeStopping, "the node is stopping");
@@ -261,7 +281,7 @@ public sealed class GrainHost : IActor, IActivationHost
     /// <summary>Activates the singletons of a partition that this node leads.</summary>
     void KeepSingletons(IContext context, uint partition)
     {
-        foreach (var kind in _shared.Kinds.Singletons)
+        foreach (var kind in _shared.Hosts.Singletons)
         {
             if (_shared.State.Map?.Find(GrainKinds.SingletonIdentity).Id == partition) Keep(context, kind);
         }
@@ -271,6 +291,7 @@ public sealed class GrainHost : IActor, IActivationHost
     void Keep(IContext context, string kind)
     {
         if (_shared.State.Map?.Find(GrainKinds.SingletonIdentity) is not { } partition || _table.LeaderEpoch(partition.Id) is null) return;
+        if (!_shared.Hosts.OptionsOf(kind).IsSingleton) return; // The last node that had the kind is gone.
         var question = new Locate { Kind = kind, Identity = GrainKinds.SingletonIdentity, Forwarded = true };
         context.ReenterAfter(
             context.System.Root.RequestAsync<Located>(context.Self, question, _shared.Deadlines.After(_shared.Options.ActivationTimeout * 2)),
@@ -281,8 +302,15 @@ public sealed class GrainHost : IActor, IActivationHost
         });
     }
 
-    void KeepLater(IContext context, string kind) =>
-        context.ReenterAfter(Task.Delay(SingletonPause, _shared.Time), () => Keep(context, kind));
+    void KeepLater(IContext context, string kind)
+    {
+        if (!_singletonRetries.Add(kind)) return;
+        context.ReenterAfter(Task.Delay(SingletonPause, _shared.Time), () =>
+        {
+            _singletonRetries.Remove(kind);
+            Keep(context, kind);
+        });
+    }
 
     void Activate(IContext context, PID sender, Locate locate, PartitionView partition)
     {
@@ -325,8 +353,9 @@ public sealed class GrainHost : IActor, IActivationHost
 
             activation = _table.Begin(locate.Kind, locate.Identity, partition.Id, _shared.NowMs);
             _waiting[activation] = [sender];
-            if (_shared.Kinds.Contains(locate.Kind)) _replicated.Begin(context, activation, partition, locate.Caller);
-            else _plain.Begin(context, activation, _finder.PlainKind(locate.Kind)!, partition);
+            if (!_shared.Kinds.Contains(locate.Kind) && _finder.PlainKind(locate.Kind) is { } plain)
+                _plain.Begin(context, activation, plain, partition);
+            else _replicated.Begin(context, activation, partition, locate.Caller);
             return;
         }
 
@@ -360,7 +389,7 @@ public sealed class GrainHost : IActor, IActivationHost
         // A remote activation is counted on the node that hosts it.
         activation.IsCounted = activation.PlacedOn is null;
         if (activation.IsCounted) GrainMetrics.Of(activation.Kind).Activated();
-        if (_shared.Kinds.Contains(activation.Kind))
+        if (activation.PlacedOn is not null || _shared.Kinds.Contains(activation.Kind))
         {
             activation.Pid = pid;
             _shared.Active.Add(activation);
@@ -396,7 +425,7 @@ public sealed class GrainHost : IActor, IActivationHost
         if (activation.PlacedOn is not null) _shared.Placed.TryRemove(activation.Address.Id, out _);
         if (_plainByPid.Count > 0 && _plainByPid.Remove(activation.Address.Id)) _passivating.Remove(activation);
         context.System.EventStream.Publish(new GrainEvent(what, activation.Kind, activation.Identity, activation.Epoch, reason));
-        if (what == GrainEventKind.Deactivated && _shared.Kinds.OptionsOf(activation.Kind).IsSingleton) KeepLater(context, activation.Kind);
+        if (what == GrainEventKind.Deactivated && _shared.Hosts.OptionsOf(activation.Kind).IsSingleton) KeepLater(context, activation.Kind);
         if (!_waiting.Remove(activation, out var waiting)) return;
         failure ??= Failures.NotExecuted(ErrorCode.NotLeader, reason);
         foreach (var sender in waiting) context.Send(sender, new Located { Failure = failure });
@@ -410,12 +439,12 @@ public sealed class GrainHost : IActor, IActivationHost
         var shortestMs = (long)_shared.Kinds.ShortestIdle(_shared.Options.Idle).TotalMilliseconds / divisor;
         foreach (var activation in _table.IdleFor(shortestMs, _shared.NowMs))
         {
-            var options = _shared.Kinds.OptionsOf(activation.Kind);
+            var options = _shared.Hosts.OptionsOf(activation.Kind);
             if (options.IsSingleton) continue;
             var idleMs = (long)options.IdleOr(_shared.Options.Idle).TotalMilliseconds / divisor;
             if (_shared.NowMs - activation.LastUsedMs < idleMs) continue;
             var pid = PidOf(context, activation);
-            if (_shared.Kinds.Contains(activation.Kind)) context.Send(pid, new ReplicatedGrainActor.Passivate(idleMs, reason));
+            if (activation.Pid is not null) context.Send(pid, new ReplicatedGrainActor.Passivate(idleMs, reason));
             // A plain actor drains its queue. Its entry stays until it has stopped, so that two instances never run concurrently.
             else if (_passivating.Add(activation)) context.Poison(pid);
         }

@@ -16,7 +16,7 @@ interface IActivationHost
 }
 
 /// <summary>
-/// Activates replicated grains of the partitions that this node leads, either locally or on the node that their kind's placement chooses.
+/// Activates replicated grains of the partitions that this node leads, either locally or on the node that <see cref="GrainPlacer"/> chooses.
 /// </summary>
 sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
 {
@@ -42,17 +42,17 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
             identity,
             m => (
                 isLocal ? m.Part<GrainStatePart>().Open(kind, identity) : m.Part<GrainStatePart>().Find(kind, identity),
-                shared.Kinds.FormerKind(m.Part<GrainStatePart>(), kind, identity)),
+                _placer.FormerKind(m.Part<GrainStatePart>(), kind, identity)),
             shared.Deadlines.After(shared.Options.ActivationTimeout));
         context.ReenterAfter(read.AsTask(), async done =>
         {
             var ((stored, formerKind), failure) = await done;
             if (activation.State != ActivationState.Activating) return;
-            failure ??= shared.Kinds.CheckStored(kind, identity, stored, formerKind);
+            if (shared.Kinds.Contains(kind)) failure ??= shared.Kinds.CheckStored(kind, identity, stored, formerKind);
             if (failure?.Code == ErrorCode.ActivationFailed) shared.FaultLog.NotActivated(kind, identity, failure);
             var log = new LocalGrainLog(replica, kind, identity);
             if (failure is not null) host.Failed(context, activation, failure);
-            else if (_placer.PlacementOf(kind) is { } placement) Place(context, activation, partition.Root, stored, log, placement, caller);
+            else if (_placer.Plan(activation, stored, caller, formerKind) is { } plan) Place(context, activation, partition.Root, stored, log, plan);
             else StartHere(context, activation, partition.Root, stored, log);
         });
     }
@@ -80,13 +80,14 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
             }
         });
 
-    void Place(IContext context, Activation activation, uint root, StoredGrain stored, LocalGrainLog log, IGrainPlacement placement, string caller)
+    void Place(IContext context, Activation activation, uint root, StoredGrain stored, LocalGrainLog log, PlacementPlan plan)
     {
         // Register the activation before another node hosts it, because its first turn may commit before that node's response arrives. The entry is
         // removed when the activation ends.
         activation.PlacedOn = "";
-        shared.Placed[activation.Address.Id] = log;
-        context.ReenterAfter(_placer.PlaceAsync(placement, activation, root, stored, caller), async placing =>
+        var collections = stored.Collections?.Source.Rows is { } rows ? new LentCollections(rows, activation, shared) : null;
+        shared.Placed[activation.Address.Id] = new PlacedActivation(log, collections);
+        context.ReenterAfter(_placer.PlaceAsync(plan, activation, root, stored), async placing =>
         {
             var (place, failure) = await placing;
             if (activation.State != ActivationState.Activating) return; // The remote activation finds out that it may not commit.

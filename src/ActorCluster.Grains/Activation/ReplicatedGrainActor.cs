@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -34,6 +35,9 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     GroupCommit? _groupCommit;
 
     bool _ended;
+
+    /// <summary>Whether the activation ends after the writing turn that is running.</summary>
+    bool _isMoving;
 
     GrainCommits Commits => new(activation, turns, log, shared);
 
@@ -92,6 +96,10 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
                 if (turns.Grain.Timers.HasKeepAliveTimer) activation.Used(shared.NowMs);
                 else if (_order.IsIdle && shared.NowMs - activation.LastUsedMs >= passivate.IdleMs)
                     End(context, DeactivationReason.Idle, passivate.Reason);
+                break;
+            case MoveGrain:
+                _isMoving = true;
+                if (_order is { Writer: null, MayBeCommitting: false }) End(context, DeactivationReason.Moved, MoveGrain.Reason);
                 break;
             case GrainTimer timer:
                 Tick(context, timer);
@@ -285,6 +293,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
         var reads = _unconfirmed;
         _unconfirmed = null;
         for (var i = 0; i < reads?.Count && !_ended; i++) Conclude(context, reads[i]);
+        if (_isMoving) End(context, DeactivationReason.Moved, MoveGrain.Reason);
         while (!TryBeginBatch(context) && _order.Next() is GrainTurnCall next)
         {
             if (next.HasExpired(shared.NowMs)) Expire(next);

@@ -45,6 +45,9 @@ sealed class CollectionBasis
 
     public bool IsAvailable => _source is not null;
 
+    /// <summary>Gets the committed rows that this basis reads, and its serialized header, for an activation on another node.</summary>
+    public (CommittedCollections? Rows, ByteString Header) Source => (_source, _headerBytes);
+
     /// <summary>Gets the grain's header. Callers must not change it.</summary>
     public CollectionsHeader Header { get; } = NoHeader;
 

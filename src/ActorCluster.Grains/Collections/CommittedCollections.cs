@@ -30,6 +30,9 @@ sealed class CommittedCollections
         if (_hasReaders) _latest = new Publication(rows.Capture(), range);
     }
 
+    /// <summary>Publishes rows that another node holds.</summary>
+    public void Publish(Publication rows) => _latest = rows;
+
     /// <summary>Returns the basis of a new activation. Only the applying thread calls it.</summary>
     public CollectionBasis Open(IRowStore rows, HashRange range, string kind, string identity)
     {

@@ -1,22 +1,70 @@
+using ActorCluster.Grains.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using Op = ActorCluster.Protocol.Deployments.DeploymentRequest.OpOneofCase;
 
 namespace ActorCluster.Grains.Deployments;
 
 /// <summary>Serves the deployment requests of other nodes. Clients cannot send them. This class is thread-safe.</summary>
-sealed class DeploymentService(KindHosts hosts)
+/// <param name="shared">The services of this node.</param>
+/// <param name="grains">Has this node's stateless workers.</param>
+/// <param name="named">Executes forwarded HTTP and gRPC calls. A simulation has none.</param>
+/// <param name="monitor">Reports unserved work. A simulation has none.</param>
+sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, NamedCalls? named = null, DeploymentMonitor? monitor = null)
 {
     public void Serve(LinkHandlers handlers) => handlers.Answer(
         LinkMessage.ContentOneofCase.DeploymentRequest,
-        (_, message) => ValueTask.FromResult(new LinkMessage { DeploymentReply = Execute(message.DeploymentRequest) }));
+        async (from, message) => new LinkMessage { DeploymentReply = await ExecuteAsync(from, message.DeploymentRequest).ConfigureAwait(false) });
 
-    DeploymentReply Execute(DeploymentRequest request)
+    async ValueTask<DeploymentReply> ExecuteAsync(LinkPeer from, DeploymentRequest request)
     {
-        if (request.OpCase != Op.Advertise) return new() { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, "unsupported request") };
-        hosts.Exchange.Learn(request.Advertise);
-        return new DeploymentReply { Advertisement = hosts.Exchange.Advertise() };
+        switch (request.OpCase)
+        {
+            case Op.Advertise:
+                shared.Hosts.Exchange.Learn(request.Advertise);
+                return new DeploymentReply { Advertisement = shared.Hosts.Exchange.Advertise() };
+            case Op.Bind:
+                return await InBackground(() => new DeploymentReply { Failure = Bind(request.Bind) }).ConfigureAwait(false);
+            case Op.ChooseHost:
+                return await InBackground(() => new GrainPlacer(shared).Choose(request.ChooseHost)).ConfigureAwait(false);
+            case Op.CallWorker when grains.WorkersOf(request.CallWorker.Kind) is { } workers:
+                var reply = await workers.CallAsync(request.CallWorker.Identity, request.CallWorker.Call, default).ConfigureAwait(false);
+                return new DeploymentReply { Reply = reply };
+            case Op.CallNamed when named is not null:
+                return await named.ServeAsync(from.SystemId, request.CallNamed).ConfigureAwait(false);
+            case Op.CancelNamed:
+                named?.Cancel(from.SystemId, request.CancelNamed);
+                return new DeploymentReply();
+            case Op.Report when monitor is not null:
+                return monitor.ReportOwn();
+            default:
+                return new() { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, $"node {shared.NodeName} cannot serve {request.OpCase}") };
+        }
+    }
+
+    /// <summary>Runs application code, which must not block the thread that reads the link.</summary>
+    Task<DeploymentReply> InBackground(Func<DeploymentReply> run)
+    {
+        var result = new TaskCompletionSource<DeploymentReply>();
+        shared.Background(() => result.SetResult(run()));
+        return result.Task;
+    }
+
+    /// <summary>Returns why this node cannot execute a call, or null if it can.</summary>
+    Failure? Bind(CallGrain request)
+    {
+        if (!shared.Hosts.Catalog.Own.Build.Handles(request.Kind, request.Call.MessageType)) return DeploymentFailures.Unhandled(request);
+        try
+        {
+            shared.Kinds.FindMethod(request.Kind, request.Call.MessageType)?.Read(CallSignature.MessageOf(request.Call));
+            return null;
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            return Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid message for {request.Call.MessageType}: {e.Message}");
+        }
     }
 }

@@ -26,6 +26,9 @@ sealed class KindHosts(GrainHost.Shared shared)
     /// <summary>Gets the replicated kinds of all members, in sorted order.</summary>
     public IEnumerable<string> Names => shared.Kinds.Names.Union(Catalog.Kinds, StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
+    /// <summary>Gets the singleton kinds of all members.</summary>
+    public IEnumerable<string> Singletons => shared.Kinds.Singletons.Union(Catalog.Kinds.Where(kind => OptionsOf(kind).IsSingleton));
+
     /// <summary>Returns whether this node or another member has a replicated kind.</summary>
     public bool IsKnown(string kind) => shared.Kinds.Contains(kind) || Catalog.Find(kind) is not null;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -43,7 +44,10 @@ sealed class PlacedGrainActor(Activation activation, HostingNode place, GrainHos
             case SystemMessage or Over:
                 break;
             case ReplicatedGrainActor.Passivate passivate:
-                _ = PassivateAsync(context.System.Root, context.Self, passivate);
+                RequestUnload(context, new() { Reason = (uint)DeactivationReason.Idle, IdleMs = (ulong)passivate.IdleMs, Text = passivate.Reason });
+                break;
+            case MoveGrain:
+                RequestUnload(context, new() { Reason = (uint)DeactivationReason.Moved, AfterTurn = true, Text = MoveGrain.Reason });
                 break;
             case CheckedCall call:
                 Forward(context, call.Call);
@@ -81,11 +85,11 @@ sealed class PlacedGrainActor(Activation activation, HostingNode place, GrainHos
     }
 
     /// <summary>Forwards the request, because only the hosting node knows whether the grain's turns and timers allow it to be unloaded.</summary>
-    async Task PassivateAsync(IRootContext root, PID self, ReplicatedGrainActor.Passivate passivate)
+    void RequestUnload(IContext context, UnloadGrain unload) => _ = RequestUnloadAsync(context.System.Root, context.Self, unload);
+
+    async Task RequestUnloadAsync(IRootContext root, PID self, UnloadGrain unload)
     {
-        if (IsOver(
-            await UnloadAsync(new UnloadGrain { Reason = (uint)DeactivationReason.Idle, IdleMs = (ulong)passivate.IdleMs, Text = passivate.Reason })))
-            root.Send(self, new Over("its actor no longer exists"));
+        if (IsOver(await UnloadAsync(unload))) root.Send(self, new Over("its actor no longer exists"));
     }
 
     async Task<Failure?> UnloadAsync(UnloadGrain unload) =>

@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -15,6 +16,15 @@ sealed class PlacedGrainService(ActorSystem system, GrainHost.Shared shared)
     public void Serve(LinkHandlers handlers) =>
         handlers.Answer(LinkMessage.ContentOneofCase.PlacedGrain, async (_, request) => new LinkMessage { PlacedReply = await AnswerAsync(request) });
 
+    /// <summary>Reads rows of the collections of a grain that this node has placed.</summary>
+    public PlacedReply ReadRows(PlacedGrain request) =>
+        shared.Placed.GetValueOrDefault(request.Id)?.Collections?.Read(request.ReadRows) ?? Superseded(request);
+
+    PlacedReply Superseded(PlacedGrain request) => new()
+    {
+        Failure = Failures.NotExecuted(ErrorCode.StaleEpoch, $"{request.Id} was superseded: node {shared.NodeName} no longer commits its turns"),
+    };
+
     async ValueTask<PlacedReply> AnswerAsync(LinkMessage message)
     {
         var (request, deadline) = (message.PlacedGrain, shared.Deadlines.After(TimeSpan.FromMilliseconds(message.TimeLeftMs)));
@@ -31,20 +41,21 @@ sealed class PlacedGrainService(ActorSystem system, GrainHost.Shared shared)
             case PlacedGrain.WhatOneofCase.Ended:
                 if (IsHere(pid)) system.Root.Send(pid, new PlacedGrainActor.Over(request.Ended.Text, request.Ended.Idle));
                 return new PlacedReply();
-            case PlacedGrain.WhatOneofCase.Commit when shared.Placed.TryGetValue(request.Id, out var log):
+            case PlacedGrain.WhatOneofCase.Commit when shared.Placed.TryGetValue(request.Id, out var placed):
                 // The entry is valid only in the term whose leader assigned the activation's epoch.
                 request.Commit.Entry.OnlyInTerm = true;
-                var (applied, notApplied, index) = await log.CommitAsync(request.Commit.Entry, request.Commit.Session, request.Commit.Hash, deadline);
+                placed.Collections?.BeforeCommit(request.Commit.Entry);
+                var (applied, notApplied, index) =
+                    await placed.Log.CommitAsync(request.Commit.Entry, request.Commit.Session, request.Commit.Hash, deadline);
                 return new PlacedReply { Applied = applied, Version = index, Failure = notApplied };
-            case PlacedGrain.WhatOneofCase.Look when shared.Placed.TryGetValue(request.Id, out var log):
-                var (looked, notLooked) = await log.ReadVersionAsync(request.Look.Session, request.Look.Hash, deadline);
+            case PlacedGrain.WhatOneofCase.Look when shared.Placed.TryGetValue(request.Id, out var placed):
+                var (looked, notLooked) = await placed.Log.ReadVersionAsync(request.Look.Session, request.Look.Hash, deadline);
                 return new PlacedReply { Applied = looked.Stored, Version = looked.Version, Failure = notLooked };
             case PlacedGrain.WhatOneofCase.Commit or PlacedGrain.WhatOneofCase.Look:
-                return new PlacedReply
-                {
-                    Failure =
-                        Failures.NotExecuted(ErrorCode.StaleEpoch, $"{request.Id} was superseded: node {shared.NodeName} no longer commits its turns")
-                };
+                return Superseded(request);
+            case PlacedGrain.WhatOneofCase.ReadRows:
+                // The rows may be on disk. The grain scheduler is avoided, because its threads may all wait for rows from other nodes.
+                return await Task.Run(() => ReadRows(request), CancellationToken.None);
             default:
                 return new PlacedReply
                 {
@@ -77,7 +88,8 @@ sealed class PlacedGrainService(ActorSystem system, GrainHost.Shared shared)
     Failure? Unload(PID pid, UnloadGrain unload)
     {
         if (!IsHere(pid)) return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{pid.Id} has ended");
-        if (unload.IdleMs > 0) system.Root.Send(pid, new ReplicatedGrainActor.Passivate((long)unload.IdleMs, unload.Text));
+        if (unload.AfterTurn) system.Root.Send(pid, MoveGrain.Instance);
+        else if (unload.IdleMs > 0) system.Root.Send(pid, new ReplicatedGrainActor.Passivate((long)unload.IdleMs, unload.Text));
         else
             system.Root.Send(
                 PID.FromAddress(system.Address, RemoteActivationHost.ActorName),

@@ -10,7 +10,7 @@ namespace ActorCluster.Grains.Actors;
 
 /// <summary>
 /// The <c>guests</c> actor, which hosts the activations that the leaders of partitions on other nodes have placed on this node
-/// (<see cref="GrainKindOptions.Placement"/>). Such a guest activation receives its messages from its leader and commits its turns there. It ends
+/// (<see cref="GrainPlacer"/>). Such a guest activation receives its messages from its leader and commits its turns there. It ends
 /// when the leader unloads it, when the leader is lost, and when this node stops.
 /// </summary>
 sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
@@ -89,15 +89,28 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
             StateVersion = state.StateVersion,
             Reminders = Effects.ReminderSet.Of(state.Reminders),
         };
+        if (shared.Kinds.CheckStored(state.Kind, state.Identity, stored, host.FormerKind.Length > 0 ? host.FormerKind : null) is { } foreign)
+        {
+            shared.FaultLog.NotActivated(state.Kind, state.Identity, foreign);
+            context.Respond(new PlacedReply { Failure = foreign });
+            return;
+        }
+
+        var (log, root, pid) = (new RemoteGrainLog(shared, host.Leader, id), context.System.Root, PID.FromAddress(context.System.Address, id));
+        if (host.HasRowsHeader && shared.Kinds.OptionsOf(state.Kind).Placement is null)
+            stored = stored with { Collections = log.OpenCollections(activation, host.RowsHeader, StopOf(root, pid)) };
         context.ReenterAfter(GrainInstanceFactory.MakeAsync(shared, activation, stored, host.Partition), async making =>
         {
             var (turns, failure) = await making;
             failure ??= shared.State.Fence;
             if (failure is not null || _guests.ContainsKey(id)) GrainInstanceFactory.Discard(turns?.Grain);
-            else Spawn(context, id, host, activation, turns!);
+            else Spawn(context, id, host, activation, turns!, log);
             context.Respond(new PlacedReply { Failure = failure });
         });
     }
+
+    /// <summary>This is a separate method, so that the activation does not keep the variables of <see cref="Take"/> alive.</summary>
+    static Action StopOf(IRootContext root, PID pid) => () => root.Stop(pid);
 
     Failure? CheckAdmission(GrainState state)
     {
@@ -112,13 +125,13 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
         return null;
     }
 
-    void Spawn(IContext context, string id, HostGrain host, Activation activation, GrainTurns turns)
+    void Spawn(IContext context, string id, HostGrain host, Activation activation, GrainTurns turns, IGrainLog log)
     {
-        var log = new RemoteGrainLog(shared.Links, host.Leader, id, shared.Options.RequestTimeout);
         var (root, self) = (context.System.Root, context.Self);
         var pid = root.SpawnNamed(ReplicatedGrainActor.PropsOf(activation, turns, log, shared, self), id);
         var guest = new Guest(activation, pid, host.Leader, log);
         _guests.Add(id, guest);
+        shared.GuestCount = _guests.Count;
         activation.State = ActivationState.Active;
         if (shared.State.Members.FindByAddress(host.Leader) is { } leader)
             guest.LeaderLife = shared.Lives.Of(leader).UnsafeRegister(
@@ -150,6 +163,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
     Guest? Forget(IContext context, Activation activation, GrainEventKind what, string reason)
     {
         if (!_guests.Remove(activation.Address.Id, out var guest)) return null;
+        shared.GuestCount = _guests.Count;
         guest.LeaderLife.Unregister();
         GrainMetrics.Of(activation.Kind).Deactivated();
         context.System.EventStream.Publish(new GrainEvent(what, activation.Kind, activation.Identity, activation.Epoch, reason));

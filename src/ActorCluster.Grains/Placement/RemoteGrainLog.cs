@@ -1,24 +1,39 @@
+using ActorCluster.Grains.Collections;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>The log of a partition that another node leads. That node performs the activation's commits and reads.</summary>
-/// <param name="links">The connections to other nodes.</param>
+/// <param name="shared">The services of this node.</param>
 /// <param name="leader">The leader's address.</param>
 /// <param name="id">The id of the activation.</param>
-/// <param name="patience">The timeout of each request.</param>
-sealed class RemoteGrainLog(NodeLinks links, string leader, string id, TimeSpan patience) : IGrainLog
+sealed class RemoteGrainLog(GrainHost.Shared shared, string leader, string id) : IGrainLog
 {
+    RemoteCollections? _collections;
+
+    /// <summary>Why rows could not be read. A handler may have caught that exception, so no later turn is committed or confirmed.</summary>
+    volatile Failure? _unreadRows;
+
+    /// <summary>Returns the grain's collections, which are read from the leader.</summary>
+    /// <param name="activation">The activation.</param>
+    /// <param name="header">The committed header of the collections.</param>
+    /// <param name="stop">Stops the activation when a read has failed, so that its callers retry.</param>
+    public CollectionBasis OpenCollections(Activation activation, ByteString header, Action stop) =>
+        (_collections = new RemoteCollections(activation, read => ReadRows(read, stop))).Open(header);
+
     public async ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
         GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline)
     {
         var (reply, failure) = await AskAsync(
             new PlacedGrain { Id = id, Commit = new CommitTurn { Entry = turn, Session = session, Hash = hash } },
             deadline);
+        // The reply to a duplicate has the version of the earlier attempt, and this turn has changed nothing.
+        if (reply is { Applied: { Failure: null } applied } && applied.Version == reply.Version) _collections?.Committed(turn);
         return (reply?.Applied, failure, reply?.Version ?? 0);
     }
 
@@ -31,9 +46,24 @@ sealed class RemoteGrainLog(NodeLinks links, string leader, string id, TimeSpan 
             : (new GrainVersionRead(reply.Version, reply.Applied), null);
     }
 
+    PlacedReply ReadRows(ReadCollectionRows read, Action stop)
+    {
+        var request = new PlacedGrain { Id = id, ReadRows = read };
+        // The request must not continue in the activation's context, whose thread waits here.
+        var (reply, failure) = shared.ReadRemoteRows?.Invoke(leader, request) is { } simulated
+            ? (simulated, simulated.Failure)
+            : Task.Run(() => AskAsync(request, shared.Deadlines.After(shared.Options.ActivationTimeout)).AsTask()).GetAwaiter().GetResult();
+        if (failure is null) return reply!;
+        _unreadRows ??= Failures.NotExecuted(ErrorCode.StaleEpoch, $"{id} could not read its collections: {failure.Message}");
+        stop();
+        throw new InvalidOperationException(_unreadRows.Message);
+    }
+
     async ValueTask<(PlacedReply? Reply, Failure? Failure)> AskAsync(PlacedGrain request, CancellationToken deadline)
     {
-        var (outcome, answer, why) = await links.AskAsync(leader, new LinkMessage { PlacedGrain = request }, patience, deadline);
+        if (_unreadRows is { } unread) return (null, unread);
+        var (outcome, answer, why) =
+            await shared.Links.AskAsync(leader, new LinkMessage { PlacedGrain = request }, shared.Options.RequestTimeout, deadline);
         return outcome switch
         {
             LinkOutcome.Answered => (answer!.Failure ?? answer.PlacedReply.Failure) is { } failure ? (null, failure) : (answer.PlacedReply, null),

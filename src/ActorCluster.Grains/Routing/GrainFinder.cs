@@ -23,12 +23,12 @@ sealed class GrainFinder(ActorSystem system, GrainHost.Shared shared)
         }
 
         if (shared.State.Unready() is { } unready) return unready;
-        if (locate.Kind != GrainHost.KvKind && !shared.Kinds.Contains(locate.Kind) && PlainKind(locate.Kind) is null)
+        if (locate.Kind != GrainHost.KvKind && !shared.Hosts.IsKnown(locate.Kind) && PlainKind(locate.Kind) is null)
             return DeploymentFailures.Of(
                 ErrorCode.UnknownKind,
                 $"kind '{locate.Kind}' is not registered on node {shared.NodeName}; registered kinds: {string.Join(", ", KnownKinds())}. "
                 + shared.Kinds.WhyUnknown(locate.Kind));
-        var options = shared.Kinds.OptionsOf(locate.Kind);
+        var options = shared.Hosts.OptionsOf(locate.Kind);
         if (options.IsSingleton && locate.Identity != GrainKinds.SingletonIdentity)
             return Failures.NotExecuted(
                 ErrorCode.InvalidArgument,
@@ -48,8 +48,10 @@ sealed class GrainFinder(ActorSystem system, GrainHost.Shared shared)
         found.ActiveMs = (ulong)Math.Max(0, shared.NowMs - activation.BeganMs);
         if (activation.PlacedOn is not { } node) return found;
         found.Node = node;
-        found.Why = $"the placement strategy of its kind chose {node}; {shared.NodeName} leads partition {activation.Partition}, "
-            + $"which owns its identity, and commits its turns";
+        var reason = shared.Kinds.OptionsOf(activation.Kind).Placement is null
+            ? $"it needs code that {node} has"
+            : $"the placement strategy of its kind chose {node}";
+        found.Why = $"{reason}; {shared.NodeName} leads partition {activation.Partition}, which owns its identity, and commits its turns";
         return found;
     }
 
@@ -98,6 +100,9 @@ sealed class GrainFinder(ActorSystem system, GrainHost.Shared shared)
         }
     }
 
+    /// <summary>Returns whether a kind is replicated, on this node or on another one. A plain kind of this node hides that of another node.</summary>
+    public bool IsReplicated(string kind) => shared.Kinds.Contains(kind) || (shared.Hosts.IsKnown(kind) && PlainKind(kind) is null);
+
     /// <summary>Returns the plain virtual actor kind with the given name, or null if there is none.</summary>
     public ActivatedClusterKind? PlainKind(string kind)
     {
@@ -106,6 +111,6 @@ sealed class GrainFinder(ActorSystem system, GrainHost.Shared shared)
     }
 
     IEnumerable<string> KnownKinds() =>
-        shared.Kinds.Names.Concat(system.Extensions.Get<Cluster>()?.GetClusterKinds() ?? []).Append(GrainHost.KvKind).Distinct(StringComparer.Ordinal)
+        shared.Hosts.Names.Concat(system.Extensions.Get<Cluster>()?.GetClusterKinds() ?? []).Append(GrainHost.KvKind).Distinct(StringComparer.Ordinal)
             .Order(StringComparer.Ordinal);
 }

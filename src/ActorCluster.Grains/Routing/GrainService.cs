@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -20,6 +21,9 @@ namespace ActorCluster.Grains.Actors;
 sealed class GrainService(ActorSystem system, GrainHost.Shared shared, ReplicatedIdentityLookup lookup) : IAsyncDisposable
 {
     readonly RequestDispatcher _dispatcher = new(shared.State, shared.Deadlines);
+    readonly GrainFinder _finder = new(system, shared);
+    readonly GrainMover _mover = new(system, shared);
+    readonly RemoteWorkers _remoteWorkers = new(shared);
     readonly ConcurrentDictionary<string, WorkerPool> _workers = new(StringComparer.Ordinal);
     readonly ConcurrentDictionary<string, KindCalls> _calls = new(StringComparer.Ordinal);
 
@@ -67,8 +71,8 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             && _dispatcher.CheckLevel(Capabilities.Tables, "idempotency keys of grain calls") is { } unsupported)
             return ValueTask.FromResult(Fail(unsupported));
 
-        request.Kind = shared.Kinds.HostedKind(request.Kind, request.Call);
-        var isReplicated = shared.Kinds.Contains(request.Kind);
+        request.Kind = _mover.HostedKind(request.Kind, request.Call);
+        var isReplicated = _finder.IsReplicated(request.Kind);
         if (request.Call?.IsCancellation() != true) return ExecuteAsync(question, from, isReplicated ? CallsOf(request.Kind) : null, cancellation);
         // A plain actor would get the cancellation as a message.
         return isReplicated ? ExecuteAsync(question, from, calls: null, default) : ValueTask.FromResult(new GrainReply());
@@ -78,7 +82,8 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         _calls.GetOrAdd(kind, static (kind, kinds) => new KindCalls(kind, kinds.OptionsOf(kind).MaxCalls), shared.Kinds);
 
     /// <summary>Passes a call to its activation or to a worker. This is one method, because each one that suspends costs an allocation.</summary>
-    async ValueTask<GrainReply> ExecuteAsync(LinkMessage question, LinkPeer? from, KindCalls? calls, CancellationToken cancellation)
+    async ValueTask<GrainReply> ExecuteAsync(
+        LinkMessage question, LinkPeer? from, KindCalls? calls, CancellationToken cancellation, bool mayMove = true)
     {
         var request = question.GrainRequest;
         if (calls?.Begin(request.Call) is { } refused) return Fail(refused);
@@ -87,7 +92,12 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         try
         {
             request.Call.TimeLeftMs = question.TimeLeftMs;
-            if (WorkersOf(request.Kind) is { } workers) return reply = await workers.CallAsync(request.Identity, request.Call, cancellation);
+            if (shared.Hosts.OptionsOf(request.Kind).Workers > 0)
+            {
+                var local = WorkersOf(request.Kind) is { } workers ? await workers.CallAsync(request.Identity, request.Call, cancellation) : null;
+                // A caller on this node sends the call to a partition if the local workers lack its method.
+                return reply = from is null && local is not null ? local : await _remoteWorkers.CompleteAsync(request, local);
+            }
 
             // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
             var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
@@ -96,10 +106,12 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             // A handler may run for longer than the request timeout, so only the caller's deadline applies.
             var deadline = _dispatcher.Deadline(RequestDispatcher.TimeLeft(question));
             var activation = shared.Active.Find(request.Kind, request.Identity, admission.Term);
-            var isReplicated = activation is not null || shared.Kinds.Contains(request.Kind);
+            var isReplicated = activation is not null || _finder.IsReplicated(request.Kind);
             if (activation is null)
             {
+                _mover.PrepareActivation(request);
                 (activation, var failure) = await FindAsync(request, from?.Address ?? "", isReplicated, admission.Term, deadline);
+                if (mayMove && GrainMover.MayHelp(failure)) return reply = await MoveAsync(question, from, Fail(failure!), null, deadline);
                 if (activation is null) return reply = Fail(failure ?? shared.State.NotLeader(admission.Partition));
             }
 
@@ -109,6 +121,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 ? AskDirectlyAsync(activation, request.Call, deadline, out timeout)
                 : AskAsync(system, activation, isReplicated ? new CheckedCall(request.Call) : request.Call, deadline));
             timeout.Unregister();
+            if (mayMove && GrainMover.LacksCode(reply.Failure)) return reply = await MoveAsync(question, from, reply, activation, deadline);
             if (reply.Failure?.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping) await ForgetAsync(request, activation);
             return reply;
         }
@@ -118,7 +131,19 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         }
     }
 
-    WorkerPool? WorkersOf(string kind) => shared.Kinds.OptionsOf(kind).Workers is > 0 and var most
+    /// <summary>Executes a rejected call again after its grain has moved to a node that has the code, if such a node exists.</summary>
+    async ValueTask<GrainReply> MoveAsync(LinkMessage question, LinkPeer? from, GrainReply rejection, PID? activation, CancellationToken deadline)
+    {
+        var request = question.GrainRequest;
+        request.Kind = _mover.HostedKind(request.Kind, request.Call); // An advertisement may have arrived since the rejection.
+        if (await _mover.MoveAsync(request, rejection.Failure, activation, deadline) is { } failure)
+            return ReferenceEquals(failure, rejection.Failure) ? rejection : Fail(failure);
+        var reply = await ExecuteAsync(question, from, calls: null, CancellationToken.None, mayMove: false);
+        return GrainMover.LacksCode(reply.Failure) ? Fail(GrainMover.StillMoving(request)) : reply;
+    }
+
+    /// <summary>Returns this node's stateless workers of a kind, or null if it has none.</summary>
+    internal WorkerPool? WorkersOf(string kind) => shared.Kinds.OptionsOf(kind).Workers is > 0 and var most
         ? _workers.GetOrAdd(kind, static (kind, with) => new WorkerPool(kind, with.most, with.shared), (most, shared))
         : null;
 

@@ -5,6 +5,7 @@ using ActorCluster.Links.Access;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Membership;
@@ -33,6 +34,7 @@ sealed class ActorGate(AccessGuard? guard, IReadOnlyCollection<Credential> secre
         [Why.Descriptor.FullName] = AccessRight.Look,
         [Subscribe.Descriptor.FullName] = AccessRight.Look,
         [Unsubscribe.Descriptor.FullName] = AccessRight.Look,
+        [GetDeployment.Descriptor.FullName] = new(AccessRole.Reader, AccessScope.Everything),
         [Where.Descriptor.FullName] = new(AccessRole.Reader, AccessScope.Everything),
     };
 

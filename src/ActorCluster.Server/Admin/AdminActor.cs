@@ -4,6 +4,7 @@ using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Proto;
@@ -47,6 +48,9 @@ sealed partial class AdminActor(
     /// <summary>Gets the function that returns the node's health indicators.</summary>
     public Func<NodeVitals> Vitals { get; init; } = static () => new NodeVitals();
 
+    /// <summary>Gets the function that reports which node runs what.</summary>
+    public Func<CancellationToken, Task<DeploymentReport>> Deployment { get; init; } = static _ => Task.FromResult(new DeploymentReport());
+
     /// <summary>Gets the function that returns whether a subscriber may still be notified.</summary>
     public Func<PID, bool> MayNotify { get; init; } = static _ => true;
 
@@ -59,6 +63,7 @@ sealed partial class AdminActor(
         Stopped or Restarting => OnStopped(),
         GetMembers => Answer(context, AdminReports.Members(picture())),
         GetNodeVitals => Answer(context, Vitals()),
+        GetDeployment => RespondLater(context, Deployment),
         GetGroups => Answer(context, AdminReports.Groups(picture())),
         GetPartitions { WithLoads: true } => RespondLater(context, async _ => AdminReports.Partitions(picture()).With(await loads())),
         GetPartitions => Answer(context, AdminReports.Partitions(picture())),

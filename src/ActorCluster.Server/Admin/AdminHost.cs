@@ -4,6 +4,7 @@ using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Web.Dashboard;
 using ActorCluster.Web.Dashboard.Figures;
@@ -25,6 +26,9 @@ sealed class AdminHost(
 {
     NodeMeasures? _measures;
     DeliveryWarnings? _deliveries;
+
+    /// <inheritdoc cref="AdminActor.Deployment"/>
+    public required Func<CancellationToken, Task<DeploymentReport>> Deployment { get; init; }
 
     /// <summary>Gets the function that returns when the node's certificate expires, if it has one, and whether the HTTP API uses it.</summary>
     public Func<(DateTimeOffset? Ends, bool Https)> Tls { get; init; } = static () => default;
@@ -93,6 +97,7 @@ sealed class AdminHost(
             name, Picture, subscribers, member.Membership, DecideLeaveAsync, ChangePartitionAsync, loads.AskAsync, audit, time)
         {
             Vitals = () => new(NodeReports.Vitals(name, member, Groups(), Tls(), time)) { ClusterWarnings = { ClusterWarnings } },
+            Deployment = Deployment,
             MayNotify = subscriber => gate.MayNotify(subscriber, system.Address),
         });
         system.Root.SpawnNamed(admin, AdminActor.Name);

@@ -20,7 +20,10 @@ sealed class DeliveryWarnings : IDisposable
 
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     static readonly string[] Conditions =
-        ["dead_letters", "dead_letter_queue_full", "awaiting_deployment", "deliveries_delayed", "time_zone_missing", "restore_unfinished"];
+    [
+        "dead_letters", "dead_letter_queue_full", "awaiting_deployment", "deliveries_delayed", "time_zone_missing", "restore_unfinished",
+        "unserved_grains",
+    ];
 
     readonly MembershipHost _member;
     readonly ITimer _timer;

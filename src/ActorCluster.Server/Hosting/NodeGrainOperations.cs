@@ -1,6 +1,7 @@
 using ActorCluster.Grains;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Web.Grains;
 using Google.Protobuf;
@@ -8,18 +9,24 @@ using Google.Protobuf;
 namespace ActorCluster.Hosting;
 
 /// <summary>Adapts a node's grain calls to the interface that the HTTP API uses.</summary>
-sealed class NodeGrainOperations(JsonCalls grains, GrainKinds kinds) : IGrainOperations
+sealed class NodeGrainOperations(NamedCalls grains, GrainKinds kinds) : IGrainOperations
 {
-    public ReadOnlyMemory<byte> Description => grains.Description;
+    public ReadOnlyMemory<byte> Description => grains.Local.Description;
 
-    public ValueTask<Located> LocateAsync(string kind, string identity, CancellationToken ct) => grains.LocateAsync(kind, identity, ct);
+    public ValueTask<Located> LocateAsync(string kind, string identity, CancellationToken ct) => grains.Local.LocateAsync(kind, identity, ct);
 
     public async ValueTask<(ByteString Reply, Failure? Failure)> CallAsync(
         string kind, string identity, string method, ByteString body, bool isProtobuf, string idempotencyKey, bool onlyReads, CancellationToken ct)
     {
-        (kind, method) = kinds.HostedMethod(kind, method);
-        var (reply, failure) = await grains.CallAsync(kind, identity, method, body, isProtobuf, idempotencyKey, onlyReads, ct).ConfigureAwait(false);
-        if (failure is { Code: ErrorCode.UnknownKind } && !kinds.Contains(kind)) failure.Message += $". {kinds.WhyUnknown(kind)}";
-        return (reply, failure);
+        var hosted = kinds.HostedMethod(kind, method);
+        var (reply, failure) = await grains.Local
+            .CallAsync(hosted.Kind, identity, hosted.Method, body, isProtobuf, idempotencyKey, onlyReads, ct).ConfigureAwait(false);
+        if (!NamedCalls.IsUntranslated(failure)) return (reply, failure);
+        if (failure is { Code: ErrorCode.UnknownKind } && !kinds.Contains(hosted.Kind)) failure.Message += $". {kinds.WhyUnknown(kind)}";
+
+        var call = new NamedCall { Kind = kind, Identity = identity, Method = method, Body = body, IsProtobuf = isProtobuf };
+        (call.IdempotencyKey, call.OnlyReads) = (idempotencyKey, onlyReads);
+        var forwarded = await grains.ForwardAsync(call, failure!, ct).ConfigureAwait(false);
+        return (forwarded.Message, forwarded.Failure);
     }
 }

@@ -4,6 +4,7 @@ using ActorCluster.Calls;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Tables.Typed;
@@ -38,6 +39,9 @@ sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
     public IAccessOperations? Access => node.Starting.Length == 0 ? node.Access.Service : null;
 
     public GrainQuery? ListGrains(string kind) => node.Starting.Length == 0 ? node.Grains.ListGrains(kind) : null;
+
+    public async ValueTask<DeploymentReport?> DeploymentAsync(CancellationToken ct) =>
+        node.Starting.Length == 0 ? await node.Deployment.ReportAsync(ct).ConfigureAwait(false) : null;
 
     public bool IsStopping => node.IsStopping;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Deployments;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
@@ -154,6 +155,14 @@ public sealed class ActorClusterOptions
         get => Listed(Membership.Roles);
         set => Membership = Membership with { Roles = Read(value) };
     }
+
+    /// <summary>Gets or sets the name of the application that this node runs. The default is the name of the entry assembly.</summary>
+    public string Application { get; set; } = EntryAssembly.Name;
+
+    /// <summary>
+    /// Gets or sets the version of the application, which operators see. The default is the informational version of the entry assembly.
+    /// </summary>
+    public string ApplicationVersion { get; set; } = EntryAssembly.Version;
 
     /// <summary>Gets or sets the failure zone of this node. Nodes in one zone (rack, data center) may fail together.</summary>
     public string Zone

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Access;
+using ActorCluster.Deployments;
 using ActorCluster.Features;
 using ActorCluster.Membership;
 using Microsoft.Extensions.Options;
@@ -137,6 +138,10 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
                 nameof(options.Zone),
                 options.Zone,
                 string.Create(CultureInfo.InvariantCulture, $"1 to {MaxNameLength} characters from A-Z a-z 0-9 . _ -")));
+        var label = string.Create(CultureInfo.InvariantCulture, $"1 to {EntryAssembly.MaxLength} characters, without control characters");
+        if (!EntryAssembly.IsValid(options.Application)) problems.Add(new(nameof(options.Application), options.Application, label));
+        if (!EntryAssembly.IsValid(options.ApplicationVersion))
+            problems.Add(new(nameof(options.ApplicationVersion), options.ApplicationVersion, label));
         CheckSeeds(options, problems);
     }
 

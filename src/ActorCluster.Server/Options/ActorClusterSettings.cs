@@ -133,6 +133,15 @@ public static class ActorClusterSettings
             Defaults.Zone,
             "failure zone of this node, such as a rack or data center; nodes in one zone may fail together",
             (o, v) => o.Zone = v),
+        String("Application", "--application", "NAME", "the entry assembly's name", "name of the application that this node runs", (o, v) =>
+            o.Application = v),
+        String(
+            "ApplicationVersion",
+            "--application-version",
+            "TEXT",
+            "the entry assembly's version",
+            "version of the application, as actorctl status shows it",
+            (o, v) => o.ApplicationVersion = v),
         String("Seeds", "--seeds", "A,B,C", "", "cluster addresses through which this node discovers the cluster", (o, v) => o.Seeds = SplitList(v)),
         Integer("Expect", "--expect", "", "number of nodes that form the initial cluster; must be the same on every node", (o, v) => o.Expect = v),
         String(

@@ -9,6 +9,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
@@ -29,6 +30,7 @@ sealed class GrainNode : IDisposable
     readonly KeyspaceOptions _options = new() { Memory = new MemoryBudget(1L << 30) };
     readonly SimTime _time;
     readonly NodeLinks _links;
+    readonly PlacedGrainService _placed;
     readonly PID[] _leadershipSubscribers;
     readonly Dictionary<uint, ulong> _led = [];
     readonly TransactionKeeper _transactions;
@@ -68,7 +70,14 @@ sealed class GrainNode : IDisposable
         var lookup = new ReplicatedIdentityLookup(_state, options, time);
         lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random));
-        var shared = new GrainHost.Shared(_state, _links, kinds, options, time, name) { Grains = Grains, Background = soon, Awaiting = waits };
+        var shared = new GrainHost.Shared(_state, _links, kinds, options, time, name)
+        {
+            Grains = Grains,
+            Background = soon,
+            Awaiting = waits,
+            ReadRemoteRows = (leader, request) => FindPeer(leader)?._placed.ReadRows(request)
+                ?? new PlacedReply { Failure = Failures.NotExecuted(ErrorCode.NotLeader, $"{leader} is not listening") },
+        };
         (Builds = shared.Hosts.Exchange).Update(members);
         var grains = new GrainService(_system, shared, lookup);
         var host = GrainHost.Spawn(_system, shared);
@@ -91,7 +100,8 @@ sealed class GrainNode : IDisposable
             _state, new TransactionEnds(Tables, caller), _options, _links.Deadlines, time,
             e => soon(() => throw new InvariantViolationException($"transaction maintenance on {name} failed: {e}")));
         _transactions.Start();
-        new PlacedGrainService(_system, shared).Serve(_links.Handlers);
+        (_placed = new PlacedGrainService(_system, shared)).Serve(_links.Handlers);
+        new DeploymentService(shared, grains).Serve(_links.Handlers);
         _system.EventStream.Subscribe<HostActorFailed>(
             failed => throw new InvariantViolationException($"the actor '{failed.Actor}' of {name} failed: {failed.Error}"));
     }
@@ -107,6 +117,9 @@ sealed class GrainNode : IDisposable
 
     /// <summary>What this node knows about the code of all nodes.</summary>
     public BuildExchange Builds { get; }
+
+    /// <summary>Finds the running node at an address. Collection rows are read from it directly, because a turn cannot block.</summary>
+    public Func<string, GrainNode?> FindPeer { get; set; } = static _ => null;
 
     public string Address => _system.Address;
 

@@ -251,6 +251,7 @@ sealed class GrainRun : GroupSimulation
             _options.Grains with { VerifiesEveryRead = !_options.KeepsStatesLive },
             _known[node.Index] with { Self = node.Uid }, time, node.RandomFor("calls"), action => Later(0, action, node), Waits,
             (to, question, timeout, ct) => Ask(node.Index, AddressOf(node.Index), Within, to, question, timeout, time, ct), new CallOptions());
+        running.FindPeer = address => _running.Values.FirstOrDefault(peer => peer.Address == address);
         _versions.Advertise(running, _running.Values);
         _running.Add(node.Index, running);
         foreach (var replica in node.Replicas)

@@ -1,6 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Web.Access;
 using ActorCluster.Web.Dashboard;
@@ -17,6 +18,9 @@ public interface IAdminQueries
     Groups Groups();
 
     Partitions Partitions();
+
+    /// <summary>Returns which node runs what, or null while the node is starting.</summary>
+    ValueTask<DeploymentReport?> DeploymentAsync(CancellationToken ct) => ValueTask.FromResult<DeploymentReport?>(null);
 
     /// <summary>Gets a value that indicates whether the node is about to stop, in which case callers should use other nodes.</summary>
     bool IsStopping { get; }

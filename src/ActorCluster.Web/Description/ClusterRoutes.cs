@@ -1,6 +1,8 @@
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Web.Access;
 using ActorCluster.Web.Admin;
+using ActorCluster.Web.Deployments;
 using ActorCluster.Web.Routing;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Builder;
@@ -38,6 +40,9 @@ static class ClusterRoutes
         new HttpResource(Cluster, HttpRights.AnyToken, "/v1/partitions")
             .Get("GetPartitions", (api, request) => api.Admin.WriteViewAsync(request.Http, node => node.Partitions()),
                 View("Lists the partitions with their replicas and leaders", () => Partitions.Descriptor)),
+        new HttpResource(Cluster, HttpRights.AnyToken, DeploymentHandler.Path)
+            .Get("GetDeployment", (api, request) => api.Deployment.HandleAsync(request.Http, request.Caller),
+                View("Lists the application versions, kinds and methods of the nodes", () => DeploymentReport.Descriptor)),
         new HttpResource(Cluster, HttpRights.AnyToken, "/metrics")
             .Get("GetMetrics", (api, request) => api.WriteMetricsAsync(request.Http), signature =>
                 signature(() => Returns<string>()).Is("Returns the metrics of the process in Prometheus format").Text("text/plain").Fails(404)),

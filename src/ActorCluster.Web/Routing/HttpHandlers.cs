@@ -3,6 +3,7 @@ using ActorCluster.Web.Access;
 using ActorCluster.Web.Admin;
 using ActorCluster.Web.Dashboard;
 using ActorCluster.Web.DeadLetters;
+using ActorCluster.Web.Deployments;
 using ActorCluster.Web.Description;
 using ActorCluster.Web.Grains;
 using ActorCluster.Web.Keys;
@@ -35,6 +36,7 @@ sealed class HttpHandlers : IDisposable
         Operator = new OperatorHandler(admin, deadlines);
         Repair = new RepairHandler(new RepairOperations(admin), deadlines, memory.Bodies);
         Access = new AccessHandler(admin, deadlines);
+        Deployment = new DeploymentHandler(admin);
         Sessions = new SessionHandler(settings.Guard is not null);
         SignIn = new SignInHandler(settings.Issuer, settings.Origins, logs.CreateLogger("sign-in"));
         _metrics = settings.Metrics ? new PrometheusMetrics() : null;
@@ -53,6 +55,7 @@ sealed class HttpHandlers : IDisposable
     public OperatorHandler Operator { get; }
     public RepairHandler Repair { get; }
     public AccessHandler Access { get; }
+    public DeploymentHandler Deployment { get; }
     public SessionHandler Sessions { get; }
     public SignInHandler SignIn { get; }
     public ApiDescription Description { get; } = new();

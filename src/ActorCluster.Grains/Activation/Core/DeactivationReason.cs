@@ -23,4 +23,7 @@ public enum DeactivationReason
 
     /// <summary>An operator deactivated or repaired the grain.</summary>
     Operator,
+
+    /// <summary>A call needs code that this node lacks, so the grain moves to a node that has it.</summary>
+    Moved,
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains;
 
@@ -11,4 +12,10 @@ static class DeploymentFailures
 
     /// <summary>Rejects a call whose code exists only on nodes that are down or starting. Callers retry until their deadline.</summary>
     public static Failure Unavailable(string what) => Failures.NotExecuted(ErrorCode.NotAMember, $"no node that has {what} is available");
+
+    /// <inheritdoc cref="Unavailable(string)"/>
+    public static Failure Unavailable(CallGrain request) => Unavailable($"{request.Call.MessageType} of kind '{request.Kind}'");
+
+    public static Failure Unhandled(CallGrain request) =>
+        Of(ErrorCode.InvalidArgument, $"kind '{request.Kind}' does not handle {request.Call.MessageType}");
 }

@@ -137,6 +137,8 @@ public sealed class GrainKinds
     /// <summary>Returns the class that the application registered for a kind, or null if the kind is unknown or built in.</summary>
     internal System.Type? ClassOf(string kind) => _replaceable.Contains(kind) ? null : _classes.GetValueOrDefault(kind);
 
+    internal bool IsBuiltIn(string kind) => _replaceable.Contains(kind);
+
     /// <summary>The classes that the application registered.</summary>
     internal IEnumerable<System.Type> Classes => _classes.Keys.Select(ClassOf).OfType<System.Type>();
 
@@ -183,7 +185,7 @@ public sealed class GrainKinds
     /// <summary>Returns the likely reason why a kind is unknown on this node, and how to fix that.</summary>
     internal string WhyUnknown(string kind) =>
         _notHosted.GetValueOrDefault(kind) ?? Interfaces.Explain(kind)
-        ?? "Register the grain class on every node with AddGrain<T>(), or with AddGrains(assembly) if it is in another assembly.";
+        ?? "Register the grain class with AddGrain<T>(), or with AddGrains(assembly) if it is in another assembly.";
 
     /// <summary>
     /// Returns another kind under which the class of an inferred kind has stored state for an identity, or null. The inferred kind changes when

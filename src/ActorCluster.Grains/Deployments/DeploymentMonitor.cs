@@ -1,0 +1,69 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Raft.Actors;
+using Proto;
+
+namespace ActorCluster.Grains.Deployments;
+
+/// <summary>Reports which node runs what, and warns of stored work that no node can handle. This class is thread-safe.</summary>
+/// <param name="shared">The services of this node.</param>
+/// <param name="deliveries">Returns the delayed deliveries of the partitions that this node leads.</param>
+sealed class DeploymentMonitor(GrainHost.Shared shared, Func<DeliverySummary> deliveries)
+{
+    public const string ConditionName = "unserved_grains";
+
+    const int NamedEntries = 3;
+
+    static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>The maximum age of the counts while there is a warning, so that it clears when an operator has deleted the grains.</summary>
+    static readonly TimeSpan MaxAgeOfWarning = TimeSpan.FromSeconds(10);
+
+    static readonly TimeSpan MaxAgeOfReport = TimeSpan.FromMinutes(1);
+
+    readonly PartitionInventories _inventories = new(shared);
+    EventStreamSubscription<object>? _leaderships;
+
+    /// <summary>Starts monitoring, and returns the node warning. Sends are left to the warning <c>awaiting_deployment</c>.</summary>
+    public NodeCondition Start(ActorSystem system)
+    {
+        shared.Hosts.Changed += _inventories.OnBuildsChanged;
+        // A new leader reads its partition immediately, before the group can fall asleep.
+        _leaderships = system.EventStream.Subscribe<PartitionLeadership>(_ => _inventories.Refresh(TimeSpan.MaxValue));
+        return new NodeCondition(ConditionName, isActive =>
+        {
+            _inventories.Refresh(isActive ? MaxAgeOfWarning : TimeSpan.MaxValue);
+            if (!_inventories.Needs.Any() || Find([]) is not [_, ..] unserved) return null;
+            return $"in the partitions that this node leads, {string.Join("; ", unserved.Take(NamedEntries).Select(work => work.Text))}"
+                + (unserved.Count > NamedEntries ? "; actorctl status lists more" : "");
+        });
+    }
+
+    public Task StopAsync()
+    {
+        _leaderships?.Unsubscribe();
+        return _inventories.StopAsync();
+    }
+
+    /// <summary>Returns this node's part of the report, from memory.</summary>
+    public DeploymentReply ReportOwn()
+    {
+        _inventories.Refresh(MaxAgeOfReport);
+        return new DeploymentReply { Unserved = { Find(deliveries().Delayed) }, Guests = (uint)shared.GuestCount };
+    }
+
+    /// <summary>Returns the report of the whole cluster.</summary>
+    public async Task<DeploymentReport> ReportAsync(CancellationToken ct)
+    {
+        var catalog = shared.Hosts.Catalog;
+        var request = new DeploymentRequest { Report = new GetDeployment() };
+        var replies = catalog.Available.Select(
+            async member => (member.Uid, await shared.Hosts.AskAsync(member, request, MemberTimeout, ct).ConfigureAwait(false)));
+        return DeploymentReports.Of(catalog, (await Task.WhenAll(replies).ConfigureAwait(false)).ToDictionary());
+    }
+
+    List<UnservedWork> Find(IEnumerable<DelayedDeliveries> delayed) =>
+        Unserved.Find(_inventories.Needs, delayed, shared.Hosts.Catalog, shared.Kinds.IsBuiltIn);
+}

@@ -1,0 +1,114 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Deployments;
+
+/// <summary>
+/// Executes the grain calls of the HTTP API and the gRPC API. Only a node that has a method can translate its name and its JSON, so a call that this
+/// node cannot translate is passed whole to a node that can. This class is thread-safe.
+/// </summary>
+/// <param name="shared">The services of this node.</param>
+/// <param name="local">Translates and executes calls with this node's code.</param>
+sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
+{
+    readonly ConcurrentDictionary<(string Node, ulong Id), CancellationTokenSource> _served = new();
+    ulong _lastId;
+
+    public JsonCalls Local => local;
+
+    /// <summary>Gets or sets the function that returns whether this node is about to stop. Other nodes then choose another one.</summary>
+    public Func<bool> IsStopping { get; set; } = static () => false;
+
+    /// <summary>Returns whether a call was not executed for a reason that another build may not have.</summary>
+    public static bool IsUntranslated(Failure? failure) =>
+        failure is { Outcome: OutcomeKind.NotExecuted, Code: ErrorCode.UnknownKind or ErrorCode.InvalidArgument };
+
+    /// <summary>Tries one node of each other build that has the kind.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="rejection">Why this node did not execute it.</param>
+    /// <param name="deadline">Cancels the call.</param>
+    public async Task<GrainReply> ForwardAsync(NamedCall call, Failure rejection, CancellationToken deadline)
+    {
+        call.TraceParent = GrainTracing.Sent;
+        List<Build> tried = [shared.Hosts.Catalog.Own.Build];
+        Failure? unknown = null;
+        for (var catalog = shared.Hosts.Catalog; catalog.Expects(call.Kind, Fits); catalog = shared.Hosts.Catalog)
+        {
+            foreach (var host in BuildCatalog.Rank(catalog.HostsOf(Fits), call.Identity).Where(host => Fits(catalog.Of(host)!.Build)))
+            {
+                var response = await SendAsync(host, call, deadline).ConfigureAwait(false);
+                if (response.Reply is not { } reply)
+                {
+                    if (response.Failure.Outcome == OutcomeKind.Unknown) unknown = response.Failure;
+                    if (unknown is not null && call.IdempotencyKey.Length == 0) return new GrainReply { Failure = unknown };
+                    continue;
+                }
+
+                if (!IsUntranslated(reply.Failure)) return reply.Failure is null || unknown is null ? reply : new GrainReply { Failure = unknown };
+                tried.Add(catalog.Of(host)!.Build);
+                // A node that has the method explains best what is wrong with the call.
+                if (rejection.Code == ErrorCode.UnknownKind) rejection = reply.Failure;
+            }
+
+            if (catalog.Expects(call.Kind, Fits) && !await shared.Hosts.PauseAsync(deadline).ConfigureAwait(false))
+                return new GrainReply { Failure = unknown ?? DeploymentFailures.Unavailable($"method '{call.Method}' of kind '{call.Kind}'") };
+        }
+
+        return new GrainReply { Failure = unknown ?? rejection };
+
+        bool Fits(Build build) => !tried.Contains(build) && (build.Find(call.Kind) ?? build.FindByAlias(call.Kind)) is not null;
+    }
+
+    /// <summary>Executes a call that another node has forwarded, until that node cancels it.</summary>
+    public async Task<DeploymentReply> ServeAsync(string node, NamedCall call)
+    {
+        if (IsStopping()) return new() { Failure = Failures.NotExecuted(ErrorCode.NodeStopping, $"node {shared.NodeName} is stopping") };
+        var cancellation = _served[(node, call.Id)] = new CancellationTokenSource(CallTimeouts.Longest, shared.Time);
+        // Deserializers and filters are application code, which must not run on the thread that reads the link.
+        var execution = Task.Run(() => ExecuteAsync(call, cancellation.Token));
+        shared.PendingDeactivations.Add(execution); // A stopping node waits for it, because the other node cannot retry it.
+        var reply = await execution.ConfigureAwait(false);
+        if (_served.TryRemove((node, call.Id), out _)) cancellation.Dispose();
+        return new DeploymentReply { Reply = reply };
+    }
+
+    public void Cancel(string node, ulong id)
+    {
+        if (_served.TryRemove((node, id), out var cancellation)) _ = cancellation.CancelAsync();
+    }
+
+    async Task<GrainReply> ExecuteAsync(NamedCall call, CancellationToken ct)
+    {
+        using var activity = ActivityContext.TryParse(call.TraceParent, null, isRemote: true, out var parent) ? GrainTracing.Forwarded(parent) : null;
+        var (kind, method) = shared.Kinds.HostedMethod(call.Kind, call.Method);
+        try
+        {
+            var (reply, failure) = await local
+                .CallAsync(kind, call.Identity, method, call.Body, call.IsProtobuf, call.IdempotencyKey, call.OnlyReads, ct).ConfigureAwait(false);
+            failure?.Exception = null; // These APIs do not reveal it.
+            return new GrainReply { Message = reply, Failure = failure };
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            shared.FaultLog.Threw(kind, call.Identity, method, e);
+            return new GrainReply { Failure = Failures.Unknown(ErrorCode.Internal, $"the call failed on {shared.NodeName}, whose log has the details") };
+        }
+    }
+
+    async Task<DeploymentReply> SendAsync(Member host, NamedCall call, CancellationToken deadline)
+    {
+        var request = new DeploymentRequest { CallNamed = new NamedCall(call) { Id = Interlocked.Increment(ref _lastId) } };
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(deadline, shared.Lives.Of(host));
+        var response = await shared.Hosts.AskAsync(host, request, CallTimeouts.Longest, wait.Token).ConfigureAwait(false);
+        if (response.Failure?.Outcome != OutcomeKind.Unknown) return response;
+        var cancel = new DeploymentRequest { CancelNamed = request.CallNamed.Id };
+        _ = shared.Hosts.AskAsync(host, cancel, shared.Options.RequestTimeout, CancellationToken.None).AsTask();
+        return response;
+    }
+}
