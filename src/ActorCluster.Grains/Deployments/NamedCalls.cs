@@ -97,7 +97,7 @@ sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
             shared.FaultLog.Threw(kind, call.Identity, method, e);
-            return new GrainReply { Failure = Failures.Unknown(ErrorCode.Internal, $"the call failed on {shared.NodeName}, whose log has the details") };
+            return new GrainReply { Failure = Failures.Unknown(ErrorCode.Internal, $"the call failed on {shared.NodeName}; see its log") };
         }
     }
 

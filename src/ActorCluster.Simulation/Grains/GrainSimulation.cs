@@ -102,6 +102,7 @@ public static class GrainSimulation
         var random = new Xoshiro256(seed).Split(0x6a);
         var nodes = options.Nodes > 0 ? options.Nodes : random.Next(6) switch { < 4 => 3, 4 => 5, _ => 7 };
         if (options.Moves > 0) nodes = Math.Max(nodes, Replicas + 1);
+        var rate = options.IsNetworkReliable ? 0 : 0.02;
         return SwarmOptions.Draw(seed) with
         {
             Nodes = nodes,
@@ -111,7 +112,7 @@ public static class GrainSimulation
             TickMicros = 20_000,
             ClockSkew = 0,
             LeaseReads = random.Chance(0.3),
-            Network = new NetworkFaults(50, random.Next(200, 3_000), random.Chance(0.5) ? 0 : 0.02, 0, random.Chance(0.5) ? 0 : 0.02, 500_000),
+            Network = new NetworkFaults(50, random.Next(200, 3_000), random.Chance(0.5) ? 0 : rate, 0, random.Chance(0.5) ? 0 : rate, 500_000),
             DiskMicros = random.Next(100, 5_000),
             ApplyMicros = random.Next(1, 1_000),
             SnapshotEntries = random.Chance(0.5) ? 0 : random.Next(20, 100),

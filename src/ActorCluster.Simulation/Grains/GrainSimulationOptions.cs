@@ -32,6 +32,9 @@ public sealed record GrainSimulationOptions
     /// <summary>Gets the number of clients that <see cref="GrainCluster.Client"/> provides.</summary>
     public int Clients { get; init; } = 8;
 
+    /// <summary>Whether the network neither loses nor holds back messages. Otherwise the seed decides that, even without faults.</summary>
+    internal bool IsNetworkReliable { get; init; }
+
     /// <summary>Gets the faults that may be injected. Each run uses a random subset. An empty list injects no faults.</summary>
     public IReadOnlyList<NemesisMove> Faults { get; init; } =
     [

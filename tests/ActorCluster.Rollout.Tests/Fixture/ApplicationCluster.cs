@@ -15,13 +15,14 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     /// <summary>The limit for every wait. Only a failing test reaches it.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
-    const int OperationsPerStep = 150;
-
     readonly string[] _addresses = Ports.TakeAddresses(Size);
     readonly string[] _httpAddresses = Ports.TakeAddresses(Size);
     readonly List<ApplicationProcess> _nodes = [];
     readonly List<LoadClient> _clients = [];
     ActorClusterClient? _operator;
+
+    /// <summary>Gets how many operations each client completes after each step.</summary>
+    public int OperationsPerStep { get; init; } = 150;
 
     public AdminClient Admin => _operator!.Admin;
 

@@ -27,6 +27,10 @@ sealed record Checkout(string Root, string Configuration)
         return Path.Combine(folder, "program");
     }
 
+    /// <summary>Compiles and installs a version of the application under a directory, and returns the assembly to run.</summary>
+    public async Task<string> BuildAsync(int version, string directory) =>
+        Install(await CompileAsync(version, Path.Combine(directory, $"compiled-{version}")), Path.Combine(directory, $"version-{version}"));
+
     /// <summary>Copies a compiled application and the libraries of this checkout into a folder, and returns the assembly to run.</summary>
     public string Install(string compiled, string folder)
     {

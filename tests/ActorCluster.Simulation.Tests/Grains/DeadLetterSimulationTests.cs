@@ -83,18 +83,17 @@ public sealed class DeadLetterSimulationTests
     }
 
     [Fact]
-    public void With_one_new_node_of_three_for_85_seconds_no_send_to_a_new_kind_is_lost()
+    public void Sends_to_a_new_kind_wait_for_85_seconds_until_one_node_of_three_has_it()
     {
         var mail = new MailServer { IsUp = true };
         GrainSimulation.Run(1, _ => Version(1, mail), async cluster =>
         {
-            await cluster.DeployAsync(0, Version(2, mail));
             for (var i = 0; i < 22; i++) await cluster.Client().CallAsync<Empty>("shop", $"shop {i}", new StringValue { Value = $"audit {i}" });
             await Wait(cluster, 85_000);
             var waiting = Assert.Single((await cluster.Operator().GetSummaryAsync()).Delayed);
             Assert.Equal((DelayReason.AwaitsDeployment, "audit", (ulong)cluster.Sent.Count), (waiting.Reason, waiting.Kind, waiting.Messages));
 
-            for (var node = 1; node < 3; node++) await cluster.DeployAsync(node, Version(2, mail));
+            await cluster.DeployAsync(0, Version(2, mail));
             await cluster.HealAsync();
             Assert.All(Enumerable.Range(0, 22), i => Assert.Equal(1, cluster.State<Int64Value>("audit", $"audit {i}").Value));
         }, Calm);

@@ -9,8 +9,11 @@ public interface IAccount : IGrain
     /// <summary>The second parameter is renamed, and keeps its wire name.</summary>
     Task<Receipt> Deposit(long id, [WireName("count")] int quantity);
 
-    /// <summary>The second parameter is renamed without an attribute, so calls between the versions must be rejected.</summary>
+    /// <summary>The second parameter is renamed without an attribute, so each version rejects the calls of the other.</summary>
     Task<Receipt> Adjust(long id, int quantity);
+
+    /// <summary>A method that version 1 does not have.</summary>
+    Task<Receipt> Reward(long id, int count);
 
     /// <summary>A reminder with an added optional parameter.</summary>
     Task Confirm(long id, int count, int factor = 1);

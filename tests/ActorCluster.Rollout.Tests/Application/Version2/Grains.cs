@@ -51,6 +51,8 @@ public sealed class AccountGrain : Grain<AccountState>, IAccount
 
     public Task<Receipt> Adjust(long id, int quantity) => Add("Adjust", id, quantity);
 
+    public Task<Receipt> Reward(long id, int count) => Add("Reward", id, count);
+
     public Task Confirm(long id, int count, int factor = 1) => Add("Confirm", id, count * factor);
 
     public Task Expire(long id, int quantity) => Add("Expire", id, quantity);
@@ -94,11 +96,13 @@ public sealed class LedgerGrain : Grain<LedgerState>, ILedger
 
 public sealed class AuditGrain : Grain<LedgerState>, IAudit
 {
+    DurableList<Effect> Effects => GetList<Effect>("effects");
+
     public Task<Receipt> Audit(long id, int count)
     {
-        State.Effects.Add(new("Audit", id, count));
+        Effects.Add(new("Audit", id, count));
         return Task.FromResult(new Receipt(["Audit"]));
     }
 
-    public Task<List<Effect>> ListEffects() => Task.FromResult(State.Effects);
+    public Task<List<Effect>> ListEffects() => Task.FromResult(Effects.ToList());
 }

@@ -11,6 +11,7 @@ static class Workload
         var (identity, quantity) = (Operations.AccountOf(operation), Operations.CountOf(operation));
         return (operation % 10) switch
         {
+            4 or 5 => ("Reward", () => grains.Account(identity).Reward(operation, quantity)),
             8 => ("Adjust", () => grains.Account(identity).Adjust(operation, quantity)),
             9 => ("Audit", () => grains.Audit(Operations.LedgerOf(operation)).Audit(operation, quantity)),
             _ => ("Deposit", () => grains.Account(identity).Deposit(operation, quantity)),
