@@ -16,7 +16,7 @@ static class InterfaceReader
     public static GrainInterface? Read(GeneratorSyntaxContext found, CancellationToken ct)
     {
         if (found.SemanticModel.GetDeclaredSymbol(found.Node, ct) is not INamedTypeSymbol type) return null;
-        if (!type.AllInterfaces.Any(i => Is(i, "ActorCluster.IGrain"))) return null;
+        if (!IsGrainInterface(type)) return null;
         // For a partial interface, generate code only for the first declaration.
         if (type.DeclaringSyntaxReferences[0].GetSyntax(ct) != found.Node) return null;
 
@@ -26,7 +26,7 @@ static class InterfaceReader
             SymbolDisplayFormat.FullyQualifiedFormat.WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Omitted));
         if (type.IsGenericType || type.ContainingType is not null)
             problems.Add(ProblemAt(type, "a grain interface cannot be generic or nested in another type"));
-        foreach (var member in type.AllInterfaces.Add(type).SelectMany(i => i.GetMembers()).Where(m => !m.IsStatic))
+        foreach (var member in MembersOf(type))
         {
             // This is an accessor. Its property or event is reported separately.
             if (member is IMethodSymbol { AssociatedSymbol: not null }) continue;
@@ -37,18 +37,20 @@ static class InterfaceReader
             else methods.Add(method);
         }
 
-        var kind =
-            type.GetAttributes().FirstOrDefault(a => Is(a.AttributeClass, "ActorCluster.GrainAttribute"))?.ConstructorArguments[0].Value as string;
-        problems.AddRange(WireNames.Check(type, methods, hasKind: kind is not null));
+        problems.AddRange(WireNames.Check(type, methods));
         var scope = type.ContainingNamespace.IsGlobalNamespace ? "" : type.ContainingNamespace.ToDisplayString();
-        var wireName = WireNames.PinnedOn(type) is not { } pinned ? fullName
-            : pinned.Contains('.') || scope.Length == 0 ? pinned
-            : $"{scope}.{pinned}";
         return new(
-            scope, WireNames.WithoutPrefix(type.Name), fullName, wireName, kind ?? WireNames.KindOf(WireNames.Of(type)),
+            scope, WireNames.WithoutPrefix(type.Name), fullName, WireNames.QualifiedOf(type), WireNames.KindOf(type),
             type.DeclaredAccessibility == Accessibility.Public, Has(type, "ActorCluster.GrainJsonAttribute"),
             methods.Select(Read).ToItems(), problems.ToItems());
     }
+
+    public static bool IsGrainInterface(ITypeSymbol type) =>
+        type.TypeKind == TypeKind.Interface && type.AllInterfaces.Any(i => Is(i, "ActorCluster.IGrain"));
+
+    /// <summary>Returns the instance members that an interface inherits or declares.</summary>
+    public static IEnumerable<ISymbol> MembersOf(INamedTypeSymbol type) =>
+        type.AllInterfaces.Add(type).SelectMany(i => i.GetMembers()).Where(member => !member.IsStatic);
 
     public static bool IsToken(ITypeSymbol type) => Is(type, "System.Threading.CancellationToken");
 

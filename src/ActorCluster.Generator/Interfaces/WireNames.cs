@@ -14,13 +14,24 @@ static class WireNames
     /// <summary>Returns the default kind for the name of an interface: <c>Shop.ICart</c> gives <c>cart</c>.</summary>
     public static string KindOf(string name) => WithoutPrefix(name.Substring(name.LastIndexOf('.') + 1)).ToLowerInvariant();
 
+    /// <summary>Returns the kind that references to an interface address.</summary>
+    public static string KindOf(INamedTypeSymbol type) => Values(type, "Grain").FirstOrDefault() ?? KindOf(Of(type));
+
+    /// <summary>Returns the name that callers send for an interface, with its namespace.</summary>
+    public static string QualifiedOf(INamedTypeSymbol type)
+    {
+        var name = PinnedOn(type) ?? type.Name;
+        return name.Contains('.') || type.ContainingNamespace.IsGlobalNamespace ? name : $"{type.ContainingNamespace.ToDisplayString()}.{name}";
+    }
+
     public static string WithoutPrefix(string name) => name.Length > 1 && name[0] == 'I' && char.IsUpper(name[1]) ? name.Substring(1) : name;
 
     public static string Display(ISymbol symbol) => symbol.ToDisplayString(SymbolDisplayFormat.CSharpShortErrorMessageFormat);
 
-    public static IEnumerable<Problem> Check(INamedTypeSymbol type, IReadOnlyList<IMethodSymbol> methods, bool hasKind)
+    public static IEnumerable<Problem> Check(INamedTypeSymbol type, IReadOnlyList<IMethodSymbol> methods)
     {
         foreach (var problem in CheckSyntax(type)) yield return problem;
+        var hasKind = Attributes(type, "Grain").Any();
         if (!hasKind && Values(type, "WireAlias").FirstOrDefault(alias => KindOf(alias) != KindOf(Of(type))) is { } renamed)
             yield return Problem.At(type, Rules.KindNotPinned, Display(type), renamed, KindOf(renamed));
 
@@ -67,15 +78,15 @@ static class WireNames
         where !(symbol is INamedTypeSymbol ? name.Split('.') : [name]).All(SyntaxFacts.IsValidIdentifier)
         select Problem.At(symbol, Rules.InvalidWireName, symbol.Name, name);
 
-    static bool IsNullable(IParameterSymbol parameter) => parameter.Type.IsValueType
+    public static bool IsNullable(IParameterSymbol parameter) => parameter.Type.IsValueType
         ? parameter.Type.OriginalDefinition.SpecialType == SpecialType.System_Nullable_T
         : parameter.NullableAnnotation != NullableAnnotation.NotAnnotated;
 
     static IEnumerable<string> AcceptedBy(ISymbol symbol) => Values(symbol, "WireAlias").Prepend(Of(symbol)).Distinct();
 
-    static IEnumerable<string> Values(ISymbol symbol, string attribute) =>
+    public static IEnumerable<string> Values(ISymbol symbol, string attribute) =>
         Attributes(symbol, attribute).Where(a => a.ConstructorArguments.Length == 1).Select(a => a.ConstructorArguments[0].Value as string ?? "");
 
-    static IEnumerable<AttributeData> Attributes(ISymbol symbol, string name) =>
+    public static IEnumerable<AttributeData> Attributes(ISymbol symbol, string name) =>
         symbol.GetAttributes().Where(a => a.AttributeClass?.ToDisplayString() == $"ActorCluster.{name}Attribute");
 }

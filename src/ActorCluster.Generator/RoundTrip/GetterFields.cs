@@ -11,10 +11,7 @@ sealed record GetterFields(IReadOnlyList<IFieldSymbol> Used, IFieldSymbol? Cache
 {
     public static GetterFields Of(IPropertySymbol property, Compilation compilation, CancellationToken ct)
     {
-        var syntax = property.GetMethod?.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax(ct);
-        if (syntax is not (ArrowExpressionClauseSyntax or AccessorDeclarationSyntax) || !compilation.ContainsSyntaxTree(syntax.SyntaxTree))
-            return new([], null);
-        var usesOfThis = compilation.GetSemanticModel(syntax.SyntaxTree).GetOperation(syntax, ct).Descendants()
+        var usesOfThis = OperationsOf(property, compilation, ct)
             .OfType<IInstanceReferenceOperation>().Where(use => use.ReferenceKind == InstanceReferenceKind.ContainingTypeInstance).ToList();
         var fields = usesOfThis.Select(use => use.Parent).OfType<IFieldReferenceOperation>().ToList();
         var assigned = fields.Where(use => use.Parent is IAssignmentOperation assignment && assignment.Target == use)
@@ -22,5 +19,29 @@ sealed record GetterFields(IReadOnlyList<IFieldSymbol> Used, IFieldSymbol? Cache
         var isCache = property.SetMethod is null && assigned.Count == 1
             && usesOfThis.Count > fields.Count(use => SymbolEqualityComparer.Default.Equals(use.Field, assigned[0]));
         return new([.. fields.Select(use => use.Field.OriginalDefinition)], isCache ? assigned[0].OriginalDefinition : null);
+    }
+
+    /// <summary>Returns the field or captured parameter that a getter returns, either directly or as a read-only view, or null.</summary>
+    public static ISymbol? ReturnedBy(IPropertySymbol property, Compilation compilation, CancellationToken ct)
+    {
+        var returns = OperationsOf(property, compilation, ct).OfType<IReturnOperation>().ToList();
+        return returns.Count == 1 ? SourceOf(returns[0].ReturnedValue) : null;
+    }
+
+    static ISymbol? SourceOf(IOperation? value) => value switch
+    {
+        IFieldReferenceOperation { Instance: IInstanceReferenceOperation } reference => reference.Field,
+        IParameterReferenceOperation reference => reference.Parameter,
+        IConversionOperation { Conversion.IsReference: true } conversion => SourceOf(conversion.Operand),
+        IInvocationOperation { TargetMethod.Name: "AsReadOnly" } view => SourceOf(view.Instance ?? view.Arguments.FirstOrDefault()?.Value),
+        _ => null,
+    };
+
+    static IEnumerable<IOperation> OperationsOf(IPropertySymbol property, Compilation compilation, CancellationToken ct)
+    {
+        var syntax = property.GetMethod?.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax(ct);
+        return syntax is ArrowExpressionClauseSyntax or AccessorDeclarationSyntax && compilation.ContainsSyntaxTree(syntax.SyntaxTree)
+            ? compilation.GetSemanticModel(syntax.SyntaxTree).GetOperation(syntax, ct).Descendants()
+            : [];
     }
 }

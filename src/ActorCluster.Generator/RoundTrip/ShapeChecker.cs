@@ -105,11 +105,12 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
     static bool IsExcluded(ISymbol member) => SymbolRules.IsIgnored(member)
         || SymbolRules.JsonAttribute(member, "JsonConverter") is not null || SymbolRules.JsonAttribute(member, "JsonExtensionData") is not null;
 
-    static bool IsSettable(IPropertySymbol property) => property is { GetMethod: { } getter, SetMethod: { } setter }
+    public static bool IsSettable(IPropertySymbol property) => property is { GetMethod: { } getter, SetMethod: { } setter }
         && ((getter.DeclaredAccessibility, setter.DeclaredAccessibility) is (Accessibility.Public, Accessibility.Public)
             || SymbolRules.JsonAttribute(property, "JsonInclude") is not null);
 
-    static bool IsLock(IFieldSymbol field) => field is { IsReadOnly: true, AssociatedSymbol: null, Type.SpecialType: SpecialType.System_Object };
+    public static bool IsLock(IFieldSymbol field) =>
+        field is { IsReadOnly: true, AssociatedSymbol: null, Type.SpecialType: SpecialType.System_Object };
 
     /// <summary>Returns the types that the converters of a contract's context handle. Null stands for a factory, which may handle any type.</summary>
     static List<ITypeSymbol?> ConvertedTypes(INamedTypeSymbol? contract) =>

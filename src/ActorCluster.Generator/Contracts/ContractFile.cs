@@ -1,0 +1,79 @@
+using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Text;
+
+namespace ActorCluster.Generator.Contracts;
+
+/// <summary>Reads and writes the text of a contract file. Keywords give the structure, so whitespace and order have no meaning.</summary>
+static class ContractFile
+{
+    public const string Name = "GrainContracts.txt";
+
+    static readonly Regex Line = new(@"^(?<keyword>\w+)\s+(?<name>[^\s:]+)(\s*:\s*(?<value>[^\s:]+))?(\s+(?<tag>[^\s:]+))*$");
+
+    /// <summary>The keywords in the order in which they are written.</summary>
+    static readonly List<(string Keyword, string Parent, bool NeedsValue)> Grammar =
+    [
+        ("interface", "", false), ("method", "interface", false), ("parameter", "method", true),
+        ("grain", "", true), ("collection", "grain", true),
+        ("type", "", false), ("member", "type", true), ("ignored", "type", false), ("removed", "type", true), ("derived", "type", true),
+        ("enum", "", false), ("value", "enum", true),
+    ];
+
+    /// <summary>Returns the root entry, or reports the first invalid line and returns null.</summary>
+    public static Entry? Parse(string path, SourceText text, Action<Diagnostic> report)
+    {
+        List<Entry> open = [Entry.Root()];
+        foreach (var line in text.Lines)
+        {
+            var content = line.ToString().Split('#')[0].TrimStart('\uFEFF').Trim();
+            var location = Location.Create(path, line.Span, text.Lines.GetLinePositionSpan(line.Span));
+            if (content.Length == 0 || Add(content, location, open) is not { } error) continue;
+            report(Diagnostic.Create(ContractRules.Invalid, location, $"Line {line.LineNumber + 1} of {Name} {error}"));
+            return null;
+        }
+
+        return open[0];
+    }
+
+    public static IEnumerable<string> Format(Entry root) =>
+    [
+        "# The grain interfaces and stored types that this project must stay compatible with.",
+        $"# Check this file in. To update it, run: {ContractRules.Update}",
+        .. Sorted(root).SelectMany(entry => Format(entry, "").Prepend("")),
+    ];
+
+    /// <summary>Returns a line that only one of two contracts has, or null if they are equal.</summary>
+    public static string? FirstDifference(Entry recorded, Entry current) =>
+        Paths(current).Except(Paths(recorded)).Concat(Paths(recorded).Except(Paths(current))).FirstOrDefault();
+
+    static string? Add(string content, Location location, List<Entry> open)
+    {
+        if (content[0] is '<' or '=' or '>' or '|') return "is a merge conflict marker. Keep the lines of both sides, and remove the markers";
+        var parts = Line.Match(content).Groups;
+        var entry = new Entry(parts["keyword"].Value, parts["name"].Value, parts["value"].Value) { Location = location };
+        entry.Tags.UnionWith(parts["tag"].Captures.Cast<Capture>().Select(tag => tag.Value));
+        var rule = Grammar.Find(known => known.Keyword == entry.Keyword);
+        if (rule.Keyword is null || (rule.NeedsValue && entry.Value.Length == 0))
+            return "is not an entry such as 'member Count: int'. Correct it, or restore the file from version control";
+        var depth = open.FindIndex(outer => outer.Keyword == rule.Parent) + 1;
+        if (depth == 0) return $"must follow a line that begins with '{rule.Parent}'. Move it, or restore the file from version control";
+        open.RemoveRange(depth, open.Count - depth);
+        // A merge can leave the same line twice.
+        var same = open[depth - 1].Children.Find(other => other.Name == entry.Name && other.ToString() == entry.ToString());
+        if (same is null) open[depth - 1].Children.Add(entry);
+        open.Add(same ?? entry);
+        return null;
+    }
+
+    static IEnumerable<string> Format(Entry entry, string indent) =>
+        Sorted(entry).SelectMany(child => Format(child, indent + "  ")).Prepend(indent + entry);
+
+    static IEnumerable<Entry> Sorted(Entry parent) => parent.Keyword is "method" or "enum"
+        ? parent.Children
+        : parent.Children.OrderBy(entry => Grammar.FindIndex(rule => rule.Keyword == entry.Keyword))
+            .ThenBy(entry => entry.Name, StringComparer.Ordinal);
+
+    static IEnumerable<string> Paths(Entry parent) =>
+        parent.Children.SelectMany(entry => Paths(entry).Select(path => $"{path} in {entry.Name}").Prepend($"'{entry}'"));
+}

@@ -1,0 +1,80 @@
+using ActorCluster.Generator.Interfaces;
+using ActorCluster.Generator.RoundTrip;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace ActorCluster.Generator.Contracts;
+
+/// <summary>Reads the contract of a project from its source code.</summary>
+sealed class ContractReader(Compilation compilation, CancellationToken ct)
+{
+    readonly TypeCatalog _types = new(compilation, ct);
+    readonly GrainUsage _usage = new(compilation, ct);
+
+    public Entry Read()
+    {
+        var declared = TypeCatalog.TypesIn(compilation.Assembly.GlobalNamespace).OrderBy(TypeCatalog.FullName, StringComparer.Ordinal).ToList();
+        var registrations = _usage.Registrations().ToList();
+        var classes = declared.Where(type => !type.IsAbstract && !type.IsGenericType)
+            .Union<ISymbol?>(registrations.Select(registration => registration.Class), SymbolEqualityComparer.Default).OfType<INamedTypeSymbol>()
+            .Where(type => SymbolRules.IsAssignableTo(type, "ActorCluster.Grains.ReplicatedGrain"));
+        return Entry.Root()
+            .With(declared.Where(InterfaceReader.IsGrainInterface).Select(ReadInterface))
+            .With(classes.SelectMany(type => ReadGrain(type, registrations)))
+            .With(_types.Entries);
+    }
+
+    Entry ReadInterface(INamedTypeSymbol type)
+    {
+        var style = JsonStyle.Of(type);
+        return new Entry("interface", WireNames.QualifiedOf(type), symbol: type)
+            .With("kind", WireNames.KindOf(type)).With("alias", WireNames.Values(type, "WireAlias")).With("naming", style.Naming)
+            .With(InterfaceReader.MembersOf(type).OfType<IMethodSymbol>().Select(method => ReadMethod(method, style)));
+    }
+
+    Entry ReadMethod(IMethodSymbol method, JsonStyle style)
+    {
+        var result = method.ReturnType is INamedTypeSymbol { Arity: 1 } task ? _types.Describe(task.TypeArguments[0], style) : "";
+        return new Entry("method", WireNames.Of(method), result, method)
+            .With("alias", WireNames.Values(method, "WireAlias")).With("removed", WireNames.Values(method, "WireRemoved"))
+            .With(method.Parameters.Where(p => !InterfaceReader.IsToken(p.Type)).Select(p => ReadParameter(p, style)));
+    }
+
+    Entry ReadParameter(IParameterSymbol parameter, JsonStyle style)
+    {
+        var value = (parameter.HasExplicitDefaultValue ? parameter.ExplicitDefaultValue : null) ?? "default";
+        return new Entry("parameter", WireNames.Of(parameter), _types.Describe(parameter.Type, style), parameter)
+            .With("alias", WireNames.Values(parameter, "WireAlias")).With("optional", parameter.IsOptional || WireNames.IsNullable(parameter))
+            .With("added", WireNames.Attributes(parameter, "WireAdded").Select(_ => FormattableString.Invariant($"{value}")));
+    }
+
+    IEnumerable<Entry> ReadGrain(INamedTypeSymbol type, List<Registration> registrations)
+    {
+        var style = JsonStyle.Of(type);
+        var json = SymbolRules.Hierarchy(type).FirstOrDefault(level => SymbolRules.NameOf(level) == "ActorCluster.Grains.Grain" && level.Arity == 1);
+        var own = registrations.FindAll(registration => SymbolEqualityComparer.Default.Equals(registration.Class, type));
+        foreach (var kind in own.Select(registration => registration.Kind ?? KindOf(type)).DefaultIfEmpty(KindOf(type)).Distinct())
+        {
+            var version = registrations.Where(r => (r.Kind ?? (own.Contains(r) ? KindOf(type) : null)) == kind).Max(r => r.StateVersion);
+            yield return new Entry("grain", kind, json is null ? "protobuf" : _types.Describe(json.TypeArguments[0], style), type)
+                .With("version", version > 0 ? FormattableString.Invariant($"{version}") : null)
+                .With(SymbolRules.Hierarchy(type).SelectMany(_usage.CollectionsOf)
+                    .GroupBy(use => use.Name, (name, uses) => ReadCollection(name, uses.First().Call, style)));
+        }
+    }
+
+    Entry ReadCollection(string name, IInvocationOperation call, JsonStyle style)
+    {
+        var arguments = string.Join(",", call.TargetMethod.TypeArguments.Select(type => _types.Describe(type, style)));
+        return new Entry("collection", name, $"{call.TargetMethod.ReturnType.Name}<{arguments}>") { Location = call.Syntax.GetLocation() };
+    }
+
+    /// <summary>Returns the kind that a host chooses for a class, or the name of the class if only its registration can give it a kind.</summary>
+    static string KindOf(INamedTypeSymbol type) => SymbolRules.Hierarchy(type).SelectMany(level => WireNames.Values(level, "Grain"))
+        .Concat(
+            from contract in type.AllInterfaces.Where(InterfaceReader.IsGrainInterface)
+            where !type.AllInterfaces.Any(other => other.AllInterfaces.Contains(contract, SymbolEqualityComparer.Default))
+            orderby $"I{type.Name}" == contract.Name || $"I{type.Name}" == $"{contract.Name}Grain" descending
+            select WireNames.KindOf(contract))
+        .FirstOrDefault() ?? type.Name;
+}
