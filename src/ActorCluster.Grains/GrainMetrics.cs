@@ -89,10 +89,10 @@ static class GrainMetrics
 
         public void Begin() => Interlocked.Increment(ref _calls);
 
-        public void End(TimeSpan took, Failure? failure)
+        public void End(TimeSpan? took, Failure? failure)
         {
             Interlocked.Decrement(ref _calls);
-            Duration.Record(took.TotalSeconds, Tag);
+            if (took is { } latency) Duration.Record(latency.TotalSeconds, Tag);
             if (failure is not null) Failures.Add(1, Tag, new("code", failure.Code.ToString()));
         }
 

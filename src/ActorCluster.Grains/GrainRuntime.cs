@@ -2,10 +2,12 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Queries;
+using ActorCluster.Grains.Statistics;
 using ActorCluster.Grains.Transfer;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
+using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -56,7 +58,8 @@ public sealed class GrainRuntime
     public GrainRuntime(
         NodeUid self, string nodeName, GrainKinds kinds, KeyspaceOptions keyspace, GrainOptions grains, TimeProvider time, IRandomSource random)
     {
-        (_nodeName, _kinds, _keyspace, _grains, _time, _random) = (nodeName, kinds, keyspace, grains, time, random);
+        (_nodeName, _kinds, _grains, _time, _random) = (nodeName, kinds, grains, time, random);
+        _keyspace = keyspace with { History = new PartitionHistory(time) };
         State = new KeyspaceState(self);
         Lookup = new ReplicatedIdentityLookup(State, grains, time);
     }
@@ -105,6 +108,9 @@ public sealed class GrainRuntime
 
     /// <summary>Gets the client that exports and imports grains. It is available after <see cref="Start"/>.</summary>
     internal GrainTransferClient Transfer => field ??= TransferService.ClientOf(Caller);
+
+    /// <summary>Gets this node's statistics. They are available after <see cref="Start"/>.</summary>
+    internal StatisticsReporter Statistics { get; private set; } = null!;
 
     /// <summary>Gets the factory for the parts of a partition's state machine other than grains. It must be the same on every node.</summary>
     public Func<PartitionView, IReadOnlyList<IPartitionPart>> OtherParts { get; init; } = static _ => [];
@@ -164,6 +170,7 @@ public sealed class GrainRuntime
         _partitionHost = PartitionHost.Spawn(
             system,
             new PartitionHost.Services(State, replicas, report, service, Kv, PartsOf, _keyspace, _time) { KeyRows = KeyRows });
+        Statistics = new StatisticsReporter(shared, _keyspace.History!);
         service.Serve(links.Handlers);
         (_cuts = new CutService(State, _keyspace, links.Deadlines, _time)).Serve(links.Handlers);
         new ChannelService(State, _keyspace, links.Deadlines).Serve(links.Handlers);

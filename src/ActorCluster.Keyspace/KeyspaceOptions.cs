@@ -1,5 +1,6 @@
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Splitting;
+using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Keyspace.Actors;
@@ -31,6 +32,9 @@ public sealed record KeyspaceOptions
     /// The node's memory budget. When the share for state or for logs is exhausted, puts and grain turns are rejected as <c>Overloaded</c>.
     /// </summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.OfProcess();
+
+    /// <summary>The record of the node's requests, or null if none is kept.</summary>
+    internal PartitionHistory? History { get; init; }
 
     /// <summary>How long one attempt at another node may take before the router retries. A paused leader never responds.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);

@@ -385,7 +385,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
             Deployment = Deployment.ReportAsync,
             Tls = () => (_tls.Value?.ValidUntil, HttpTls is not null),
         };
-        _admin.Start(System, Access.Actors, _setup.Time);
+        _admin.Start(System, Access.Actors, _keyspace.ReportStatisticsAsync, _setup.Time);
         JsonGrains.IsStopping = () => IsStopping || Volatile.Read(ref _stopping) != 0;
         Joined = UpAsync();
     }

@@ -75,6 +75,8 @@ sealed class KeyspaceHost(
     public ValueTask<GrainStateTold> ReadGrainAsync(string kind, string identity, CancellationToken ct) =>
         _runtime.ReadStateAsync(kind, identity, ct);
 
+    public Task<NodeStatistics> ReportStatisticsAsync(GetStatistics request) => _runtime.Statistics.ReportAsync(request);
+
     /// <summary>Gets the caller for table requests.</summary>
     public TableCaller Tables => field ??= new TableCaller(_runtime.Caller);
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Statistics;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -103,6 +104,8 @@ public sealed class GrainHost : IActor, IActivationHost
         internal LiveStateBudget? LiveStates { get; } = Options.VerifiesEveryRead ? null : new(LiveStateBudget.DefaultBytes, Time);
 
         internal HandlerLog FaultLog { get; } = new(Log.CreateLogger("ActorCluster.Grains"), Time, NodeName);
+
+        internal GrainStatistics Statistics { get; } = new(Kinds, Time);
 
         internal CallTimeouts CallTimeouts => new(Options.RequestTimeout, Time);
 
@@ -388,7 +391,7 @@ public sealed class GrainHost : IActor, IActivationHost
 
         // A remote activation is counted on the node that hosts it.
         activation.IsCounted = activation.PlacedOn is null;
-        if (activation.IsCounted) GrainMetrics.Of(activation.Kind).Activated();
+        if (activation.IsCounted) _shared.Statistics.Of(activation.Kind).Activated();
         if (activation.PlacedOn is not null || _shared.Kinds.Contains(activation.Kind))
         {
             activation.Pid = pid;
@@ -421,7 +424,7 @@ public sealed class GrainHost : IActor, IActivationHost
     void Forget(IContext context, Activation activation, GrainEventKind what, string reason, Failure? failure = null)
     {
         _shared.Active.Remove(activation);
-        if (activation.IsCounted) GrainMetrics.Of(activation.Kind).Deactivated();
+        if (activation.IsCounted) _shared.Statistics.Of(activation.Kind).Deactivated();
         if (activation.PlacedOn is not null) _shared.Placed.TryRemove(activation.Address.Id, out _);
         if (_plainByPid.Count > 0 && _plainByPid.Remove(activation.Address.Id)) _passivating.Remove(activation);
         context.System.EventStream.Publish(new GrainEvent(what, activation.Kind, activation.Identity, activation.Epoch, reason));

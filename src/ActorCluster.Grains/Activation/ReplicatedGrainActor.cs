@@ -313,6 +313,9 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     {
         if (!LogError(call, turn) && !call.IsAwaited && answer.Reply.Failure is { } failure)
             shared.FaultLog.FailedUnobserved(activation.Kind, activation.Identity, call.Request.MessageType, failure);
+        // Timers and plain messages do not pass through GrainService, which counts all other calls.
+        if ((call.IsOwn || call.Request.Call is null) && !call.IsExclusive)
+            shared.Statistics.Of(activation.Kind).RecordUntimed(call.Request.MessageType, answer.Reply.Failure);
         call.Answer(answer);
     }
 

@@ -137,7 +137,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
             guest.LeaderLife = shared.Lives.Of(leader).UnsafeRegister(
                 _ => root.Send(self, new Unload(id, DeactivationReason.LeadershipLost, $"its partition's leader, {leader.Name}, was lost")),
                 null);
-        GrainMetrics.Of(activation.Kind).Activated();
+        shared.Statistics.Of(activation.Kind).Activated();
         var what = host.State.Version > 0 ? GrainEventKind.Reactivated : GrainEventKind.Activated;
         context.System.EventStream.Publish(
             new GrainEvent(what, activation.Kind, activation.Identity, activation.Epoch, $"placed here by {host.Leader}"));
@@ -165,7 +165,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
         if (!_guests.Remove(activation.Address.Id, out var guest)) return null;
         shared.GuestCount = _guests.Count;
         guest.LeaderLife.Unregister();
-        GrainMetrics.Of(activation.Kind).Deactivated();
+        shared.Statistics.Of(activation.Kind).Deactivated();
         context.System.EventStream.Publish(new GrainEvent(what, activation.Kind, activation.Identity, activation.Epoch, reason));
         return guest;
     }

@@ -79,7 +79,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     }
 
     KindCalls CallsOf(string kind) =>
-        _calls.GetOrAdd(kind, static (kind, kinds) => new KindCalls(kind, kinds.OptionsOf(kind).MaxCalls), shared.Kinds);
+        _calls.GetOrAdd(kind, static (kind, shared) => new KindCalls(kind, shared.Kinds.OptionsOf(kind).MaxCalls, shared), shared);
 
     /// <summary>Passes a call to its activation or to a worker. This is one method, because each one that suspends costs an allocation.</summary>
     async ValueTask<GrainReply> ExecuteAsync(
@@ -127,7 +127,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         }
         finally
         {
-            calls?.End(shared.Time.GetElapsedTime(began), reply.Failure);
+            calls?.End(request, began, reply.Failure);
         }
     }
 

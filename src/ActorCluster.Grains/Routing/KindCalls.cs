@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Statistics;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
@@ -6,9 +7,11 @@ namespace ActorCluster.Grains.Actors;
 /// <summary>Counts and limits the calls of one kind that are in flight on a node. This class is thread-safe.</summary>
 /// <param name="kind">The grain kind.</param>
 /// <param name="maxCalls">The maximum number of calls, or null for no limit.</param>
-sealed class KindCalls(string kind, int? maxCalls)
+/// <param name="shared">The node's services.</param>
+sealed class KindCalls(string kind, int? maxCalls, GrainHost.Shared shared)
 {
     readonly GrainMetrics.Counts _counts = GrainMetrics.Of(kind);
+    readonly KindStatistics _statistics = shared.Statistics.Of(kind);
     int _now;
 
     /// <summary>Admits a call, or returns the reason for rejecting it.</summary>
@@ -18,19 +21,23 @@ sealed class KindCalls(string kind, int? maxCalls)
         {
             Interlocked.Decrement(ref _now);
             _counts.Refused(ErrorCode.Overloaded);
-            return Failures.NotExecuted(
+            var failure = Failures.NotExecuted(
                 ErrorCode.Overloaded,
                 $"this node has reached its limit of {maxCalls} concurrent calls of kind '{kind}'; retry later or raise MaxCalls");
+            _statistics.RecordUntimed(call.MessageType, failure);
+            return failure;
         }
 
         _counts.Begin();
         return null;
     }
 
-    public void End(TimeSpan took, Failure? failure)
+    public void End(CallGrain request, long began, Failure? failure)
     {
         Interlocked.Decrement(ref _now);
-        _counts.End(took, failure);
+        var now = shared.Time.GetTimestamp();
+        _counts.End(KindStatistics.IsLongPoll(request.Call) ? null : shared.Time.GetElapsedTime(began, now), failure);
+        _statistics.Record(request, began, now, failure);
     }
 
     /// <summary>

@@ -1,9 +1,10 @@
 using System.Diagnostics.Metrics;
+using ActorCluster.Keyspace.Statistics;
 
 namespace ActorCluster.Keyspace.Actors;
 
 /// <summary>
-/// Records the duration of partition requests (meter ActorCluster.Keyspace) for all nodes in the process. Costs nothing without a listener.
+/// Records the duration of partition requests in their node's history, and in the process's meter ActorCluster.Keyspace.
 /// </summary>
 static class RequestMetrics
 {
@@ -17,15 +18,19 @@ static class RequestMetrics
     static readonly KeyValuePair<string, object?> Read = new("operation", "read");
     static readonly KeyValuePair<string, object?> Write = new("operation", "write");
 
-    /// <returns>The request's start timestamp, or null if there is no listener.</returns>
-    public static long? Begin(TimeProvider time) => Duration.Enabled ? time.GetTimestamp() : null;
+    /// <returns>The request's start timestamp, or null if nothing records it.</returns>
+    public static long? Begin(TimeProvider time) => !RequestHistory.IsPaused || Duration.Enabled ? time.GetTimestamp() : null;
 
-    public static void EndRead(long? began, TimeProvider time) => End(began, time, Read);
+    public static void EndRead(long? began, TimeProvider time, PartitionHistory? history) => End(began, time, Read, history?.Reads);
 
-    public static void EndWrite(long? began, TimeProvider time) => End(began, time, Write);
+    public static void EndWrite(long? began, TimeProvider time, PartitionHistory? history) => End(began, time, Write, history?.Writes);
 
-    static void End(long? began, TimeProvider time, in KeyValuePair<string, object?> operation)
+    static void End(long? began, TimeProvider time, in KeyValuePair<string, object?> operation, RequestHistory? history)
     {
-        if (began is { } start) Duration.Record(time.GetElapsedTime(start).TotalSeconds, operation);
+        if (began is not { } start) return;
+        var now = time.GetTimestamp();
+        var took = time.GetElapsedTime(start, now);
+        Duration.Record(took.TotalSeconds, operation);
+        if (!RequestHistory.IsPaused) history?.Record(now, took);
     }
 }

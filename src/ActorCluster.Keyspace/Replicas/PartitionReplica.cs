@@ -188,7 +188,7 @@ public sealed partial class PartitionReplica(
 
     internal void EndWrite(long? began)
     {
-        RequestMetrics.EndWrite(began, time);
+        RequestMetrics.EndWrite(began, time, options.History);
         _gate.Leave();
         Interlocked.Decrement(ref _inFlight);
     }
@@ -357,7 +357,7 @@ public sealed partial class PartitionReplica(
 
     internal void EndRead(long? began)
     {
-        RequestMetrics.EndRead(began, time);
+        RequestMetrics.EndRead(began, time, options.History);
         Interlocked.Decrement(ref _inFlight);
     }
 

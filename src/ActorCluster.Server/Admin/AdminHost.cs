@@ -5,6 +5,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Web.Dashboard;
 using ActorCluster.Web.Dashboard.Figures;
@@ -90,7 +91,7 @@ sealed class AdminHost(
     NodeUid Find(string node) => member.Membership.Current.FindCalled(node)?.Uid
         ?? throw new MembershipException(Failures.NotExecuted(ErrorCode.NotFound, $"no member has the name, address or uid '{node}'"));
 
-    public void Start(ActorSystem system, Access.ActorGate gate, TimeProvider time)
+    public void Start(ActorSystem system, Access.ActorGate gate, Func<GetStatistics, Task<NodeStatistics>> statistics, TimeProvider time)
     {
         var subscribers = new Dictionary<PID, bool>();
         var admin = Props.FromProducer(() => new AdminActor(
@@ -106,7 +107,7 @@ sealed class AdminHost(
         _measures = new NodeMeasures(Groups, group => state.Replica(new GroupId(group))?.Bytes ?? 0, () => member.Warnings!.Active, time);
         new NodeHistory(name, _measures.Events).Follow(system, member.Membership, member.Warnings!);
         _deliveries = new DeliveryWarnings(member, time);
-        var road = new MemberStatsService(member.Links, _measures, _deliveries);
+        var road = new MemberStatsService(member.Links, _measures, _deliveries, statistics);
         road.Serve();
         Figures = road;
     }

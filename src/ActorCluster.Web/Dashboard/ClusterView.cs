@@ -2,8 +2,6 @@ using System.Text.Json;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Figures;
-using ActorCluster.Protocol.Membership;
-using Member = ActorCluster.Protocol.Admin.Member;
 
 namespace ActorCluster.Web.Dashboard;
 
@@ -17,9 +15,9 @@ sealed class ClusterView
 
     readonly ChangingRows<ulong> _members = new();
     readonly ChangingRows<ulong> _groups = new();
-    readonly ChangingRows<string> _kinds = new();
     readonly Dictionary<ulong, ulong> _numbers = [];
     Members _known = new();
+    long _loadedGrains;
 
     /// <summary>Returns the short number that identifies a member in all rows, because uids are long.</summary>
     public ulong NumberOf(ulong uid)
@@ -56,9 +54,8 @@ sealed class ClusterView
                 partition.Partition.Group, partition, partition.Partition.Replicas, replicas.GetValueOrDefault(partition.Partition.Group) ?? []));
         _groups.End();
 
-        _kinds.Begin();
-        foreach (var kind in KindsOf(members, reported, now)) _kinds.Put(kind.Name, kind, static (json, k) => k.WriteTo(json));
-        _kinds.End();
+        // All viewers share these rows, whatever their tokens' limits, so they say nothing about single kinds.
+        _loadedGrains = reported.Values.Where(rates => now - rates.At < Fresh).Sum(rates => rates.Latest?.Kinds.Sum(k => (long)k.Loaded) ?? 0);
     }
 
     /// <summary>Writes the JSON properties of an update: everything, or the changes of the last refresh.</summary>
@@ -70,18 +67,17 @@ sealed class ClusterView
         json.WriteNumber("self"u8, NumberOf(_known.AnsweredByUid));
         json.WriteBoolean("formed"u8, _known.Formed);
         json.WriteString("stopping"u8, _known.Stopping);
+        json.WriteNumber("loadedGrains"u8, _loadedGrains);
         json.WriteStartArray("waitingFor"u8);
         foreach (var missing in _known.WaitingFor) json.WriteStringValue(missing);
         json.WriteEndArray();
         json.WriteEndObject();
         _members.WriteTo(json, "members", all);
         _groups.WriteTo(json, "groups", all);
-        _kinds.WriteTo(json, "kinds", all);
         if (all) return;
         json.WriteStartObject("gone"u8);
         _members.WriteGoneTo(json, "members");
         _groups.WriteGoneTo(json, "groups");
-        _kinds.WriteGoneTo(json, "kinds");
         json.WriteEndObject();
     }
 
@@ -99,29 +95,6 @@ sealed class ClusterView
         }
 
         return replicas;
-    }
-
-    static IEnumerable<KindFacts> KindsOf(Members members, IReadOnlyDictionary<ulong, MemberRates> reported, double now)
-    {
-        var kinds = new SortedDictionary<string, KindFacts>(StringComparer.Ordinal);
-        foreach (var member in members.Members_)
-        {
-            if (member.State == MemberState.Removed) continue;
-            // "kv" is the kind under which partitions serve keys, not a grain kind.
-            foreach (var name in member.Kinds)
-                if (name != "kv" && !kinds.ContainsKey(name)) kinds[name] = new KindFacts(name);
-            if (reported.GetValueOrDefault(member.Uid) is not { Latest: { } figures } rates || now - rates.At >= Fresh) continue;
-            foreach (var kind in figures.Kinds)
-            {
-                if (!kinds.TryGetValue(kind.Kind, out var facts)) continue;
-                facts.Loaded += kind.Loaded;
-                var (calls, failures) = rates.Of(kind.Kind);
-                facts.Calls += calls;
-                facts.Failures += failures;
-            }
-        }
-
-        return kinds.Values;
     }
 
     static void Write(Utf8JsonWriter json, Member member, ulong id, NodeFigures? reported)
@@ -201,23 +174,4 @@ sealed class ClusterView
     sealed record ReplicaFacts(ulong Member, ReplicaFigures Figures, double EntriesPerSecond);
 
     sealed record GroupFacts(ulong Id, PartitionInfo? Partition, IReadOnlyList<ulong> Replicas, List<ReplicaFacts> Reported);
-
-    sealed class KindFacts(string name)
-    {
-        public string Name => name;
-
-        public ulong Loaded { get; set; }
-
-        public double Calls { get; set; }
-
-        public double Failures { get; set; }
-
-        public void WriteTo(Utf8JsonWriter json)
-        {
-            json.WriteString("kind"u8, name);
-            json.WriteNumber("loaded"u8, Loaded);
-            json.WriteNumber("calls"u8, Rounded(Calls));
-            json.WriteNumber("failures"u8, Rounded(Failures));
-        }
-    }
 }

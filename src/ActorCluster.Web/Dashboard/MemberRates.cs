@@ -8,7 +8,6 @@ namespace ActorCluster.Web.Dashboard;
 sealed class MemberRates
 {
     readonly Dictionary<ulong, double> _entries = [];
-    readonly Dictionary<string, (double Calls, double Failures)> _kinds = new(StringComparer.Ordinal);
     Dictionary<ulong, ulong> _applied = [];
     double _at;
 
@@ -36,9 +35,6 @@ sealed class MemberRates
     /// <summary>Returns the entries per second that the member's replica of a group applies.</summary>
     public double EntriesOf(ulong group) => _entries.GetValueOrDefault(group);
 
-    /// <summary>Returns the calls and failures per second of a grain kind.</summary>
-    public (double Calls, double Failures) Of(string kind) => _kinds.GetValueOrDefault(kind);
-
     public void Take(NodeFigures now, double at)
     {
         if (now.Events.Count > 0) LastEvent = now.Events[^1].Number;
@@ -48,13 +44,6 @@ sealed class MemberRates
         Compare(now.Reads, before?.Reads, Reads, seconds);
         Compare(now.Writes, before?.Writes, Writes, seconds);
         Compare(now.Calls, before?.Calls, Calls, seconds);
-
-        _kinds.Clear();
-        foreach (var kind in now.Kinds)
-        {
-            if (before?.Kinds.FirstOrDefault(k => k.Kind == kind.Kind) is { } old)
-                _kinds[kind.Kind] = (Rate(old.Calls, kind.Calls, seconds), Rate(old.Failures, kind.Failures, seconds));
-        }
 
         var applied = new Dictionary<ulong, ulong>(now.Replicas.Count);
         _entries.Clear();

@@ -1,5 +1,7 @@
+using ActorCluster.Links.Access;
 using ActorCluster.Web.Access;
 using ActorCluster.Web.Dashboard;
+using ActorCluster.Web.Dashboard.Statistics;
 using ActorCluster.Web.Routing;
 
 namespace ActorCluster.Web.Description;
@@ -16,6 +18,10 @@ static class PageRoutes
             .Get("StreamDashboard", (api, request) => api.Dashboard.StreamAsync(request.Http), description: null),
         new HttpResource(Pages, HttpRights.GrainState, DashboardHandler.StatePath)
             .Get("GetGrainState", (api, request) => api.Dashboard.WriteStateAsync(request.Http), description: null),
+        new HttpResource(Pages, StatisticsRight, StatisticsHandler.GrainsPath)
+            .Get("GetDashboardStatistics", Statistics(onlyHistory: false), description: null),
+        new HttpResource(Pages, StatisticsRight, StatisticsHandler.HistoryPath)
+            .Get("GetDashboardHistory", Statistics(onlyHistory: true), description: null),
         new HttpResource(Pages, HttpRights.Unrestricted, DashboardHandler.OperatePath)
             .Post("OperateCluster", (api, request) => api.Operator.HandleAsync(request.Http, request.Caller), description: null),
         new HttpResource(Pages, HttpRights.Anonymous, DashboardHandler.Path, DashboardHandler.Path + "/{*file}", "/")
@@ -25,6 +31,12 @@ static class PageRoutes
         new HttpResource(Pages, HttpRights.Anonymous, ApiDescription.PagePath, ApiDescription.PagePath + "/{*file}")
             .Get("GetApiDocs", DescribeAsync, description: null),
     ];
+
+    /// <summary>A request that names no kind gets the kinds that its token may read.</summary>
+    static AccessRight StatisticsRight(RoutedRequest request) =>
+        request.Http.Request.Query["kind"].ToString().Length > 0 ? HttpRights.GrainState(request) : AccessRight.Look;
+
+    static RouteHandler Statistics(bool onlyHistory) => (api, request) => api.Statistics.HandleAsync(request.Http, request.Caller, onlyHistory);
 
     static ValueTask DescribeAsync(HttpHandlers api, RoutedRequest request) => api.Description.HandleAsync(request.Http, request.Path.ToString());
 }

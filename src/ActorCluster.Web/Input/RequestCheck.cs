@@ -1,6 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Web.Access;
 using ActorCluster.Web.Dashboard;
+using ActorCluster.Web.Dashboard.Statistics;
 using ActorCluster.Web.DeadLetters;
 using ActorCluster.Web.Grains;
 using ActorCluster.Web.Keys;
@@ -21,7 +22,8 @@ static class RequestCheck
     public static Failure? Check(HttpContext http, ReadOnlySpan<char> path)
     {
         // Probes, pages and identity providers add parameters of their own.
-        var isOperation = path.StartsWith("/v1/", StringComparison.Ordinal) || path is DashboardHandler.StatePath or DashboardHandler.OperatePath;
+        var isOperation = path.StartsWith("/v1/", StringComparison.Ordinal)
+            || path is DashboardHandler.StatePath or DashboardHandler.OperatePath or StatisticsHandler.GrainsPath or StatisticsHandler.HistoryPath;
         var request = http.Request;
         if (!isOperation || path is SignInHandler.Path || HttpMethods.IsOptions(request.Method)) return null;
         if (!HttpRights.IsRead(request.Method) && CheckWriteHeaders(request, path) is { } unsupported) return unsupported;
@@ -48,6 +50,7 @@ static class RequestCheck
             ("PUT", _) when AccessHandler.Serves(path) => ["role", "keys", "tables", "kinds", "expires", "rate"],
             ("POST", _) when AccessHandler.Serves(path) => ["keep-old", "expires"],
             (_, DashboardHandler.StatePath) => ["kind", "identity"],
+            (_, StatisticsHandler.GrainsPath or StatisticsHandler.HistoryPath) => ["kind", "minutes"],
             (_, DashboardHandler.OperatePath) => ["do", "member", "partition"],
             _ => GrainQueriesHandler.ParametersOf(path) ?? [],
         };

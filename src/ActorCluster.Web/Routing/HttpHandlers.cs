@@ -2,6 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Web.Access;
 using ActorCluster.Web.Admin;
 using ActorCluster.Web.Dashboard;
+using ActorCluster.Web.Dashboard.Statistics;
 using ActorCluster.Web.DeadLetters;
 using ActorCluster.Web.Deployments;
 using ActorCluster.Web.Description;
@@ -33,6 +34,7 @@ sealed class HttpHandlers : IDisposable
         DeadLetters = new DeadLettersHandler(new DeadLetterOperations(admin), deadlines);
         Admin = new AdminHandler(settings.NodeName, admin);
         Dashboard = new DashboardHandler(admin, new DashboardHub(admin, time, logs.CreateLogger("dashboard")), deadlines);
+        Statistics = new StatisticsHandler(admin, time);
         Operator = new OperatorHandler(admin, deadlines);
         Repair = new RepairHandler(new RepairOperations(admin), deadlines, memory.Bodies);
         Access = new AccessHandler(admin, deadlines);
@@ -52,6 +54,7 @@ sealed class HttpHandlers : IDisposable
     public DeadLettersHandler DeadLetters { get; }
     public AdminHandler Admin { get; }
     public DashboardHandler Dashboard { get; }
+    public StatisticsHandler Statistics { get; }
     public OperatorHandler Operator { get; }
     public RepairHandler Repair { get; }
     public AccessHandler Access { get; }

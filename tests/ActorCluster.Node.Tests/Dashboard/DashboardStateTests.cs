@@ -29,7 +29,8 @@ public class DashboardStateTests
         var all = Told(all: true);
         Assert.Equal(4, all.GetProperty("members").GetArrayLength());
         Assert.Equal(8, all.GetProperty("groups").GetArrayLength());
-        Assert.Equal("counter", all.GetProperty("kinds")[0].GetProperty("kind").GetString());
+        Assert.Equal(400, all.GetProperty("cluster").GetProperty("loadedGrains").GetInt32());
+        Assert.DoesNotContain("counter", all.GetRawText(), StringComparison.Ordinal); // A token for another kind reads the same stream.
 
         Look();
         var nothing = Told();

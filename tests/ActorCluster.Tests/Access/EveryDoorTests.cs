@@ -47,7 +47,8 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
     static readonly string[] GrpcReadsForOperators = ["actorcluster.v1.DeadLetters.List", "actorcluster.v1.DeadLetters.Get"];
 
     /// <summary>The dashboard's routes, which the OpenAPI description omits.</summary>
-    static readonly string[] OfThePage = ["GET /dashboard/stream", "GET /dashboard/state", "POST /dashboard/operate"];
+    static readonly string[] OfThePage =
+        ["GET /dashboard/stream", "GET /dashboard/history", "GET /dashboard/statistics", "GET /dashboard/state", "POST /dashboard/operate"];
 
     static readonly string[] GrpcReads = ["Get", "List", "Query", "Scan", "Watch", "Locate", "Call"];
 

@@ -42,6 +42,25 @@ static class CollectionChunks
     public static IEnumerable<(ulong Hash, long Bytes)> Weigh(IRowReader rows) =>
         Live(rows).Select(live => (live.Owner.Hash, (long)live.Row.Key.Length + live.Row.Value.Length));
 
+    /// <summary>Returns the size of each grain's collections. It stops with the row that takes their sum beyond a limit.</summary>
+    public static IEnumerable<(string Kind, string Identity, long Bytes)> Sizes(IRowReader rows, long maxBytes)
+    {
+        (Owner? last, var bytes) = (null, 0L);
+        foreach (var (owner, row) in Live(rows))
+        {
+            if (last is not null && !ReferenceEquals(owner, last))
+            {
+                yield return (last.Kind, last.Identity, bytes);
+                (maxBytes, bytes) = (maxBytes - bytes, 0);
+            }
+
+            (last, bytes) = (owner, bytes + row.Key.Length + row.Value.Length);
+            if (bytes > maxBytes) break;
+        }
+
+        if (last is not null) yield return (last.Kind, last.Identity, bytes);
+    }
+
     /// <summary>Checks rows that come from outside the partition's log, before any of them is written.</summary>
     /// <exception cref="InvalidDataException">A row is incomplete.</exception>
     public static void Check(GrainCollectionRows grain)

@@ -19,11 +19,10 @@ sealed class RecentValues<TKey, TValue>(long maxBytes) where TKey : notnull wher
         while (_bytes > maxBytes) Remove(_newestFirst.Last!.Value.Key);
     }
 
-    public TValue? Remove(TKey key)
+    void Remove(TKey key)
     {
-        if (!_byKey.Remove(key, out var node)) return null;
+        if (!_byKey.Remove(key, out var node)) return;
         _newestFirst.Remove(node);
         _bytes -= node.Value.Bytes;
-        return node.Value.Value;
     }
 }

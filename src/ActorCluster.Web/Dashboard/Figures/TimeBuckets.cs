@@ -1,19 +1,14 @@
+using ActorCluster.Keyspace.Statistics;
+
 namespace ActorCluster.Web.Dashboard.Figures;
 
 /// <summary>The buckets of a latency histogram. Each upper bound is 19% above the previous one, so a percentile is accurate to about 10%.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TimeBuckets
 {
-    public const int Count = 96;
+    public const int Count = LatencyBuckets.Count;
 
-    /// <summary>The upper bound of the first bucket, in seconds. That of the second to last is 3 minutes.</summary>
-    const double First = 16e-6;
-
-    const int BucketsPerDoubling = 4;
-
-    public static int Of(double seconds) => seconds <= First
-        ? 0
-        : Math.Min(Count - 1, (int)Math.Ceiling(Math.Log2(seconds / First) * BucketsPerDoubling));
+    public static int Of(double seconds) => LatencyBuckets.Of(seconds);
 
     /// <summary>Returns a latency percentile in seconds, or 0 if there were no requests.</summary>
     /// <param name="requests">The request count or rate in each bucket.</param>
@@ -25,6 +20,6 @@ public static class TimeBuckets
         if (all <= 0) return 0;
         var (left, bucket) = (all * share, 0);
         while (bucket < requests.Length - 1 && (left -= requests[bucket]) > 0) bucket++;
-        return First * Math.Pow(2, (bucket - 0.5) / BucketsPerDoubling);
+        return LatencyBuckets.MiddleOf(bucket);
     }
 }

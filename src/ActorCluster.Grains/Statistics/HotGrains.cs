@@ -1,0 +1,52 @@
+namespace ActorCluster.Grains.Statistics;
+
+/// <summary>
+/// Estimates which grains of a kind were called most often in the current window and the one before it. The first calls of a window are counted
+/// exactly, and later ones are sampled, so that a busy kind rarely takes the lock. This class is thread-safe.
+/// </summary>
+sealed class HotGrains(TimeProvider time)
+{
+    const int WindowSeconds = 30;
+    const int ExactCalls = 1024;
+    const int SampleOneIn = 32;
+
+    readonly long _start = time.GetTimestamp();
+    readonly long _window = WindowSeconds * time.TimestampFrequency;
+    readonly Lock _gate = new();
+    FrequentIdentities _current = new(), _previous = new();
+    long _windowEnds = time.GetTimestamp();
+    int _counted;
+
+    public void Record(string identity, long now)
+    {
+        // The sample is random, because a fixed stride would always pick the same grain of a caller that goes round in a cycle.
+        var isSampled = Volatile.Read(ref _counted) >= ExactCalls && now < Volatile.Read(ref _windowEnds);
+        if (isSampled && Random.Shared.Next(SampleOneIn) != 0) return;
+        lock (_gate)
+        {
+            Advance(now);
+            _counted++;
+            _current.Add(identity, isSampled ? SampleOneIn : 1);
+        }
+    }
+
+    /// <summary>Returns the grains that stand out, with their calls per second, in no order.</summary>
+    public (string Identity, double PerSecond)[] Rates()
+    {
+        lock (_gate)
+        {
+            var now = time.GetTimestamp();
+            Advance(now);
+            var seconds = Math.Max(1, time.GetElapsedTime(Math.Max(_start, _windowEnds - (2 * _window)), now).TotalSeconds);
+            return [.. _current.Counts.Concat(_previous.Counts).GroupBy(c => c.Key, c => c.Value).Select(c => (c.Key, c.Sum() / seconds))];
+        }
+    }
+
+    void Advance(long now)
+    {
+        if (now < _windowEnds) return;
+        var skipped = (now - _windowEnds) / _window;
+        (_previous, _current, _counted) = (skipped == 0 ? _current : new(), new(), 0);
+        _windowEnds += (skipped + 1) * _window;
+    }
+}

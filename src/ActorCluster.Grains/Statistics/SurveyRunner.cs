@@ -1,0 +1,72 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Rows;
+using ActorCluster.Protocol.Figures;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Grains.Statistics;
+
+/// <summary>
+/// Runs a <see cref="Survey"/> of the partitions that this node leads when a dashboard requests one, and shares the result. After each run it pauses
+/// for a hundred times as long as it has read, so it uses at most 1% of a processor however much is stored. This class is thread-safe.
+/// </summary>
+/// <param name="shared">The node's services.</param>
+/// <param name="read">Adds one partition to a survey, and returns whether it has read all of it.</param>
+sealed partial class SurveyRunner(GrainHost.Shared shared, Func<Survey, IRowReader, HashRange, bool> read)
+{
+    const int PauseFactor = 100;
+
+    static readonly TimeSpan MinPause = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a request waits for a run before it takes the previous result.</summary>
+    static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
+
+    readonly Lock _gate = new();
+    Task _running = Task.CompletedTask;
+    volatile Result? _latest;
+
+    /// <returns>The latest result, or null if the first run has not finished yet.</returns>
+    public async Task<SurveyReport?> ReportAsync(Func<string, bool> includesKind)
+    {
+        lock (_gate)
+        {
+            var isFresh = _latest is { } last && shared.Time.GetElapsedTime(last.Ended) < last.Pause;
+            if (_running.IsCompleted && !isFresh) _running = Task.Run(RunAsync);
+        }
+
+        await _running.WaitAsync(MaxWait, shared.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _latest is { } result ? new SurveyReport(result.Survey.Report(includesKind)) { Partitions = { result.Partitions } } : null;
+    }
+
+    async Task RunAsync()
+    {
+        var survey = new Survey((ulong)shared.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var (complete, busy) = (new List<uint>(), TimeSpan.Zero);
+        foreach (var partition in shared.State.Led.Select(led => led.Partition))
+        {
+            if (shared.State.Replica(partition.Group) is not { } replica) continue;
+            try
+            {
+                var ((rows, range), failure) = await replica.ReadAsync(
+                    m => (m.Part<GrainStatePart>().CaptureRows(), m.Place.Range), shared.Deadlines.After(shared.Options.RequestTimeout));
+                if (failure is not null) continue; // The report lacks the partition, and the dashboard says so.
+                using var view = rows;
+                await Task.Yield(); // The read may have completed on the thread that applies the log.
+                var began = shared.Time.GetTimestamp();
+                if (read(survey, view, range)) complete.Add(partition.Id);
+                busy += shared.Time.GetElapsedTime(began);
+            }
+            catch (Exception e)
+            {
+                LogFailed(Proto.Log.CreateLogger("ActorCluster.Grains"), e, partition.Id);
+            }
+        }
+
+        _latest = new Result(survey, complete, shared.Time.GetTimestamp(), TimeSpan.FromTicks(Math.Max(MinPause.Ticks, busy.Ticks * PauseFactor)));
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Partition {Partition} could not be read for the dashboard's statistics")]
+    static partial void LogFailed(ILogger logger, Exception error, uint partition);
+
+    sealed record Result(Survey Survey, List<uint> Partitions, long Ended, TimeSpan Pause);
+}
