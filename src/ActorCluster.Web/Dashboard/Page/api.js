@@ -14,8 +14,8 @@ export function address(path, parameters = {}) {
 }
 
 /** Sends a request. The header shows the node that its own page sent it, and the public URL behind a reverse proxy. */
-export const send = (method, path, parameters, headers) =>
-  fetch(address(path, parameters), { method, headers: { ...headers, 'X-Dashboard-Url': root.href } });
+export const send = (method, path, parameters, headers, body) =>
+  fetch(address(path, parameters), { method, body, headers: { ...headers, 'X-Dashboard-Url': root.href } });
 
 /** Returns the JSON of a response. If there is no response, or a proxy sent its own error page, the result has only a message. */
 export async function bodyOf(response) {

@@ -1,12 +1,15 @@
 import { Access } from './access.js';
 import { Cluster } from './cluster.js';
 import { DeadLetters } from './dead-letters.js';
+import { Deployment } from './deployment.js';
 import { $, fill, h, say } from './dom.js';
+import { Grain } from './grain.js';
 import { Grains } from './grains.js';
 import { Groups } from './groups.js';
 import { Keys } from './keys.js';
 import { linkTo, Overview } from './overview.js';
 import { problemsOf } from './problems.js';
+import { Search } from './search.js';
 import { signedIn } from './session.js';
 import { follow } from './stream.js';
 import { Tables } from './tables.js';
@@ -15,7 +18,7 @@ import { clock } from './words.js';
 const cluster = new Cluster();
 const views = {
   overview: new Overview(), groups: new Groups(), grains: new Grains(), 'dead-letters': new DeadLetters(), keys: new Keys(), tables: new Tables(),
-  access: new Access(),
+  access: new Access(), search: new Search(), grain: new Grain(), deployment: new Deployment(),
 };
 let view;
 let isLive = false;
@@ -23,16 +26,20 @@ let isLive = false;
 function enter() {
   const isAnchor = location.hash && !location.hash.startsWith('#/');
   if (isAnchor && view) return; // An anchor such as #main keeps the current view, if there is one.
-  const name = isAnchor ? '' : location.hash.slice(2);
+  const [name, query] = isAnchor ? [] : location.hash.slice(2).split(/\?(.*)/);
   const before = view;
   view = Object.hasOwn(views, name) ? name : 'overview';
   for (const element of document.querySelectorAll('.view')) element.hidden = element.id !== view;
   for (const link of document.querySelectorAll('nav a')) {
-    if (link.dataset.view === view) link.setAttribute('aria-current', 'page');
+    if (link.dataset.view === (view === 'grain' ? 'grains' : view)) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
-  if (before) $('#main').focus({ preventScroll: true });
-  views[view].enter?.();
+  if (before && (before !== view || view !== 'search')) { // A new search keeps the focus in its form.
+    $('#main').focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }
+  views[before]?.leave?.();
+  views[view].enter?.(new URLSearchParams(query));
   show();
 }
 

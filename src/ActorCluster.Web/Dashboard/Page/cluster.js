@@ -10,7 +10,6 @@ export class Cluster {
   about = null;
   members = new Map();
   groups = new Map();
-  kinds = new Map();
   events = new Map();
   load = [];
   warnings = [];
@@ -22,14 +21,13 @@ export class Cluster {
     this.starting = update.starting ?? '';
     if (this.starting) return;
     if (update.all) {
-      for (const rows of [this.members, this.groups, this.kinds, this.events]) rows.clear();
+      for (const rows of [this.members, this.groups, this.events]) rows.clear();
       this.load = [];
     }
     this.about = update.cluster;
     this.warnings = update.warnings;
     for (const row of update.members) this.members.set(row.id, row);
     for (const row of update.groups) this.groups.set(row.id, row);
-    for (const row of update.kinds) this.kinds.set(row.kind, row);
     for (const row of update.events) this.events.set(row.id, row);
     for (const [name, keys] of Object.entries(update.gone ?? {})) for (const key of keys) this[name].delete(key);
     this.load.push(...update.load);

@@ -1,11 +1,11 @@
 // The dead letters of the cluster, and the deliveries that are delayed. Operators inspect, retry and discard letters here.
-import { ask, newestOnly, send } from './api.js';
+import { ask, newestOnly, segment, send } from './api.js';
 import { $, h, LiveTable, say } from './dom.js';
 import { decide } from './operator.js';
-import { bytes, count, counted, day, list } from './words.js';
+import { action, code, facts, grainLink, trace } from './parts.js';
+import { bytes, count, counted, day, list, truncate } from './words.js';
 
 const path = 'v1/dead-letters';
-const maxListedError = 160;
 const reasons = {
   AwaitsDeployment: 'Waiting for a deployment',
   HandlerFails: 'The handler is failing',
@@ -18,10 +18,7 @@ const reasons = {
 const receiver = letter => `${letter.kind}/${letter.identity}`;
 const origin = letter => letter.reminder ? `reminder “${letter.reminder}”` : `sent by ${letter.senderKind}/${letter.senderIdentity}`;
 const shortName = method => method.split(/[./]/).at(-1);
-const truncate = text => text.length > maxListedError ? `${text.slice(0, maxListedError)}…` : text;
-const action = (text, click) => h('button', { type: 'button', class: 'quiet small', click }, text);
-const block = (title, text) => [h('h3', {}, title), h('pre', { tabindex: 0 }, text)];
-const trace = thrown => [`${thrown.type}: ${thrown.message}`, thrown.stackTrace, ...thrown.inner.map(inner => `---> ${trace(inner)}`)].filter(Boolean).join('\n');
+const block = (title, text) => [h('h3', {}, title), code(text)];
 
 export class DeadLetters {
   #newestSummary = newestOnly();
@@ -58,8 +55,10 @@ export class DeadLetters {
     $('#more-letters').addEventListener('click', () => this.#list(this.#next));
   }
 
-  enter() {
-    return Promise.all([this.#summarize(), this.#list()]);
+  async enter(parameters) {
+    if (parameters) $('#list-letters').elements.kind.value = parameters.get('kind') ?? '';
+    await Promise.all([this.#summarize(), this.#list()]);
+    if (parameters?.has('id')) await this.#inspect(parameters.get('id'));
   }
 
   async #summarize() {
@@ -93,8 +92,8 @@ export class DeadLetters {
   async #inspect(id) {
     const card = $('#letter');
     try {
-      const letter = await this.#newestLetter(ask(`${path}/${id}`));
-      const facts = [
+      const letter = await this.#newestLetter(ask(`${path}/${segment(id)}`));
+      const details = [
         ['Id', letter.id],
         ['Method', letter.method],
         ['Origin', origin(letter) + (letter.dueMs ? `, due ${day(letter.dueMs)}` : '')],
@@ -104,8 +103,8 @@ export class DeadLetters {
         ...letter.traceParent ? [['Trace', letter.traceParent]] : [],
       ];
       card.replaceChildren(
-        h('h2', {}, receiver(letter)),
-        h('dl', { class: 'facts' }, ...facts.flatMap(([name, value]) => [h('dt', {}, name), h('dd', {}, value)])),
+        h('h2', {}, grainLink(letter.kind, letter.identity)),
+        facts(details),
         ...'arguments' in letter ? block('Arguments', JSON.stringify(letter.arguments, null, 2)) : [],
         ...letter.argumentsBase64 ? block('Arguments (Base64)', letter.argumentsBase64) : [],
         ...letter.exception ? block('Exception', trace(letter.exception)) : []);

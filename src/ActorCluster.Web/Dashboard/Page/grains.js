@@ -1,59 +1,109 @@
-import { ask, indent, newestOnly, segment } from './api.js';
-import { $, h, LiveTable } from './dom.js';
-import { count, day, span } from './words.js';
+// The statistics of all kinds, or of one kind and its methods.
+import { ask } from './api.js';
+import { $, fill, h, LiveTable, say } from './dom.js';
+import { Faults } from './faults.js';
+import { grainLink, hashOf, kindLink, periodChoice } from './parts.js';
+import { Plot } from './plot.js';
+import { Poll } from './poll.js';
+import { bytes, clock, count, figure, latency, list, methodName, relative } from './words.js';
 
-const locate = async (kind, identity) => ask(`v1/grains/${segment(kind)}/${segment(identity)}`);
+/** The node counts a reminder as overdue after this many milliseconds. */
+const overdueAfter = 5000;
+
+const callColumns = [
+  { name: 'Calls per second', class: 'number', cell: row => figure(row.calls?.rate) },
+  { name: 'Calls', class: 'number spare', cell: row => figure(row.calls?.count) },
+  { name: 'Failures', class: 'number', cell: row => [row.calls?.failures], make: ([failures]) => h('span', { class: failures > 0 && 'bad strong' }, figure(failures)) },
+  { name: 'Median', class: 'number spare', cell: row => latency(row.calls?.p50) },
+  { name: '99th percentile', class: 'number', cell: row => latency(row.calls?.p99) },
+];
+
+const ranking = (id, value) => new LiveTable($(`${id} table`), row => JSON.stringify([row.kind, row.identity, row.reminder]), [
+  { name: 'Grain', cell: row => [row.kind, row.identity, row.reminder], make: ([kind, identity, name]) => [grainLink(kind, identity), ' ', h('span', { class: 'soft' }, name)] },
+  { class: 'number', ...value },
+]);
 
 export class Grains {
-  #cluster;
-  #found = newestOnly();
-  #rows = new LiveTable($('#kinds'), k => k.kind, [
-    { name: 'Kind', cell: k => k.kind },
-    { name: 'Loaded', class: 'number', cell: k => count(k.loaded) },
-    { name: 'Calls per second', class: 'number', cell: k => count(k.calls) },
-    { name: 'Failures per second', class: 'number', cell: k => count(k.failures) },
+  #kind = '';
+  #minutes = 60;
+  #poll = new Poll(2000);
+  #faults = new Faults($('#faults'));
+  #rate = new Plot($('#call-rate'), ([, point]) => [point.rate, point.failureRate], figure, false, { calls: 'Calls', bad: 'Failures' });
+  #time = new Plot($('#call-time'), ([, point]) => [point.p50, point.p99], figure, true, { calls: 'Median', reads: '99th percentile' });
+  #kinds = new LiveTable($('#kinds table'), row => row.kind, [
+    { name: 'Kind', cell: row => row.kind, make: kindLink },
+    ...callColumns,
+    { name: 'Loaded', class: 'number spare', cell: row => count(row.loaded) },
+    { name: 'Stored', class: 'number', cell: row => [row.kind, row.stored], make: ([kind, stored]) => stored > 0 ? h('a', { href: hashOf('search', { kind }) }, count(stored)) : '0' },
+    { name: 'Size', class: 'number spare', cell: row => bytes(row.bytes) },
   ]);
+  #methods = new LiveTable($('#methods table'), row => row.method, [
+    { name: 'Method', cell: row => row.method, make: key => h('span', { title: key }, methodName(key)) },
+    ...callColumns,
+  ]);
+  #hottest = ranking('#hottest', { name: 'Calls per second', cell: row => figure(row.value) });
+  #largest = ranking('#largest', { name: 'Size', cell: row => bytes(row.value) });
+  #reminders = ranking('#reminders', { name: 'Due', cell: row => [relative(row.inMs), -row.inMs > overdueAfter], make: ([when, isLate]) => h('span', { class: isLate && 'bad' }, when) });
 
   constructor() {
-    $('#find-grain').addEventListener('submit', event => {
-      event.preventDefault();
-      const { kind, identity } = event.target.elements;
-      this.#find(kind.value, identity.value);
+    periodChoice($('#grains .period'), minutes => {
+      this.#minutes = minutes;
+      this.#load();
     });
   }
 
-  show(cluster) {
-    this.#cluster = cluster;
-    const kinds = [...cluster.kinds.values()].sort((a, b) => a.kind.localeCompare(b.kind, 'en'));
-    this.#rows.show(kinds);
-    const choice = $('#find-grain select');
-    if (choice.length !== kinds.length) choice.replaceChildren(...kinds.map(k => h('option', { value: k.kind }, k.kind)));
+  enter(parameters) {
+    const kind = parameters.get('kind') ?? '';
+    if (kind !== this.#kind) $('#statistics').hidden = true;
+    this.#kind = kind;
+    $('#grains h1').replaceChildren(...kind ? [h('a', { href: hashOf('grains') }, 'Grains'), ' / ', kind] : ['Grains']);
+    $('#kind-links').replaceChildren(...kind
+      ? [h('a', { href: hashOf('search', { kind }) }, 'Search its grains'), h('a', { href: hashOf('dead-letters', { kind }), class: 'repairs' }, 'Dead letters')]
+      : []);
+    this.#load();
   }
 
-  async #find(kind, identity) {
-    const [place, state] = await this.#found(Promise.allSettled([
-      locate(kind, identity),
-      ask('dashboard/state', { kind, identity }),
-    ]));
-    $('#grain').replaceChildren(
-      h('dl', { class: 'facts' }, ...[['Grain', `${kind}/${identity}`], ...this.#where(place)].flatMap(([name, fact]) => [h('dt', {}, name), h('dd', {}, fact)])),
-      ...this.#what(state));
+  leave() { this.#poll.stop(); }
+
+  #load() {
+    this.#poll.start(
+      () => ask('dashboard/statistics', { kind: this.#kind, minutes: this.#minutes }),
+      statistics => this.#show(statistics),
+      error => say($('#grains-said'), error.message));
   }
 
-  #where({ value: place, reason }) {
-    if (!place) return [['Location', reason.message]];
-    const since = place.since && Date.parse(place.since);
-    return [
-      ['Location', place.active ? `On ${place.node}` : `Not loaded. The next call loads it on ${place.node}.`],
-      ...since ? [['Since', `${day(since)}, ${span(Math.max(0, this.#cluster.time - since))} ago`]] : [],
-      ['Placement', place.why],
-    ];
-  }
+  #show({ missing, calls, history, kinds, faults, hottest, sizes, reminders }) {
+    $('#statistics').hidden = false;
+    say($('#grains-said'), missing.length > 0 ? `These figures leave out ${list(missing)}, which sent no statistics.` : '');
+    sum('#sum-calls', figure(calls.rate));
+    sum('#sum-failures', count(calls.failures), ` of ${count(calls.count)}`, calls.failures > 0);
+    sum('#sum-stored', count(sizes.count), ` ${bytes(kinds.reduce((all, kind) => all + kind.bytes, 0))}`);
+    sum('#sum-overdue', count(reminders.overdue), ` of ${count(reminders.count)}`, reminders.overdue > 0);
+    for (const plot of [this.#rate, this.#time]) plot.show(history.map(point => [point.time, point]), this.#minutes);
 
-  #what({ value: state, reason }) {
-    if (!state) return [h('p', { class: 'soft' }, reason.message)];
-    if (!state.version) return [h('p', { class: 'soft' }, 'This grain has no state yet.')];
-    const reminders = state.reminders.map(r => h('li', {}, `${r.name}: due ${day(r.dueMs)}`));
-    return [h('h3', {}, 'State'), h('pre', { tabindex: '0' }, indent(state.json)), ...reminders.length > 0 ? [h('h3', {}, 'Reminders'), h('ul', {}, ...reminders)] : []];
+    $('#kinds').hidden = this.#kind !== '';
+    $('#methods').hidden = this.#kind === '';
+    rows('#kinds', this.#kinds, kinds);
+    rows('#methods', this.#methods, this.#kind ? kinds.flatMap(kind => kind.methods) : []);
+    this.#faults.show(faults);
+    rows('#hottest', this.#hottest, hottest);
+    rows('#largest', this.#largest, sizes.top);
+    rows('#reminders', this.#reminders, reminders.top.map(row => ({ ...row, inMs: row.value - reminders.time })));
+    say($('#largest .unit'), asOf(sizes));
+    say($('#reminders .unit'), asOf(reminders));
+    say($('#reminders .said'), reminders.count > 0 ? `${count(reminders.overdue)} overdue, ${count(reminders.due)} due within an hour.` : '');
   }
+}
+
+const asOf = survey => survey.time ? `at ${clock(survey.time)}${survey.isComplete ? '' : ', incomplete'}` : 'counting …';
+
+function sum(id, value, rest = '', isBad = false) {
+  fill($(id), [value, rest], () => [value, h('small', {}, rest)]);
+  $(id).classList.toggle('bad', isBad);
+}
+
+function rows(id, table, items) {
+  table.show(items);
+  $(`${id} table`).hidden = items.length === 0;
+  $(`${id} .empty`).hidden = items.length > 0;
 }

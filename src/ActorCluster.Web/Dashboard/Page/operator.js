@@ -11,6 +11,9 @@ export function operates(name) {
   say($('#operator'), `Operator ${name}`);
 }
 
+/** Returns whether the user may change grains: an operator, or any visitor of a cluster without tokens. */
+export const mayRepair = () => document.body.classList.contains('may-repair');
+
 /** Returns the action buttons for a member, or none if the user is not an operator. */
 export function choicesFor(member, state) {
   if (!isOperator) return [];
@@ -41,7 +44,16 @@ export function decide(question, request, done) {
   dialog.showModal();
 
   async function confirm() {
-    const answer = await request().catch(() => undefined);
+    if (dialog.ariaBusy) return; // A double click must not fire a reminder twice.
+    let answer;
+    try {
+      dialog.ariaBusy = 'true';
+      answer = await request().catch(() => undefined);
+    } catch (error) {
+      return say(said, error.message); // The request could not be built.
+    } finally {
+      dialog.ariaBusy = null;
+    }
     if (answer?.ok) {
       dialog.close();
       await done?.(answer);

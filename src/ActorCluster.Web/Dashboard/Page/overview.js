@@ -1,13 +1,20 @@
+import { ask } from './api.js';
 import { $, fill, h, LiveTable, say } from './dom.js';
 import { PartitionMap } from './map.js';
+import { periodChoice } from './parts.js';
 import { Plot } from './plot.js';
+import { Poll } from './poll.js';
 import { choicesFor } from './operator.js';
-import { clock, count } from './words.js';
+import { clock, count, figure } from './words.js';
 
 export class Overview {
+  #minutes = 60;
+  #history = [];
+  #live = [];
+  #poll = new Poll(5000);
   #map = new PartitionMap();
-  #rate = new Plot($('#rate'), ([, reads, , , writes, , , calls]) => [reads, writes, calls], n => n == null ? '–' : count(n));
-  #time = new Plot($('#time'), ([, , , reads, , , writes, , , calls]) => [reads, writes, calls], n => n == null ? '–' : count(n), true);
+  #rate = new Plot($('#rate'), ([, reads, , , writes, , , calls]) => [reads, writes, calls], figure);
+  #time = new Plot($('#time'), ([, , , reads, , , writes, , , calls]) => [reads, writes, calls], figure, true);
   #members = new LiveTable($('#members'), m => m.id, [
     { name: 'Member', cell: m => [m.name, m.address, m.http], make: ([name, address, http]) => [linkTo(http, name), h('small', {}, address)] },
     { name: 'State', cell: m => [m.state, m.evidence, m.note], make: ([state, ...why]) => [h('span', { class: `state ${state}` }, state), ...why.filter(Boolean).map(text => h('small', {}, text))] },
@@ -19,6 +26,30 @@ export class Overview {
     { name: 'Actions', class: 'choices', cell: m => [m.name, m.state], make: ([name, state]) => choicesFor(name, state) },
   ]);
 
+  constructor() {
+    periodChoice($('#overview .period'), minutes => {
+      this.#minutes = minutes;
+      this.#plot();
+    });
+  }
+
+  enter() {
+    this.#poll.start(() => ask('dashboard/history'), ({ reads, writes, calls }) => {
+      this.#history = reads.map((read, i) => [read.time, ...[read, writes[i], calls[i]].flatMap(point => [point.rate, point.p50, point.p99])]);
+      this.#plot();
+    }, () => this.#plot()); // The stream reports a node that does not respond, and its points continue the plots.
+  }
+
+  leave() { this.#poll.stop(); }
+
+  /** The nodes' history has a point every 30 seconds. The stream has one every second, but only since the dashboard was opened. */
+  #plot() {
+    const end = this.#history.at(-1)?.[0] ?? 0;
+    const live = this.#minutes > 5 ? this.#live.filter(([at]) => at > end + 30000) : this.#live;
+    const points = [...this.#history.filter(([at]) => at < (live[0]?.[0] ?? Infinity)), ...live];
+    for (const plot of [this.#rate, this.#time]) plot.show(points, this.#minutes);
+  }
+
   show(cluster) {
     const { currentMembers: members, partitions } = cluster;
     const up = members.filter(m => m.state === 'Up').length;
@@ -27,9 +58,9 @@ export class Overview {
     sum($('#sum-partitions'), led, partitions.length);
     const [, reads, , , writes, , , calls] = cluster.load.at(-1) ?? [];
     say($('#sum-requests'), count((reads ?? 0) + (writes ?? 0)));
-    say($('#sum-grains'), count([...cluster.kinds.values()].reduce((all, kind) => all + kind.loaded, 0)));
-    this.#rate.show(cluster.load);
-    this.#time.show(cluster.load);
+    say($('#sum-grains'), count(cluster.about.loadedGrains));
+    this.#live = cluster.load;
+    this.#plot();
     this.#members.show(members.toSorted((a, b) => (a.state === 'Up') - (b.state === 'Up')));
     this.#map.show(cluster);
     const events = [...cluster.events.values()].sort((a, b) => b.time - a.time).slice(0, 100);

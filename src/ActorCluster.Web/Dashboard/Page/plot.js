@@ -1,12 +1,13 @@
-// A line chart of the last five minutes, drawn by uPlot. The legend shows the same values as text.
+// A line chart over time, drawn by uPlot. The legend shows the same values as text.
 import { h, say } from './dom.js';
 import { clock } from './words.js';
 
-const minutes = 5;
+/** Points are at most half a minute apart. After a longer time without one, the line has a gap. */
+const gapSeconds = 45;
 
 /** The node rounds latencies to this many milliseconds. A logarithmic scale has no zero. */
 const smallest = 0.01;
-const names = { reads: 'Reads', writes: 'Writes', calls: 'Grain calls' };
+const requests = { reads: 'Reads', writes: 'Writes', calls: 'Grain calls' };
 
 export class Plot {
   #chart;
@@ -15,10 +16,16 @@ export class Plot {
   #of;
   #text;
   #isLog;
-  #data = [[], [], [], []];
+  #keys;
+  #minutes;
+  #data = [[]];
 
-  /** @param of returns the three values of a point; @param text formats a value; @param isLog selects a logarithmic scale. */
-  constructor(card, of, text, isLog = false) {
+  /**
+   * @param of returns the values of a point; @param text formats a value; @param isLog selects a logarithmic scale.
+   * @param names the name of each line, by its color.
+   */
+  constructor(card, of, text, isLog = false, names = requests) {
+    this.#keys = Object.keys(names);
     this.#place = card.querySelector('.plot');
     this.#of = of;
     this.#text = text;
@@ -30,12 +37,13 @@ export class Plot {
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => { this.#chart?.destroy(); this.#chart = null; this.#draw(); });
   }
 
-  show(load) {
-    const data = [[], [], [], []];
+  show(load, minutes = 60) {
+    this.#minutes = minutes;
+    const data = [[], ...this.#keys.map(() => [])];
     let before = Infinity;
     for (const point of load) {
       const at = point[0] / 1000;
-      if (at - before > 10) [before + 1, null, null, null].forEach((value, i) => data[i].push(value)); // a period without viewers has no data, so the line has a gap
+      if (at - before > gapSeconds) data.forEach((values, i) => values.push(i === 0 ? before + 1 : null));
       const values = this.#of(point).map(value => this.#isLog && value === 0 ? smallest : value);
       [at, ...values].forEach((value, i) => data[i].push(value));
       before = at;
@@ -54,7 +62,7 @@ export class Plot {
   }
 
   #updateLegend(index) {
-    Object.keys(names).forEach((key, i) => say(this.#values[key], this.#text(this.#data[i + 1].at(index ?? -1))));
+    this.#keys.forEach((key, i) => say(this.#values[key], this.#text(this.#data[i + 1].at(index ?? -1))));
   }
 
   #options(width, height) {
@@ -63,22 +71,25 @@ export class Plot {
     const axis = { stroke: color('soft'), font: '12px system-ui, sans-serif', ticks: { show: false } };
     return {
       width, height,
-      padding: [8, 4, 0, 0],
+      padding: [8, 20, 0, 0],
       legend: { show: false },
       cursor: { y: false, drag: { x: false, y: false }, points: { size: 7 } },
       scales: {
-        x: { range: () => { const now = this.#data[0].at(-1) ?? 0; return [Math.max(now - minutes * 60, Math.min(this.#data[0][0] ?? now, now - 60)), now]; } },
+        x: { range: () => { const now = this.#data[0].at(-1) ?? 0; return [Math.max(now - this.#minutes * 60, Math.min(this.#data[0][0] ?? now, now - 60)), now]; } },
         y: this.#isLog ? { distr: 3, range: logRange } : { range: (_, least, most) => [0, Math.max(most ?? 0, 1) * 1.1] },
       },
       axes: [
-        { ...axis, grid: { show: false }, space: 80, size: 26, incrs: [15, 30, 60, 120], values: (_, times) => times.map(at => clock(at * 1000, times.some(t => t % 60 !== 0))) },
+        { ...axis, grid: { show: false }, space: 80, size: 26, incrs: [15, 30, 60, 120, 300, 600, 900, 1800], values: (_, times) => times.map(at => clock(at * 1000, times.some(t => t % 60 !== 0))) },
         { ...axis, grid: { stroke: color('line'), width: 1 }, space: 36, size: 48, values: (_, numbers) => numbers.map(label), ...this.#isLog && { splits: decades } },
       ],
-      series: [{}, ...Object.keys(names).map(key => ({ stroke: color(key), width: 2, points: { show: false } }))],
+      series: [{}, ...this.#keys.map(key => ({ stroke: color(key), width: 2, points: { show: false, size: 5, fill: color(key), filter: isolated } }))],
       hooks: { setCursor: [chart => this.#updateLegend(chart.cursor.idx)] },
     };
   }
 }
+
+/** Returns the points without a neighbor, which a line would not show. */
+const isolated = (chart, series) => chart.data[series].flatMap((value, i, all) => value != null && all[i - 1] == null && all[i + 1] == null ? [i] : []);
 
 /** uPlot passes null for a label that it has no space for. */
 const label = number => number?.toLocaleString('en') ?? '';

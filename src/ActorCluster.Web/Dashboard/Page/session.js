@@ -10,6 +10,7 @@ export async function signedIn() {
   const answer = await session('GET').catch(() => undefined); // the stream reports an unreachable node
   if (answer?.status === 401 || answer?.status === 403) return askForToken((await bodyOf(answer)).message, answer.status === 403);
   const who = answer?.ok ? await bodyOf(answer) : {};
+  document.body.classList.toggle('may-repair', !who.tokens || who.role === 'Operator');
   if (!who.tokens) return;
   $('#operator').title = `Signed in as ${who.name} (${who.role})`;
   if (who.role === 'Operator') operates(who.name);

@@ -9,11 +9,15 @@ export class Tables {
   #keys = [];
   #items = [];
   #next;
+  #request;
   #described = newestOnly();
   #queried = newestOnly();
 
   constructor() {
-    this.#form.elements.table.addEventListener('change', () => this.#choose());
+    this.#form.elements.table.addEventListener('change', () => {
+      this.#form.elements.partitionKey.value = this.#form.elements.prefix.value = '';
+      this.#choose();
+    });
     this.#form.addEventListener('submit', event => {
       event.preventDefault();
       this.#query();
@@ -43,24 +47,32 @@ export class Tables {
       say($('[data-key="partition"]'), partitionKey.name);
       $('[data-key="sort"]').hidden = !sortKey || sortKey.type !== 'String';
       if (sortKey) say($('[data-key="sort"] span'), `${sortKey.name} begins with`);
-      this.#items = [];
-      this.#next = undefined;
-      this.#show();
-      say($('#tables-said'), '');
+      await this.#query();
     });
   }
 
   async #query(from) {
+    if (from === undefined) this.#clear();
     await this.#try(async () => {
       const { table, partitionKey, prefix } = this.#form.elements;
-      const answer = await this.#queried(ask(`v1/tables/${segment(table.value)}/items`, { partitionKey: partitionKey.value, prefix: prefix.parentElement.hidden ? '' : prefix.value, from }));
-      // For a table without a sort key, the response is the single item.
-      const items = this.#keys.length > 1 ? answer.items : [answer];
+      // Further pages continue the same request, even if the form has been edited since.
+      if (from === undefined) this.#request = { partitionKey: partitionKey.value, prefix: prefix.parentElement.hidden ? '' : prefix.value };
+      if (this.#request.prefix && !this.#request.partitionKey) throw new Error(`Enter ${this.#keys[0]} to search by ${this.#keys[1]}.`);
+      const answer = await this.#queried(ask(`v1/tables/${segment(table.value)}/items`, { ...this.#request, from }));
+      // For the key of a table without a sort key, the response is the single item.
+      const { items, next } = this.#keys.length === 1 && this.#request.partitionKey ? { items: [answer] } : answer;
       this.#items = from === undefined ? items : [...this.#items, ...items];
-      this.#next = answer.next;
+      this.#next = next;
       this.#show();
-      say($('#tables-said'), this.#items.length > 0 ? counted(this.#items.length, 'item') : 'No item has this key.');
+      say($('#tables-said'), this.#items.length > 0 || !this.#request.partitionKey ? counted(this.#items.length, 'item') : 'No item has this key.');
     });
+  }
+
+  #clear() {
+    this.#items = [];
+    this.#next = undefined;
+    this.#show();
+    say($('#tables-said'), '');
   }
 
   async #try(work) {

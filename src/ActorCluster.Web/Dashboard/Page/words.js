@@ -31,3 +31,18 @@ export function list(texts, most = 6) {
   const named = texts.length <= most ? texts : [...texts.slice(0, most - 1), `${texts.length - most + 1} more`];
   return named.length < 2 ? named.join('') : `${named.slice(0, -1).join(', ')} and ${named.at(-1)}`;
 }
+
+/** Formats a measurement that may be missing. A small one keeps a digit, so that one failure a minute does not read as 0. */
+export const figure = number => number == null ? '–' : number > 0 && number < 0.1 ? number.toPrecision(1) : count(number);
+
+export const latency = ms => ms == null ? '–' : ms < 1000 ? `${figure(ms)} ms` : `${count(ms / 1000)} s`;
+
+/** "in 5 min", "3 s ago" */
+export const relative = ms => Math.abs(ms) < 1000 ? 'now' : ms > 0 ? `in ${span(ms)}` : `${span(-ms)} ago`;
+
+/** Shortens "/Shop.ICart/Add" to "ICart.Add", and the message name "shop.AddItem" to "AddItem". */
+export const methodName = key => key.split('.').at(-1).replace(/^\//, '').replace('/', '.');
+
+export const truncate = (text, most = 160) => text.length > most ? `${text.slice(0, most)}…` : text;
+
+export const sentence = text => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

@@ -1,0 +1,132 @@
+// Inspects and repairs one grain. Nothing here activates it, so it also works for a grain that cannot activate.
+import { ask, newestOnly, segment, send } from './api.js';
+import { collectionsCard } from './collections.js';
+import { $, h, say } from './dom.js';
+import { decide, mayRepair } from './operator.js';
+import { action, card, code, facts, grainLink, hashOf, kindLink, note, table, trace } from './parts.js';
+import { stateEditor } from './state-editor.js';
+import { bytes, count, day, methodName, span, truncate } from './words.js';
+
+const callOf = call => [methodName(call.method), h('small', { class: 'mono' }, truncate(JSON.stringify(call.arguments ?? undefined) ?? ''))];
+const scheduleOf = reminder => reminder.cron ? `${reminder.cron} (${reminder.timeZone})` : reminder.periodMs ? `every ${span(reminder.periodMs)}` : 'once';
+
+export class Grain {
+  #newest = newestOnly();
+  #kind;
+  #identity;
+
+  get #name() { return `${this.#kind}/${this.#identity}`; }
+
+  get #path() { return `v1/kinds/${segment(this.#kind)}/grains/${segment(this.#identity)}`; }
+
+  enter(parameters) {
+    [this.#kind, this.#identity] = [parameters.get('kind') ?? '', parameters.get('identity') ?? ''];
+    $('#grain h1').replaceChildren(h('a', { href: hashOf('grains') }, 'Grains'), ' / ', kindLink(this.#kind), ' / ', h('bdi', {}, this.#identity));
+    for (const id of ['#grain-cards', '#grain-actions', '#grain-said']) $(id).replaceChildren();
+    return this.#load();
+  }
+
+  async #load(done = '') {
+    const refresh = action('Refresh', () => this.#load());
+    let grain, place;
+    try {
+      [grain, place] = await this.#newest(this.#read());
+    } catch (error) {
+      $('#grain-actions').replaceChildren(refresh);
+      return this.#say(`${done} ${error.message}`.trim(), false);
+    }
+    $('#grain-actions').replaceChildren(refresh, ...mayRepair() && grain.activeOn
+      ? [this.#repair('Deactivate', `Deactivate ${this.#name}? The next call loads it again.`, 'POST', () => 'deactivate', 'The grain was deactivated.')]
+      : []);
+    $('#grain-cards').replaceChildren(
+      h('div', {}, this.#stateCard(grain), exceptionCard(grain), collectionsCard(this.#path, grain.collections), this.#remindersCard(grain), sendsCard(grain), lettersCard(grain)),
+      detailsCard(grain, place));
+    this.#say(done, true);
+  }
+
+  /** A kind that no node hosts has no placement, but its stored grains can still be inspected. */
+  async #read() {
+    if (!this.#kind || !this.#identity) throw new Error('This address lacks the kind or the identity of a grain.');
+    return Promise.all([ask(this.#path), ask(`v1/grains/${segment(this.#kind)}/${segment(this.#identity)}`).catch(error => ({ why: error.message }))]);
+  }
+
+  #say(text, isGood) {
+    $('#grain-said').classList.toggle('done', isGood);
+    say($('#grain-said'), text);
+  }
+
+  /** The button keeps the grain's path, so that a dialog that is still open after navigation changes the grain that it names. */
+  #repair(text, question, method, target, done, parameters) {
+    const path = this.#path;
+    return action(text, () => decide(question, () => send(method, `${path}/${target()}`, parameters), () => this.#load(done)));
+  }
+
+  #stateCard(grain) {
+    const version = JSON.stringify(grain.version);
+    const shown = h('div', { id: 'state' },
+      grain.stateError ? h('p', { class: 'notice bad' }, grain.stateError) : null,
+      grain.state != null ? code(JSON.stringify(grain.state, null, 2))
+        : grain.stateBase64 ? code(`Base64: ${grain.stateBase64}`) : note('This grain has no stored state.'));
+    const edit = async () => {
+      try {
+        const editor = await stateEditor(this.#path, grain, () => this.#load('The state was replaced.'), () => editor.replaceWith(shown));
+        shown.replaceWith(editor);
+        editor.elements.state.focus();
+      } catch (error) {
+        this.#say(error.message, false);
+      }
+    };
+    const question = `Delete ${this.#name} with its state, collections and reminders? This cannot be undone.`;
+    if (mayRepair()) {
+      shown.append(h('div', { class: 'buttons' }, action('Edit state', edit),
+        grain.version ? this.#repair('Delete state', question, 'DELETE', () => 'state', 'The state was deleted.', { version }) : null));
+    }
+    return card('State', shown);
+  }
+
+  #remindersCard({ reminders }) {
+    const actions = ({ name }) => [
+      this.#repair('Fire now', `Fire the reminder “${name}” now?`, 'POST', () => `reminders/${segment(name)}/fire`, 'The reminder is due now.'),
+      this.#repair('Cancel', `Cancel the reminder “${name}”?`, 'DELETE', () => `reminders/${segment(name)}`, 'The reminder was canceled.'),
+    ];
+    return listCard('Reminders', reminders, [
+      ['Name', reminder => reminder.name],
+      ['Due', reminder => [day(reminder.dueMs), h('small', {}, scheduleOf(reminder))]],
+      ['Method', callOf],
+      ['Failures', reminder => count(reminder.attempts), 'number'],
+      ...mayRepair() ? [['Actions', actions, 'actions']] : [],
+    ]);
+  }
+}
+
+const listCard = (title, items, columns) => items.length === 0 ? null : card(title, table(title, items, columns));
+
+const exceptionCard = ({ lastException: last }) => last && card(
+  'Last exception', h('p', { class: 'about' }, `In ${methodName(last.method)} on ${last.node}, ${day(last.atMs)}`), code(trace(last.exception)));
+
+const sendsCard = grain => listCard('Pending sends', grain.pendingSends, [
+  ['Receiver', message => grainLink(message.kind, message.identity)],
+  ['Method', callOf],
+  ['Failures', message => count(message.attempts), 'number'],
+]);
+
+const lettersCard = grain => listCard('Dead letters', grain.deadLetters, [
+  ['Letter', ({ kind, identity, id, method }) => [h('a', { href: hashOf('dead-letters', { kind, id }) }, methodName(method)), h('small', {}, `to ${kind}/${identity}`)]],
+  ['Last error', letter => [truncate(letter.error), h('small', {}, day(letter.lastFailedMs))]],
+  ['Attempts', letter => count(letter.attempts), 'number'],
+]);
+
+const detailsCard = (grain, place) => card('Details',
+  facts([
+    ['Location', grain.activeOn ? `On ${grain.activeOn}` : 'Not loaded'],
+    ['Since', place.since && day(Date.parse(place.since))],
+    ['Placement', place.why],
+    ['Partition', String(grain.partition)],
+    ['Version', count(grain.version)],
+    ['State version', grain.stateVersion && count(grain.stateVersion)],
+    ['State size', bytes(grain.stateBytes)],
+    ['Idle since', grain.idleSinceMs && day(grain.idleSinceMs)],
+    ['Expires', grain.expiresMs && day(grain.expiresMs)],
+  ]),
+  grain.restricted ? note('Only operators see pending sends, dead letters and the last exception.') : null,
+  grain.truncated ? note('The grain may have more pending sends or dead letters than are shown.') : null);
