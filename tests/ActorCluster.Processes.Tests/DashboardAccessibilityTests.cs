@@ -44,7 +44,7 @@ public sealed class DashboardAccessibilityTests(SharedClusters clusters, LocalBr
 
         await EnterAsync("groups", "#group-rows", "Partition 0");
         await ExamineAsync(window, "groups", "#group-rows", "Coordinator");
-        await EnterAsync("grains", "#find-grain select", "counter");
+        await EnterAsync("search", "#search select", "counter");
         await window.SubmitAsync("#find-grain", "shown");
         await ExamineAsync(window, "grains", "#grain pre", "4711");
         await EnterAsync("keys", "#key-rows", "greeting");

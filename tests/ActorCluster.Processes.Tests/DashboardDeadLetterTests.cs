@@ -4,9 +4,7 @@ using ActorCluster.Grains;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Grains;
-using Deque.AxeCore.Playwright;
 using Google.Protobuf.WellKnownTypes;
-using Microsoft.Playwright;
 
 namespace ActorCluster.Processes.Tests;
 
@@ -40,8 +38,7 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
         foreach (var text in new[] { $"Cannot send to {Markup}", "MailGrain", "---> System.IO.IOException" })
             await window.ShowsAsync("#letter", text);
         await window.ShowsAsync("#letter pre", Markup);
-        Assert.Equal(0, await page.Locator("main img").CountAsync());
-        await ExamineAsync(page);
+        await window.ExamineAsync("dead-letters");
 
         _isRepaired = true;
         await row.GetByText("Retry", new() { Exact = true }).ClickAsync();
@@ -70,19 +67,6 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
         await window.Page.ClickAsync("dialog button");
         await window.ShowsAsync("#letters-summary", "0 dead letters");
         window.HasNoComplaints();
-    }
-
-    static async Task ExamineAsync(IPage page)
-    {
-        var folder = Environment.GetEnvironmentVariable("SCREENSHOTS");
-        foreach (var (width, scheme) in new[] { (375, ColorScheme.Dark), (1280, ColorScheme.Light) })
-        {
-            await page.SetViewportSizeAsync(width, 800);
-            await page.EmulateMediaAsync(new() { ColorScheme = scheme, ReducedMotion = ReducedMotion.Reduce });
-            if (folder is not null)
-                await page.ScreenshotAsync(new() { Path = Path.Combine(folder, $"dead-letters-{width}-{scheme}.png"), FullPage = true });
-            Assert.Empty((await page.RunAxe()).Violations.Select(rule => $"{rule.Id} at {rule.Nodes[0].Target}"));
-        }
     }
 
     /// <summary>Creates one dead letter for each recipient, and messages that wait for a deployment.</summary>

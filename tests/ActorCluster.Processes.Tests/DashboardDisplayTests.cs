@@ -36,6 +36,7 @@ public sealed class DashboardDisplayTests(DashboardDisplayTests.OpenNode node, L
         await PutAsync("v1/tables/two%20%20spaces?partitionKey=pk&sortKey=sk", "");
         await PutAsync("v1/tables/two%20%20spaces/items", $$"""{"pk":"a","sk":"1","constructor":-{{Large}},"none":null}""");
         await PutAsync("v1/tables/two%20%20spaces/items", """{"pk":"a","sk":"2"}""");
+        await PutAsync("v1/tables/two%20%20spaces/items", """{"pk":"b","sk":"1"}""");
         await using var window = await browser.OpenAsync(new Uri(node.Http.BaseAddress!, "#/keys"));
         var page = window.Page;
 
@@ -48,7 +49,9 @@ public sealed class DashboardDisplayTests(DashboardDisplayTests.OpenNode node, L
 
         await page.ClickAsync("nav a[data-view=tables]");
         await window.ShowsAsync("[data-key=partition]", "pk");
+        await window.ShowsAsync("#tables-said", "3 items"); // The table is listed before any key is entered.
         await window.SubmitAsync("#query", "a");
+        await window.ShowsAsync("#tables-said", "2 items");
         await window.ShowsAsync("#items", Large);
         var download = await page.RunAndWaitForDownloadAsync(() => page.ClickAsync("#query [name=csv]"));
         Assert.Equal($"pk,sk,constructor,none\r\na,1,-{Large},null\r\na,2,,\r\n", await File.ReadAllTextAsync(await download.PathAsync()));

@@ -116,7 +116,7 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
         await FitsAsync("overview", "#members", "n3");
         await page.ClickAsync("nav a[data-view=groups]");
         await FitsAsync("groups", "#group-rows", "artition 15");
-        await FindAsync("grains", "#find-grain", "counter", "shown");
+        await FindAsync("search", "#find-grain", "counter", "shown");
         await FitsAsync("grains", "#grain pre", "4711");
         await FindAsync("tables", "#query", "albums", "ann");
         await FitsAsync("tables", "#items", "<b>Blue</b>");
@@ -125,7 +125,7 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
         async Task FindAsync(string view, string form, string choice, string text)
         {
             await page.EvaluateAsync("view => { location.hash = '#/' + view; }", view);
-            await window.ShowsAsync($"{form} select", choice);
+            await window.ShowsAsync($"#{view} select", choice);
             if (view == "tables") await window.ShowsAsync(form, "artist");
             await window.SubmitAsync(form, text);
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
 
 namespace ActorCluster.Processes.Tests.Fixture;
@@ -45,6 +46,31 @@ public sealed class BrowserWindow : IAsyncDisposable
         var field = Page.Locator($"{form} input").First;
         await field.FillAsync(text);
         await field.PressAsync("Enter");
+    }
+
+    /// <summary>Returns the body of a response to a request that has the page's sign-in.</summary>
+    public Task<string> FetchAsync(string path) => Page.EvaluateAsync<string>("path => fetch(path).then(response => response.text())", path);
+
+    /// <summary>
+    /// Asserts that no text became an image, and that the view fits a phone and a desktop. With <c>ALL_FORMS=1</c> it also runs axe, and with
+    /// <c>SCREENSHOTS=FOLDER</c> it saves screenshots there.
+    /// </summary>
+    public async Task ExamineAsync(string view)
+    {
+        Assert.Equal(0, await Page.Locator("main img").CountAsync());
+        var violations = new List<string>();
+        foreach (var (width, scheme) in new[] { (375, ColorScheme.Dark), (1280, ColorScheme.Light) })
+        {
+            await Page.SetViewportSizeAsync(width, 800);
+            await Page.EmulateMediaAsync(new() { ColorScheme = scheme, ReducedMotion = ReducedMotion.Reduce });
+            await Page.WaitForFunctionAsync("() => document.documentElement.scrollWidth <= innerWidth");
+            if (Environment.GetEnvironmentVariable("SCREENSHOTS") is { } folder)
+                await Page.ScreenshotAsync(new() { Path = Path.Combine(folder, $"{view}-{width}-{scheme}.png"), FullPage = true });
+            if (Environment.GetEnvironmentVariable("ALL_FORMS") is not null)
+                violations.AddRange((await Page.RunAxe()).Violations.Select(rule => $"{view}-{width}: {rule.Id} at {rule.Nodes[0].Target}"));
+        }
+
+        Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
 
     /// <summary>Asserts that the page has not logged an error either, such as a failed request, and has not opened a dialog.</summary>

@@ -10,11 +10,12 @@ sealed class NodeWithTokens : IAsyncDisposable
     readonly string _secret = Path.GetTempFileName();
     readonly IHost _host;
 
-    NodeWithTokens(string http, Action<ActorClusterOptions>? more, Action<GrainKinds>? kinds)
+    NodeWithTokens(string http, Action<ActorClusterOptions>? more, Action<GrainKinds>? kinds, TimeProvider? time)
     {
         Dashboard = new Uri($"http://{http}/");
         File.WriteAllText(_secret, new string('s', 40));
         var builder = Host.CreateApplicationBuilder();
+        if (time is not null) builder.Services.AddSingleton(time);
         builder.Services.AddActorCluster(o =>
         {
             (o.Name, o.Listen, o.Http, o.Seeds, o.Expect, o.Partitions) = ("n1", Address, http, [Address], 1, 1);
@@ -29,9 +30,9 @@ sealed class NodeWithTokens : IAsyncDisposable
     public Uri Dashboard { get; }
 
     public static async Task<NodeWithTokens> StartAsync(
-        string? http = null, Action<ActorClusterOptions>? more = null, Action<GrainKinds>? kinds = null)
+        string? http = null, Action<ActorClusterOptions>? more = null, Action<GrainKinds>? kinds = null, TimeProvider? time = null)
     {
-        var node = new NodeWithTokens(http ?? Ports.TakeAddress(), more, kinds);
+        var node = new NodeWithTokens(http ?? Ports.TakeAddress(), more, kinds, time);
         await node._host.StartAsync();
         await node._host.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(ProcessCluster.Patience);
         return node;

@@ -35,7 +35,7 @@ export class Grain {
       $('#grain-actions').replaceChildren(refresh);
       return this.#say(`${done} ${error.message}`.trim(), false);
     }
-    $('#grain-actions').replaceChildren(refresh, ...mayRepair() && grain.activeOn
+    $('#grain-actions').replaceChildren(refresh, ...mayRepair()
       ? [this.#repair('Deactivate', `Deactivate ${this.#name}? The next call loads it again.`, 'POST', () => 'deactivate', 'The grain was deactivated.')]
       : []);
     $('#grain-cards').replaceChildren(

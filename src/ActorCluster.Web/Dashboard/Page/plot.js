@@ -1,6 +1,6 @@
 // A line chart over time, drawn by uPlot. The legend shows the same values as text.
 import { h, say } from './dom.js';
-import { clock } from './words.js';
+import { clock, counted } from './words.js';
 
 /** Points are at most half a minute apart. After a longer time without one, the line has a gap. */
 const gapSeconds = 45;
@@ -49,6 +49,8 @@ export class Plot {
       before = at;
     }
     this.#data = data;
+    this.#place.role = 'img';
+    this.#place.ariaLabel = `A chart of the last ${counted(Math.min(minutes, Math.ceil((data[0].at(-1) - data[0][0]) / 60) || 1), 'minute')}`;
     this.#draw();
   }
 

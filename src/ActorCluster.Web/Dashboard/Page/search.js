@@ -131,13 +131,17 @@ export class Search {
   }
 }
 
+/** Returns the progress in partitions. The node counts grains only in those that are not ready. */
+const progressOf = ({ partitions, readyPartitions, indexedGrains, remainingGrains }) =>
+  readyPartitions + (partitions - readyPartitions) * indexedGrains / Math.max(1, indexedGrains + remainingGrains);
+
 function indexesOf(indexes) {
   if (indexes.length === 0) return h('li', { class: 'empty' }, 'This kind has no indexes. Mark a property of its state with ', h('code', {}, '[Indexed]'), '.');
   return indexes.map(index => h('li', {},
     h('code', {}, index.name),
-    h('span', { class: `state ${index.ready ? 'Up' : 'warn'}` }, index.ready ? 'Ready' : 'Building'),
+    h('span', { class: `state ${index.ready ? 'Up' : 'warn'}` }, index.phase),
     ...index.ready ? [] : [
-      h('progress', { max: index.partitions, value: index.readyPartitions, 'aria-label': `Build of ${index.name}` }),
-      h('small', {}, `${count(index.readyPartitions)} of ${counted(index.partitions, 'partition')}, ${counted(index.indexedGrains, 'grain')} indexed`),
+      h('progress', { max: index.partitions, value: progressOf(index), 'aria-label': `Progress of ${index.name}` }),
+      h('small', {}, `${count(index.readyPartitions)} of ${counted(index.partitions, 'partition')} ready, ${counted(index.remainingGrains, 'grain')} left`),
     ]));
 }
