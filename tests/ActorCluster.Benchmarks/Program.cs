@@ -58,6 +58,7 @@ command.Add(IdleGrainsCommand.Make(place));
 command.Add(TablesCommand.Make(place));
 command.Add(TransferCommand.Make(place));
 command.Add(DashboardCommand.Make(place));
+command.Add(StatisticsCommand.Make(place));
 command.Add(DoorsCommand.Make(place));
 command.Add(SimulatedNode.Make());
 command.Add(OrleansSilo.Make());

@@ -61,7 +61,7 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
         if (request.Identity.Length <= Limits.MaxKeyBytes) Hottest.Record(request.Identity, now);
     }
 
-    /// <summary>Records a call whose latency is not measured: a timer's tick, a plain message, or a call that was rejected at once.</summary>
+    /// <summary>Records a call whose latency is not measured: a timer's tick, a plain message, or a call that was not admitted.</summary>
     public void RecordUntimed(string method, Failure? failure)
     {
         if (!IsRedirect(failure)) HistoryOf(method, failure).Record(time.GetTimestamp(), took: null, failure is not null);

@@ -4,7 +4,7 @@ namespace ActorCluster.Keyspace.Statistics;
 
 /// <summary>
 /// Counts requests, their failures and their latencies for the last hour, in slots of 30 seconds. A successful request costs one atomic increment.
-/// There is no timer: the first request after a slot's end closes that slot, so an idle node stays asleep. A history takes at most about 50 kB.
+/// It needs no timer: the first request after a slot's end closes that slot, so an idle node stays asleep. A history takes at most about 50 kB.
 /// This class is thread-safe.
 /// </summary>
 sealed class RequestHistory(TimeProvider time)

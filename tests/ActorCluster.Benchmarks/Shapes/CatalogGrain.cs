@@ -26,7 +26,7 @@ public sealed class CatalogGrain : Grain<CatalogState>, ICatalog
 
     public Task<int> Restock(string sku) => Task.FromResult(State.Products.Restock(sku));
 
-    public Task<Product> Find(string sku) => Task.FromResult(State.Products[sku]);
+    public new Task<Product> Find(string sku) => Task.FromResult(State.Products[sku]);
 
     public Task<long> Stock(int first, int count) => Task.FromResult(State.Products.Stock(first, count));
 }

@@ -30,7 +30,7 @@ public sealed class InventoryGrain : Grain<InventoryState>, IInventory
 
     public Task<int> Restock(string sku) => Task.FromResult(Products.Restock(sku));
 
-    public Task<Product> Find(string sku) => Task.FromResult(Products[sku]);
+    public new Task<Product> Find(string sku) => Task.FromResult(Products[sku]);
 
     public Task<long> Stock(int first, int count) => Task.FromResult(Products.Stock(first, count));
 }

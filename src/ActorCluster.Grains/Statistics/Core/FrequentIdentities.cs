@@ -4,7 +4,7 @@ namespace ActorCluster.Grains.Statistics;
 
 /// <summary>
 /// Finds the most frequent identities of a stream in constant memory. This is the Misra-Gries summary, except that a full table subtracts its
-/// median, which frees half of it at once. A count is never too high, and is too low by at most 2 / <see cref="Capacity"/> of the total weight.
+/// median, which frees half of it. A count is never too high, and is too low by at most 2 / <see cref="Capacity"/> of the total weight.
 /// </summary>
 sealed class FrequentIdentities
 {

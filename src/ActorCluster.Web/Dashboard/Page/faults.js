@@ -1,6 +1,6 @@
 // The recent exceptions. While one is expanded, its text and the order of the list stay as they are, so that it can be read and copied.
 import { fill, h } from './dom.js';
-import { code, facts, grainLink, note, trace } from './parts.js';
+import { facts, grainLink, note, stackTrace } from './parts.js';
 import { counted, day, methodName, truncate } from './words.js';
 
 export class Faults {
@@ -35,5 +35,5 @@ const summaryOf = fault => [
 
 const detailsOf = fault => [
   facts([['Grain', grainLink(fault.kind, fault.identity)], ['Last seen', `${day(fault.lastMs)} on ${fault.node}`], ['First seen', day(fault.firstMs)], ['Trace', fault.traceId]]),
-  fault.exception ? code(trace(fault.exception)) : note('Only operators see the message and the stack trace.'),
+  fault.exception ? stackTrace(fault.exception) : note('Only operators see the message and the stack trace.'),
 ];

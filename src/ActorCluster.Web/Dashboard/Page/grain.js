@@ -3,7 +3,7 @@ import { ask, newestOnly, segment, send } from './api.js';
 import { collectionsCard } from './collections.js';
 import { $, h, say } from './dom.js';
 import { decide, mayRepair } from './operator.js';
-import { action, card, code, facts, grainLink, hashOf, kindLink, note, table, trace } from './parts.js';
+import { action, card, code, facts, grainLink, hashOf, kindLink, note, stackTrace, table } from './parts.js';
 import { stateEditor } from './state-editor.js';
 import { bytes, count, day, methodName, span, truncate } from './words.js';
 
@@ -102,7 +102,7 @@ export class Grain {
 const listCard = (title, items, columns) => items.length === 0 ? null : card(title, table(title, items, columns));
 
 const exceptionCard = ({ lastException: last }) => last && card(
-  'Last exception', h('p', { class: 'about' }, `In ${methodName(last.method)} on ${last.node}, ${day(last.atMs)}`), code(trace(last.exception)));
+  'Last exception', h('p', { class: 'about' }, `In ${methodName(last.method)} on ${last.node}, ${day(last.atMs)}`), stackTrace(last.exception));
 
 const sendsCard = grain => listCard('Pending sends', grain.pendingSends, [
   ['Receiver', message => grainLink(message.kind, message.identity)],

@@ -34,7 +34,7 @@ export class Grains {
     { name: 'Kind', cell: row => row.kind, make: kindLink },
     ...callColumns,
     { name: 'Loaded', class: 'number spare', cell: row => count(row.loaded) },
-    { name: 'Stored', class: 'number', cell: row => [row.kind, row.stored], make: ([kind, stored]) => stored > 0 ? h('a', { href: hashOf('search', { kind }) }, count(stored)) : '0' },
+    { name: 'Stored', class: 'number spare', cell: row => [row.kind, row.stored], make: ([kind, stored]) => stored > 0 ? h('a', { href: hashOf('search', { kind }) }, count(stored)) : '0' },
     { name: 'Size', class: 'number spare', cell: row => bytes(row.bytes) },
   ]);
   #methods = new LiveTable($('#methods table'), row => row.method, [
@@ -77,13 +77,13 @@ export class Grains {
     say($('#grains-said'), missing.length > 0 ? `These figures leave out ${list(missing)}, which sent no statistics.` : '');
     sum('#sum-calls', figure(calls.rate));
     sum('#sum-failures', count(calls.failures), ` of ${count(calls.count)}`, calls.failures > 0);
-    sum('#sum-stored', count(sizes.count), ` ${bytes(kinds.reduce((all, kind) => all + kind.bytes, 0))}`);
+    sum('#sum-stored', count(sizes.count), ` with ${bytes(kinds.reduce((all, kind) => all + kind.bytes, 0))}`);
     sum('#sum-overdue', count(reminders.overdue), ` of ${count(reminders.count)}`, reminders.overdue > 0);
     for (const plot of [this.#rate, this.#time]) plot.show(history.map(point => [point.time, point]), this.#minutes);
 
     $('#kinds').hidden = this.#kind !== '';
     $('#methods').hidden = this.#kind === '';
-    rows('#kinds', this.#kinds, kinds);
+    rows('#kinds', this.#kinds, kinds.toSorted((a, b) => urgencyOf(b) - urgencyOf(a)));
     rows('#methods', this.#methods, this.#kind ? kinds.flatMap(kind => kind.methods) : []);
     this.#faults.show(faults);
     rows('#hottest', this.#hottest, hottest);
@@ -94,6 +94,9 @@ export class Grains {
     say($('#reminders .said'), reminders.count > 0 ? `${count(reminders.overdue)} overdue, ${count(reminders.due)} due within an hour.` : '');
   }
 }
+
+/** Failing kinds come first and unused ones last. A finer order would make the rows jump. */
+const urgencyOf = ({ calls }) => calls?.failures > 0 ? 2 : calls?.count > 0 ? 1 : 0;
 
 const asOf = survey => survey.time ? `at ${clock(survey.time)}${survey.isComplete ? '' : ', incomplete'}` : 'counting …';
 

@@ -36,6 +36,9 @@ export function table(label, items, columns) {
 export const trace = thrown =>
   [`${thrown.type}: ${thrown.message}`, thrown.stackTrace, ...thrown.inner.map(inner => `---> ${trace(inner)}`)].filter(Boolean).join('\n');
 
+/** Shows an exception with one line for each stack frame. */
+export const stackTrace = thrown => h('pre', { tabindex: 0, class: 'frames' }, trace(thrown));
+
 /** Fills an element with the buttons that choose the period of a view. `choose` receives the minutes. */
 export function periodChoice(element, choose) {
   const buttons = [[5, '5 minutes'], [60, '1 hour']].map(([minutes, text]) =>

@@ -81,7 +81,7 @@ export class Plot {
         y: this.#isLog ? { distr: 3, range: logRange } : { range: (_, least, most) => [0, Math.max(most ?? 0, 1) * 1.1] },
       },
       axes: [
-        { ...axis, grid: { show: false }, space: 80, size: 26, incrs: [15, 30, 60, 120, 300, 600, 900, 1800], values: (_, times) => times.map(at => clock(at * 1000, times.some(t => t % 60 !== 0))) },
+        { ...axis, grid: { show: false }, space: 80, size: 26, gap: 10, incrs: [15, 30, 60, 120, 300, 600, 900, 1800], values: (_, times) => times.map(at => clock(at * 1000, times.some(t => t % 60 !== 0))) },
         { ...axis, grid: { stroke: color('line'), width: 1 }, space: 36, size: 48, values: (_, numbers) => numbers.map(label), ...this.#isLog && { splits: decades } },
       ],
       series: [{}, ...this.#keys.map(key => ({ stroke: color(key), width: 2, points: { show: false, size: 5, fill: color(key), filter: isolated } }))],

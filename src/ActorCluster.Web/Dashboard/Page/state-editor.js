@@ -12,7 +12,7 @@ export async function stateEditor(path, grain, saved, canceled) {
   return h('form', { id: 'edit-state', submit }, state, said, h('div', { class: 'buttons' },
     save,
     h('button', { type: 'button', class: 'quiet small', click: canceled }, 'Discard changes'),
-    h('label', { class: 'check' }, unknown, 'Allow properties that the state type does not have')));
+    h('label', { class: 'check' }, unknown, 'Allow unknown properties, and discard stored data that JSON does not show, such as events')));
 
   async function submit(event) {
     event.preventDefault();
