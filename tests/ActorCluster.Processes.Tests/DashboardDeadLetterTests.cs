@@ -39,6 +39,8 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
             await window.ShowsAsync("#letter", text);
         await window.ShowsAsync("#letter pre", Markup);
         await window.ExamineAsync("dead-letters");
+        await page.ClickAsync("#letter h2 a");
+        await page.ClickAsync("#grain [aria-label='Dead letters'] a");
 
         _isRepaired = true;
         await row.GetByText("Retry", new() { Exact = true }).ClickAsync();

@@ -26,6 +26,7 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
         await window.ShowsAsync("#grain h1", Hostile);
         await window.ShowsAsync("#state", "<img src=x");
         await window.ShowsAsync("#grain", $"Cannot deliver to {Hostile}");
+        await window.ShowsAsync("[aria-label='Pending sends']", $"invoice/{Hostile}");
         await page.ClickAsync("#collections summary");
         await window.ShowsAsync("#collections", "Scan 25 for <img");
         await window.ExamineAsync("grain");
@@ -111,6 +112,17 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
     }
 
     [BrowserFact]
+    public async Task A_rollout_is_shown_with_the_work_that_no_node_can_handle()
+    {
+        await using var window = await cluster.OpenAsync(browser, "deployment");
+        foreach (var text in (string[])["post", "Rolling out", "1 of 2 nodes"]) await window.ShowsAsync("#applications", text);
+        await window.ShowsAsync("#deployed-nodes", "n2post2.0");
+        await window.ShowsAsync("#deployed-kinds", "parcel");
+        await window.ShowsAsync("#unserved", "invoice");
+        await window.ExamineAsync("deployment");
+    }
+
+    [BrowserFact]
     public async Task A_token_for_one_kind_sees_no_other_kind_and_cannot_repair()
     {
         await cluster.Client.Grains.CallAsync<CounterValue>("counter", "visits", new CounterAdd { Amount = 4711 });
@@ -124,6 +136,9 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
         await window.ShowsAsync("#state", "4711");
         Assert.Equal(["Refresh"], await page.Locator("#grain button").AllTextContentsAsync());
         Assert.Equal(["counter"], await page.Locator("#search option").AllTextContentsAsync());
+        await page.ClickAsync("nav a[data-view=deployment]");
+        await window.ShowsAsync("#deployed-nodes", "n1");
+        Assert.DoesNotMatch("parcel|invoice", await page.TextContentAsync("#deployment"));
         foreach (var view in (string[])["grains", "search", "grain"])
         {
             await page.EvaluateAsync("view => { location.hash = `#/${view}?kind=parcel&identity=p-10`; }", view);

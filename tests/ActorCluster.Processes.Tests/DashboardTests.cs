@@ -124,8 +124,9 @@ public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser
 
         async Task FindAsync(string view, string form, string choice, string text)
         {
-            await page.EvaluateAsync("view => { location.hash = '#/' + view; }", view);
+            await page.EvaluateAsync("view => { location.hash = '#/' + view; }", $"{view}?kind={choice}");
             await window.ShowsAsync($"#{view} select", choice);
+            if (view == "search") Assert.Equal(choice, await page.InputValueAsync("#search select"));
             if (view == "tables") await window.ShowsAsync(form, "artist");
             await window.SubmitAsync(form, text);
         }

@@ -3,7 +3,7 @@ using ActorCluster.Protocol.Access;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 
-/// <summary>Two nodes in this process that require tokens and hold some parcels.</summary>
+/// <summary>Two nodes in this process that run different versions, require tokens and hold some parcels.</summary>
 public sealed class ParcelCluster : IAsyncLifetime
 {
     public const string Hostile = "<img src=x onerror=alert(1)>/?#&%2F\"";
@@ -23,6 +23,7 @@ public sealed class ParcelCluster : IAsyncLifetime
             more: node =>
             {
                 (node.Name, node.Listen, node.Seeds, node.Expect, node.Partitions) = ($"n{i + 1}", address, seeds, seeds.Length, 4);
+                (node.Application, node.ApplicationVersion) = ("post", $"{i + 1}.0");
                 (node.RequestTimeout, node.DeadLetterAfter) = (TimeSpan.FromSeconds(30), TimeSpan.FromHours(1));
             },
             kinds: kinds => kinds.Add<ParcelGrain>("parcel"))));

@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 
@@ -46,6 +47,7 @@ public sealed class ParcelGrain : Grain<ParcelState>, IParcel
 
     public Task DeliverLater()
     {
+        Send("invoice", Identity, new Empty()); // No node has this kind.
         RemindAt("deliver", Now, grains => grains.Parcel(Identity).Deliver());
         return Task.CompletedTask;
     }
