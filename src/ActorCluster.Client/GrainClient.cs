@@ -15,6 +15,7 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
 
     internal GrainClient(PartitionCaller caller, OutgoingFilters? filters) : this(new GrainCaller(caller, filters, Profile), "")
     {
+        _caller.ReferenceCaller = this;
     }
 
     GrainClient(GrainCaller caller, string idempotencyKey) => (_caller, _idempotencyKey) = (caller, idempotencyKey);

@@ -15,6 +15,9 @@ namespace ActorCluster.Calls;
 /// <param name="profile">What differs between a client and a node.</param>
 sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, GrainCallerProfile profile)
 {
+    /// <summary>The caller of the grain references in replies. It has no idempotency key.</summary>
+    public IGrainCaller? ReferenceCaller { get; set; }
+
     /// <summary>The clock that times the calls.</summary>
     public TimeProvider Time => partitions.Time;
 
@@ -63,7 +66,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         var role = message is TopicWait ? profile.TopicReaderToken : TokenRole.Cancellation;
         var reply = await SendAsync(target, method.Name, method.Message.Write(message), add, role, ct).ConfigureAwait(false);
         ThrowIfFailed(reply);
-        return method.IsReply(reply.MessageType) ? method.Reply.Read(reply.Message) : throw WrongReply(target, method.Name, reply, method.Reply.Name);
+        return method.IsReply(reply.MessageType)
+            ? ReferenceCodec.ReadReply(method.Reply, reply.Message, ReferenceCaller)
+            : throw WrongReply(target, method.Name, reply, method.Reply.Name);
     }
 
     async ValueTask<GrainReply> SendAsync(

@@ -28,6 +28,8 @@ sealed class ContractComparer(Entry recorded, Entry current)
 
         if (old.Tag("kind") is var kind && kind != now.Tag("kind"))
             Report(now, $"The kind of {old.Name} changed from '{kind}' to '{now.Tag("kind")}'", $"Keep the state with [Grain(\"{kind}\")]");
+        if (old.Tag("key") != now.Tag("key"))
+            Report(now, $"The key type of {old.Name} changed, and with it the identities", $"Derive it from {old.Tag("key") ?? "IGrain"}");
         if (old.Tag("naming") != now.Tag("naming"))
             Report(now, $"The JSON naming policy of {old.Name} changed", "Keep the policy, and use the new one in a new interface");
         CompareAliases(old, now, old.Name);

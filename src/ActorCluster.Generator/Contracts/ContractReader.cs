@@ -8,6 +8,8 @@ namespace ActorCluster.Generator.Contracts;
 /// <summary>Reads the contract of a project from its source code.</summary>
 sealed class ContractReader(Compilation compilation, CancellationToken ct)
 {
+    static readonly string[] KeyMarkers = ["IGrainWithGuidKey", "IGrainWithIntegerKey", "IGrainWithGuidCompoundKey", "IGrainWithIntegerCompoundKey"];
+
     readonly TypeCatalog _types = new(compilation, ct);
     readonly GrainUsage _usage = new(compilation, ct);
 
@@ -29,6 +31,7 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
         var style = JsonStyle.Of(type);
         return new Entry("interface", WireNames.QualifiedOf(type), symbol: type)
             .With("kind", WireNames.KindOf(type)).With("alias", WireNames.Values(type, "WireAlias")).With("naming", style.Naming)
+            .With("key", type.AllInterfaces.Select(marker => marker.Name).Intersect(KeyMarkers))
             .With(InterfaceReader.MembersOf(type).OfType<IMethodSymbol>().Select(method => ReadMethod(method, style)));
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Interfaces;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -50,6 +51,7 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
     string DescribeNamed(INamedTypeSymbol type, JsonStyle style)
     {
         if (SyntaxFacts.GetKeywordKind(FullName(type)) != SyntaxKind.None) return FullName(type);
+        if (InterfaceReader.IsGrainInterface(type)) return $"grain<{WireNames.KindOf(type)}>";
         if (type.TypeKind == TypeKind.Error || SymbolRules.IsScalar(type)) return type.Name;
         if (!SymbolRules.IsFramework(type) && !SymbolRules.IsCustomCollection(type)) return DescribeObject(type, style);
         if (IsExpanded(type) && !SymbolRules.IsFramework(type)) return type.Name;

@@ -27,9 +27,20 @@ sealed record GrainInterface(
 /// <param name="Parameters">The parameters, excluding the cancellation token.</param>
 /// <param name="Token">The name of the trailing cancellation token parameter, or empty if there is none.</param>
 /// <param name="TokenIsOptional">Whether the cancellation token parameter is optional.</param>
+/// <param name="DeclaredBy">The interface that declares the method, as C# source.</param>
 sealed record InterfaceMethod(
     string Name, string WireName, string Returns, string Reply, bool IsValueTask, bool IsReadOnly,
-    Items<InterfaceParameter> Parameters, string Token, bool TokenIsOptional);
+    Items<InterfaceParameter> Parameters, string Token, bool TokenIsOptional, string DeclaredBy)
+{
+    /// <summary>Whether another method of the interface has the same name.</summary>
+    public bool IsOverload { get; init; }
+
+    /// <summary>The name by which the runtime finds the method's declaration.</summary>
+    public string LookupName => IsOverload ? $"{Name}:{WireName}" : Name;
+
+    /// <summary>The unique prefix of the members that are generated for the method.</summary>
+    public string Prefix => LookupName.Replace(':', '_');
+}
 
 /// <summary>Describes a parameter of a grain interface method.</summary>
 /// <param name="Type">The type, as C# source.</param>

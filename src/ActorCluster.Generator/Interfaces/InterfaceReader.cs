@@ -24,16 +24,19 @@ static class InterfaceReader
         var methods = new List<IMethodSymbol>();
         var fullName = type.ToDisplayString(
             SymbolDisplayFormat.FullyQualifiedFormat.WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Omitted));
-        if (type.IsGenericType || type.ContainingType is not null)
-            problems.Add(ProblemAt(type, "a grain interface cannot be generic or nested in another type"));
+        if (type.ContainingType is not null) problems.Add(ProblemAt(type, "a grain interface cannot be nested; move it to a namespace"));
+        else if (type.IsGenericType)
+            problems.Add(ProblemAt(type, "a grain interface cannot be generic; remove its grain base interface, and derive one interface for each "
+                + "type argument, as in 'interface IIntStore : IStore<int>, IGrain'"));
         foreach (var member in MembersOf(type))
         {
             // This is an accessor. Its property or event is reported separately.
             if (member is IMethodSymbol { AssociatedSymbol: not null }) continue;
-            if (member is not IMethodSymbol method) problems.Add(ProblemAt(member, "a grain interface can declare only methods"));
+            if (member is not IMethodSymbol method)
+                problems.Add(ProblemAt(member, "a grain interface can declare only methods; use one that returns a task"));
             else if (ValidateMethod(method) is { } wrong) problems.Add(ProblemAt(method, wrong));
-            else if (methods.Exists(m => m.Name == method.Name))
-                problems.Add(ProblemAt(method, "another method has the same name, and overloads are not supported"));
+            else if (methods.Exists(m => Overloads.HaveSameSignature(m, method)))
+                problems.Add(ProblemAt(method, "another method has the same name and parameters; declare it once, in a base interface"));
             else methods.Add(method);
         }
 
@@ -42,11 +45,11 @@ static class InterfaceReader
         return new(
             scope, WireNames.WithoutPrefix(type.Name), fullName, WireNames.QualifiedOf(type), WireNames.KindOf(type),
             type.DeclaredAccessibility == Accessibility.Public, Has(type, "ActorCluster.GrainJsonAttribute"),
-            methods.Select(Read).ToItems(), problems.ToItems());
+            methods.Select(m => Read(m) with { IsOverload = methods.Count(other => other.Name == m.Name) > 1 }).ToItems(), problems.ToItems());
     }
 
-    public static bool IsGrainInterface(ITypeSymbol type) =>
-        type.TypeKind == TypeKind.Interface && type.AllInterfaces.Any(i => Is(i, "ActorCluster.IGrain"));
+    public static bool IsGrainInterface(ITypeSymbol type) => type.TypeKind == TypeKind.Interface
+        && type.ContainingAssembly.Name != "ActorCluster.Abstractions" && type.AllInterfaces.Any(i => Is(i, "ActorCluster.IGrain"));
 
     /// <summary>Returns the instance members that an interface inherits or declares.</summary>
     public static IEnumerable<ISymbol> MembersOf(INamedTypeSymbol type) =>
@@ -56,8 +59,9 @@ static class InterfaceReader
 
     static string? ValidateMethod(IMethodSymbol method)
     {
-        if (method.IsGenericMethod) return "generic methods are not supported, because the caller and the host must both know the message types";
-        if (method.Parameters.Any(p => p.RefKind != RefKind.None)) return "ref, in and out parameters are not supported";
+        if (method.IsGenericMethod) return "generic methods are not supported; declare an overload for each type, or use a base class";
+        if (method.Parameters.Any(p => p.RefKind != RefKind.None)) return "ref, in and out parameters are not supported; return a record or a tuple";
+        if (method.ReturnType.Name == "IAsyncEnumerable") return "streams are not supported; return one page per call, or publish to a topic";
         if (!IsTask(method.ReturnType)) return "it must return Task, Task<T>, ValueTask or ValueTask<T>";
         return method.Parameters.Take(method.Parameters.Length - 1).Any(p => IsToken(p.Type))
             ? "the cancellation token must be the last parameter"
@@ -77,7 +81,8 @@ static class InterfaceReader
             Has(method, "ActorCluster.ReadOnlyAttribute"),
             method.Parameters.Where(p => !SymbolEqualityComparer.Default.Equals(p, token)).Select(p => Read(method, p)).ToItems(),
             token is null ? "" : Escaped(token.Name),
-            token is { IsOptional: true });
+            token is { IsOptional: true },
+            method.ContainingType.ToDisplayString(Full));
     }
 
     static InterfaceParameter Read(IMethodSymbol method, IParameterSymbol parameter)

@@ -18,15 +18,13 @@ static class InterfaceWriter
                 + $"typeof(global::{(contract.Namespace.Length == 0 ? "" : contract.Namespace + ".")}{reference}), \"{contract.Kind}\")]");
         if (contract.Namespace.Length > 0) code.Open($"namespace {contract.Namespace}");
         code.Line("/// <summary>A reference to one grain, which calls it on whichever node hosts it.</summary>");
-        code.Open($"{access} sealed class {reference} : {contract.Type}, {Runtime}IGrainReference<{contract.Type}>");
-        // Use fields, because a method's parameters can have any name.
-        code.Line($"readonly {Runtime}IGrainCaller _caller;").Line("readonly string _identity;").Line("readonly string _kind;").Line();
-        code.Line($"public {reference}({Runtime}IGrainCaller caller, string identity, string kind = \"{contract.Kind}\") => (_caller, _identity, "
-            + $"_kind) = (caller, identity, kind);").Line();
+        code.Open($"{access} sealed class {reference} : {Runtime}GrainReferenceBase, {contract.Type}, {Runtime}IGrainReference<{contract.Type}>");
+        code.Line($"public {reference}({Runtime}IGrainCaller caller, string identity, string kind = \"{contract.Kind}\") "
+            + ": base(caller, identity, kind) { }").Line();
         foreach (var method in contract.Methods) WriteMethod(code, contract, method);
         code.Open($"static void {Runtime}IGrainReference<{contract.Type}>.AddMethods({Runtime}IGrainMethods<{contract.Type}> methods)");
         foreach (var method in contract.Methods)
-            code.Line($"methods.Add({Field(method)}, \"{method.Name}\", static async (grain, message, ct) => {Call(method)});");
+            code.Line($"methods.Add({Field(method)}, \"{method.LookupName}\", static async (grain, message, ct) => {Call(method)});");
         code.Close().Close().Line();
 
         code.Line($"/// <summary>Creates references to grains that implement <see cref=\"{contract.Type}\"/>.</summary>");
@@ -47,7 +45,7 @@ static class InterfaceWriter
             code.Line($"internal sealed record {message}({string.Join(", ", method.Parameters.Select(p => $"{p.Type} {p.WireName}"))});").Line();
         code.Line($"static readonly {Runtime}GrainMethod<{message}, {reply}> {Field(method)} = new(");
         code.Line($"    \"/{contract.WireName}/{method.WireName}\",");
-        code.Line($"    {Runtime}GrainArguments.Format<{message}>(typeof({contract.Type}), \"{method.Name}\"),");
+        code.Line($"    {Runtime}GrainArguments.Format<{message}>(typeof({contract.Type}), \"{method.LookupName}\"),");
         code.Line($"    {Format(contract, reply)}, {(method.IsReadOnly ? "true" : "false")});").Line();
 
         var parameters = method.Parameters.Select(p => p.Declaration);
@@ -63,6 +61,7 @@ static class InterfaceWriter
         var call =
             $"this._caller.CallAsync({Field(method)}, this._kind, this._identity, {given}{(method.Token.Length > 0 ? ", " + method.Token : "")})";
         code.Line("/// <inheritdoc/>");
+        if (method.IsOverload) code.Line($"[{Runtime}WireName(\"{method.WireName}\")]");
         code.Line($"public {method.Returns} {method.Name}({string.Join(", ", parameters)}) => {(method.IsValueTask ? $"new({call})" : call)};")
             .Line();
     }
@@ -72,11 +71,11 @@ static class InterfaceWriter
     {
         0 => Empty,
         1 => method.Parameters[0].Type,
-        _ => method.Name + "_Message",
+        _ => method.Prefix + "_Message",
     };
 
     /// <summary>Returns the name of a method's descriptor field, which is unlikely to collide with a method name.</summary>
-    static string Field(InterfaceMethod method) => method.Name + "_Method";
+    static string Field(InterfaceMethod method) => method.Prefix + "_Method";
 
     static string Format(GrainInterface contract, string type) => type == Empty
         ? $"{Runtime}GrainFormat.Protobuf<{Empty}>()"
@@ -86,7 +85,9 @@ static class InterfaceWriter
     {
         var arguments = method.Parameters.Count == 1 ? ["message"] : method.Parameters.Select(p => $"message.{p.WireName}");
         if (method.Token.Length > 0) arguments = arguments.Append("ct");
-        var call = $"await grain.{method.Name}({string.Join(", ", arguments)})";
+        // Overload resolution prefers the methods of a derived interface, even to an exact match in its base.
+        var grain = method.IsOverload ? $"(({method.DeclaredBy})grain)" : "grain";
+        var call = $"await {grain}.{method.Name}({string.Join(", ", arguments)})";
         return method.Reply.Length > 0 ? call : $"{{ {call}; return new {Empty}(); }}";
     }
 }

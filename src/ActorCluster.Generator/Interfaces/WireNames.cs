@@ -7,7 +7,7 @@ namespace ActorCluster.Generator.Interfaces;
 static class WireNames
 {
     /// <summary>Returns the name that callers send.</summary>
-    public static string Of(ISymbol symbol) => PinnedOn(symbol) ?? symbol.Name;
+    public static string Of(ISymbol symbol) => PinnedOn(symbol) ?? (symbol is IMethodSymbol method ? Overloads.NameOf(method) : symbol.Name);
 
     public static string? PinnedOn(ISymbol symbol) => Values(symbol, "WireName").FirstOrDefault();
 

@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Interfaces;
 using Microsoft.CodeAnalysis;
 
 namespace ActorCluster.Generator.RoundTrip;
@@ -45,8 +46,9 @@ static class SymbolRules
     /// <summary>Returns why values of a type cannot be serialized, with the fix, or null.</summary>
     public static string? WhyUnsupported(ITypeSymbol type)
     {
+        if (InterfaceReader.IsGrainInterface(type)) return null;
         if (IsAssignableTo(type, "ActorCluster.IGrain") || IsAssignableTo(type, "ActorCluster.IGrainCaller"))
-            return "a grain reference is bound to its process. Use the grain's identity instead.";
+            return "it is bound to its process. To refer to a grain, declare it as one of the grain's own interfaces.";
         var name = NameOf(type);
         var isRuntimeObject = type.TypeKind is TypeKind.Pointer or TypeKind.FunctionPointer or TypeKind.Delegate || type.IsRefLikeType
             || Array.Exists(NeverData, other => IsAssignableTo(type, other)) || name.StartsWith("System.Threading.", StringComparison.Ordinal)

@@ -29,6 +29,8 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
     /// <summary>The node's clock.</summary>
     internal TimeProvider Time => _caller.Time;
 
+    static GrainClient() => TurnCaller.Current = () => Turn.Current?.Work.Grain.Client;
+
     /// <summary>Creates a client without outgoing filters. Applications get their client from the node instead.</summary>
     /// <param name="caller">The partition caller that executes the calls.</param>
     public GrainClient(PartitionCaller caller) : this(caller, null)
@@ -37,9 +39,13 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
 
     internal GrainClient(PartitionCaller caller, OutgoingFilters? filters) : this(new GrainCaller(caller, filters, Profile), "")
     {
+        _caller.ReferenceCaller = this;
     }
 
     GrainClient(GrainCaller caller, string idempotencyKey) => (_caller, _idempotencyKey) = (caller, idempotencyKey);
+
+    /// <summary>Sets the caller that the references in replies use outside a turn.</summary>
+    internal void BindReferencesTo(IGrainCaller caller) => _caller.ReferenceCaller = new TurnCaller(caller);
 
     /// <summary>Executes the calls of stateless workers on this node from now on.</summary>
     internal void UseWorkers(GrainService service) => _caller.Workers = new StatelessWorkers(service.HasWorkers, service.CallWorkerAsync);

@@ -8,7 +8,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Grains;
 
 /// <summary>The non-generic base class of <see cref="ReplicatedGrain{TState}"/>, through which the runtime runs a grain.</summary>
-public abstract partial class ReplicatedGrain
+public abstract partial class ReplicatedGrain : IAddressable
 {
     static readonly ConcurrentDictionary<System.Type, GrainMethods> MethodsOfClasses = new();
 

@@ -80,6 +80,7 @@ public sealed class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
         var runtime = new GrainOptions { DeploymentPatience = TimeSpan.FromMinutes(1) };
         runtime = runtime with { VerifiesEveryRead = true };
         _node = new GrainNode(Self, _kinds, runtime, members, _loop.Time, new Xoshiro256(1), _loop.Soon, _loop.Waits, Carry, deliveries);
+        _node.Grains.BindReferencesTo(this);
         _node.Add(_partition, _group, _machine);
         _loop.Run(() => _node.Heard(_partition.Group, leads: true, _group.Term));
     }
@@ -221,7 +222,8 @@ public sealed class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
     public void Deliver()
     {
         var pending = Part.Outbox.Messages.ToList();
-        if (pending.Find(m => !_kinds.Contains(m.Message.Kind) && !_fakes.Has(m.Message.Kind, m.Message.MessageType)) is { } lost)
+        if (pending.Find(m => !IsHosted(m.Message.Kind, m.Message.MessageType)
+            && !_fakes.Has(m.Message.Kind, m.Message.MessageType)) is { } lost)
             throw new InvalidOperationException(
                 $"no receiver for {lost.Message.MessageType} to {lost.Message.Kind}/{lost.Message.Identity}: register one with Fake, "
                     + $"or add its class with Add");
@@ -272,6 +274,8 @@ public sealed class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
 
     Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
         Task.FromResult(Run(() => ((IGrainQueryProvider)_node.Grains).QueryAsync(query, after, ct)));
+
+    bool IsHosted(string kind, string method) => _kinds.Contains(_kinds.HostedKind(kind, new GrainCall { MessageType = method }));
 
     ValueTask<LinkAnswer> Carry(string to, LinkMessage question, TimeSpan timeout, CancellationToken ct)
     {

@@ -15,7 +15,7 @@ public class DiagnosticTests
         ("Task<int>", "Task.FromResult(1)"), ("Exception", "new Exception(\"a\")"), ("nint", "1"),
         ("System.Text.Encoding", "System.Text.Encoding.UTF8"),
         ("ILookup<int, int>", "new[] { 1 }.ToLookup(x => x)"), ("IOrderedEnumerable<int>", "new[] { 1 }.Order()"),
-        ("System.Net.Mail.MailAddress", "new(\"a@b.c\")"), ("(int, Action)", "(1, () => { })"), ("IOther", "new Other()"),
+        ("System.Net.Mail.MailAddress", "new(\"a@b.c\")"), ("(int, Action)", "(1, () => { })"), ("IGrain", "new Other()"),
         ("Uri", "new(\"http://a/b\")"), ("Version", "new(1, 2)"), ("TimeZoneInfo", "TimeZoneInfo.Utc"),
         ("System.Collections.BitArray", "new(3, true)"),
         ("System.Text.Json.Nodes.JsonNode", "System.Text.Json.Nodes.JsonNode.Parse(\"[1]\")"), ("Tuple<int, string>", "new(1, \"a\")"),
@@ -94,7 +94,7 @@ public class DiagnosticTests
     public void Parameters_results_and_table_items_are_checked() => Assert.Equal(
         ["ACTOR010 IFiles.Open()", "ACTOR010 IFiles.Watch(other)", "ACTOR011 Row.Done"],
         Diagnose("""
-            public interface IFiles : IGrain { Task<System.IO.Stream> Open(CancellationToken ct); Task Watch(IFiles other); }
+            public interface IFiles : IGrain { Task<System.IO.Stream> Open(CancellationToken ct); Task Watch(IGrain other, IFiles typed); }
             public record Row(Action Done);
             class Uses { object Rows(ActorCluster.Tables.Typed.TableClient tables) => tables.Of<Row>("rows"); }
             """).Select(diagnostic => $"{diagnostic.Id} {diagnostic.GetMessage().Split('\'')[1]}").Order(StringComparer.Ordinal));

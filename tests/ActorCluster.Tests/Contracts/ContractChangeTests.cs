@@ -38,6 +38,8 @@ public class ContractChangeTests
     [Theory]
     [InlineData("interface ICart", "interface IBasket", "[WireName(\"Shop.ICart\")]")]
     [InlineData("public interface", "[Grain(\"basket\")] public interface", "[Grain(\"cart\")]")]
+    [InlineData(": IGrain", ": IGrainWithGuidKey", "Derive it from IGrain")]
+    [InlineData("Task Pay", "Task Pay(); Task Pay", "[WireName(\"Pay\")]")]
     [InlineData("Task Pay", "Task Charge", "[WireName(\"Pay\")]")]
     [InlineData("int count", "int quantity", "[WireName(\"count\")]")]
     [InlineData(", string? note", "", "[WireRemoved(\"note\")]")]

@@ -146,7 +146,7 @@ public sealed class GrainRegistrationTests : IDisposable
     {
         await using var app = await Of(s => s.AddGrain<ScrewLid>().AddGrain<SimpleJar>("pot")).StartAsync();
         Assert.Contains("SimpleJar (kind 'pot')", await FailureOfAsync(app.Grains.Jar("a").Fill(1)));
-        Assert.Contains("base interface", await FailureOfAsync(app.Grains.Lid("a").Turn()));
+        await app.Grains.Lid("a").Turn(); // A base interface reaches its only class.
         Assert.Contains("AddGrains(assembly)", await FailureOfAsync(app.Grains.JarAudit("a").Count()));
 
         static async Task<string> FailureOfAsync(Task call) => (await Assert.ThrowsAnyAsync<RequestFailedException>(() => call)).Message;

@@ -75,8 +75,9 @@ public sealed class HandWrittenCallTests(HandWrittenCallTests.Application applic
         var kinds = JsonElement.Parse(await http.GetStringAsync($"{application.Url}/v1/grains")).GetProperty("kinds");
         var methods = kinds.EnumerateArray().Single(k => k.GetProperty("kind").GetString() == "shelf").GetProperty("methods").EnumerateArray()
             .ToDictionary(m => m.GetProperty("name").GetString()!);
-        Assert.Equal(["Add", "IShelf.Name", "ISign.Name", "Pack", "Restock", "Ship", "Tag"], methods.Keys.Order(StringComparer.Ordinal));
+        Assert.Equal(["Add", "IShelf.Name", "ISign.Name", "Pack", "Restock", "Ship", "Swap", "Tag"], methods.Keys.Order(StringComparer.Ordinal));
         Assert.Equal("""["sku","count"]""", methods["Add"].GetProperty("takes").GetProperty("required").GetRawText());
+        Assert.Equal("string", methods["Swap"].GetProperty("returns").GetProperty("type").GetString());
     }
 
     [Fact]
@@ -108,6 +109,17 @@ public sealed class HandWrittenCallTests(HandWrittenCallTests.Application applic
             $"/{typeof(IShelf).FullName}/Name", GrainArguments.Format<int>(typeof(IShelf), nameof(IShelf.Refill)), GrainFormat.Json<string>());
         Assert.Equal("shelf", await client.Once("default").CallAsync(newer, "shelf", "one", 1));
         await Assert.ThrowsAsync<NotExecutedException>(() => client.Once("other").CallAsync(newer, "shelf", "one", 2));
+    }
+
+    [Fact]
+    public async Task A_reference_is_a_string_and_a_filter_sees_its_inherited_method_under_the_derived_interface()
+    {
+        var (_, reply) = await PostAsync("Swap", """{"others":["shelf/two"]}""");
+        Assert.Equal("shelf/two", reply.GetString());
+        await using var client = await ActorClusterClient.ConnectAsync([application.Address]);
+        var other = await client.GetGrain<ISwappable>("one").Swap([client.GetGrain<IShelf>("two")]);
+        Assert.Equal("sign", await other.AsReference<ISign>().Name());
+        Assert.DoesNotContain(application.Seen, call => call.Method.Contains(nameof(ISwappable), StringComparison.Ordinal));
     }
 
     async Task<(HttpStatusCode Status, JsonElement Body)> PostAsync(string method, string json, string? key = null)
@@ -170,7 +182,12 @@ public sealed class HandWrittenCallTests(HandWrittenCallTests.Application applic
     }
 }
 
-public interface IShelf : IGrain
+public interface ISwappable : IGrain
+{
+    Task<ISwappable> Swap(ISwappable[] others);
+}
+
+public interface IShelf : ISwappable
 {
     Task<string> Add(string sku, [WireAlias("amount")] int count, bool wrap = true);
 
@@ -197,6 +214,10 @@ public sealed record Parcel(string Label, List<Coins> Coins);
 [Grain("shelf")]
 public sealed class ShelfGrain : Grain<WalletState>, IShelf, ISign
 {
+    public Task<ISwappable> Swap(ISwappable[] others) => others[0] is var first && first.GetPrimaryKeyString() == Identity
+        ? Task.FromResult<ISwappable>(this)
+        : first.Swap(others);
+
     public Task<string> Add(string sku, int count, bool wrap) => Task.FromResult($"{sku} {count} {wrap}");
 
     public Task<string> Refill(int count) => Task.FromResult($"{count}");

@@ -14,11 +14,11 @@ sealed class MethodContract
     readonly HashSet<string> _removed;
 
     /// <param name="contract">The grain interface.</param>
-    /// <param name="name">The C# name of a method that the interface declares or inherits.</param>
+    /// <param name="name">The C# name of a method that the interface declares or inherits, or <c>Name:WireName</c> for an overload.</param>
     public MethodContract(Type contract, string name)
     {
         Interface = contract;
-        Method = contract.GetInterfaces().Prepend(contract).SelectMany(type => type.GetMethods()).FirstOrDefault(m => m.Name == name && !m.IsStatic)
+        Method = FindMethod(contract, name)
             ?? throw new ArgumentException($"{contract} has no method '{name}'. Rebuild the project that declares the interface.", nameof(name));
         Options = GrainJsonAttribute.OptionsOf(contract);
         var declared = Method.GetParameters().Where(p => p.ParameterType != typeof(CancellationToken)).ToArray();
@@ -56,4 +56,14 @@ sealed class MethodContract
 
     /// <summary>Returns the method as error messages show it, such as <c>ICart.Add(sku, count)</c>.</summary>
     public override string ToString() => $"{Interface.Name}.{Method.Name}({string.Join(", ", Parameters.Select(p => p.Name))})";
+
+    static MethodInfo? FindMethod(Type contract, string name)
+    {
+        var interfaces = contract.GetInterfaces().Prepend(contract);
+        if (name.Split(':') is not [_, var wireName])
+            return interfaces.SelectMany(type => type.GetMethods()).FirstOrDefault(m => m.Name == name && !m.IsStatic);
+        // The generated reference marks each overload with its wire name.
+        return interfaces.Select(ReferenceFactory.Of(contract).Class.GetInterfaceMap).SelectMany(map => map.InterfaceMethods.Zip(map.TargetMethods))
+            .FirstOrDefault(pair => pair.Second?.GetCustomAttribute<WireNameAttribute>()?.Name == wireName).First;
+    }
 }

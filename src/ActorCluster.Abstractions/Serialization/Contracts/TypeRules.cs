@@ -24,7 +24,7 @@ static class TypeRules
     public static string? WhyUnsupported(Type type)
     {
         if (type.IsAssignableTo(typeof(IGrain)) || type.IsAssignableTo(typeof(IGrainCaller)))
-            return "a grain reference is bound to its process. Use the grain's identity instead.";
+            return "it is bound to its process. To refer to a grain, declare it as one of the grain's own interfaces.";
         var isRuntimeObject = type.IsPointer || type.IsFunctionPointer || type.IsByRef || type.IsByRefLike
             || Array.Exists(NeverData, type.IsAssignableTo)
             || IsThreading(type) || Is(type, typeof(Lazy<>)) || Is(type, typeof(IAsyncEnumerable<>));

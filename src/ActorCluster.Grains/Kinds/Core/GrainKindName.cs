@@ -24,7 +24,7 @@ static class GrainKindName
     /// <summary>Returns the generated descriptions of all grain interfaces of a class, including base interfaces.</summary>
     public static IEnumerable<GrainInterfaceAttribute> AllInterfacesOf(Type grain) =>
         from contract in grain.GetInterfaces()
-        where contract != typeof(IGrain) && contract.IsAssignableTo(typeof(IGrain))
+        where ReferenceFactory.IsGrainInterface(contract)
         from generated in contract.Assembly.GetCustomAttributes<GrainInterfaceAttribute>()
         where generated.Contract == contract
         select generated;
@@ -35,7 +35,7 @@ static class GrainKindName
     /// <exception cref="InvalidOperationException">No code was generated for one of the interfaces.</exception>
     public static IEnumerable<GrainInterfaceAttribute> InterfacesOf(Type grain)
     {
-        var contracts = grain.GetInterfaces().Where(i => i != typeof(IGrain) && i.IsAssignableTo(typeof(IGrain))).ToList();
+        var contracts = grain.GetInterfaces().Where(ReferenceFactory.IsGrainInterface).ToList();
         return
             from contract in contracts
             where !contracts.Exists(other => other != contract && other.IsAssignableTo(contract))

@@ -18,7 +18,7 @@ public sealed class GrainMethods
 
     readonly Type _class;
     readonly ConcurrentDictionary<string, GrainHandler> _resolved = new(StringComparer.Ordinal);
-    readonly List<(MethodKey Key, GrainHandler Handler)> _keys = [];
+    readonly List<(MethodKey Key, GrainHandler Handler)> _keys = [], _inherited = [];
     readonly Dictionary<string, GrainHandler> _handlers = new(StringComparer.Ordinal);
     readonly List<string> _missing = [];
 
@@ -71,16 +71,31 @@ public sealed class GrainMethods
     /// <summary>Adds the methods of all grain interfaces that the class implements.</summary>
     internal void AddInterfaces()
     {
-        foreach (var generated in GrainKindName.InterfacesOf(_class))
-        {
+        var derived = GrainKindName.InterfacesOf(_class).ToList();
+        foreach (var generated in derived) Add(generated, Register);
+        foreach (var generated in GrainKindName.AllInterfacesOf(_class).ExceptBy(derived.Select(i => i.Contract), i => i.Contract))
+            Add(generated, RegisterInherited);
+
+        void Add(GrainInterfaceAttribute generated, Action<GrainHandler> register) =>
             typeof(GrainMethods).GetMethod(nameof(AddInterface), BindingFlags.NonPublic | BindingFlags.Instance)!
                 .MakeGenericMethod(generated.Contract, generated.Reference)
-                .Invoke(this, BindingFlags.DoNotWrapExceptions, null, null, null);
-        }
+                .Invoke(this, BindingFlags.DoNotWrapExceptions, null, [register], null);
     }
 
-    void AddInterface<TInterface, TReference>() where TInterface : class where TReference : IGrainReference<TInterface> =>
-        TReference.AddMethods(new InterfaceMethods<TInterface>(_class, Register));
+    void AddInterface<TInterface, TReference>(Action<GrainHandler> register)
+        where TInterface : class where TReference : IGrainReference<TInterface> =>
+        TReference.AddMethods(new InterfaceMethods<TInterface>(_class, register));
+
+    /// <summary>
+    /// A call through a base interface has that interface's JSON options, but the key of the derived one, so it cannot evade a filter that
+    /// compares names.
+    /// </summary>
+    void RegisterInherited(GrainHandler inherited)
+    {
+        if (All.FirstOrDefault(h => h.Shape?.Arguments?.Method.Method == inherited.Shape!.Arguments!.Method.Method) is not { } own) return;
+        var handler = own with { Read = inherited.Read, Write = inherited.Write, RunAsync = inherited.RunAsync, Shape = inherited.Shape };
+        _inherited.AddRange(MethodKey.AllOf(inherited.Key, inherited.Shape).Select(key => (key, handler)));
+    }
 
     void Register(GrainHandler handler)
     {
@@ -91,8 +106,11 @@ public sealed class GrainMethods
 
     GrainHandler? Resolve(string name)
     {
+        if (MethodKey.Parse(name) is not { } called) return null;
+        var matches = _keys.FindAll(known => known.Key.Matches(called));
+        if (matches.Count == 0) matches = _inherited.FindAll(known => known.Key.Matches(called));
         // A name that matches two methods is not guessed.
-        if (MethodKey.Parse(name) is not { } called || _keys.FindAll(known => known.Key.Matches(called)) is not [var (own, handler)]) return null;
+        if (matches is not [var (own, handler)]) return null;
         var resolved = handler.Shape?.Arguments is null ? WithReplyInPackage(handler, own.Namespace, called.Namespace) : handler;
         if (name.Length <= MaxResolvedLength && _resolved.Count < MaxResolved) _resolved[name] = resolved;
         return resolved;

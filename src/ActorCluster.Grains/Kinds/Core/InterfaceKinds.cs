@@ -27,8 +27,9 @@ sealed class InterfaceKinds
             .ToLookup(found => found.contract.Kind, found => (found.c.Key, found.c.Value, found.contract.Contract), StringComparer.Ordinal);
         foreach (var (kind, type) in classes)
         {
-            var contracts = GrainKindName.InterfacesOf(type).ToList();
-            if (contracts.Count < 2) continue;
+            var contracts = GrainKindName.AllInterfacesOf(type).ToList();
+            // A class that is registered under another kind than that of its only interface is called by that kind.
+            if (GrainKindName.InterfacesOf(type).ToList() is [var only]) contracts.RemoveAll(c => c.Kind == only.Kind);
             foreach (var named in contracts.GroupBy(c => c.Kind, StringComparer.Ordinal).Where(named => IsOnlyServedBy(named.Key, kind)))
                 _aliases[named.Key] = new KindAlias(kind, [.. named.Select(c => c.Contract)]);
         }
@@ -43,7 +44,7 @@ sealed class InterfaceKinds
         var hosts = string.Join(" and ", all.Select(i => $"{i.Class} (kind '{i.Kind}')").Distinct(StringComparer.Ordinal));
         var isBase = !GrainKindName.InterfacesOf(first.Class).Any(i => i.Contract == first.Contract);
         return $"{first.Contract} is implemented by {hosts}. " + (isBase
-            ? "It is a base interface; call the grain through the derived interface."
+            ? "It is a base interface; call the grain through the derived interface, or pass its kind."
             : $"Address the grain by that kind, as in kind: \"{first.Kind}\".");
     }
 

@@ -16,7 +16,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
     {
         // The host does not use method.Message, because references that release 982f35f generated have a format that checks no names.
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
-        var target = TargetOf(name);
+        var target = TargetOf(codec.Method.Method);
         add(new GrainHandler(method.Name, Read, Write)
         {
             RunAsync = InterfaceCall.For(call),
@@ -37,8 +37,8 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             : new(Empty.Descriptor.FullName, ByteString.Empty);
     }
 
-    MethodInfo? TargetOf(string name) =>
-        Array.FindIndex(_map.InterfaceMethods, m => m.Name == name) is >= 0 and var index ? _map.TargetMethods[index] : null;
+    MethodInfo? TargetOf(MethodInfo declared) =>
+        Array.IndexOf(_map.InterfaceMethods, declared) is >= 0 and var index ? _map.TargetMethods[index] : null;
 }
 
 /// <summary>Holds the message or the reply of an interface method, which can be null.</summary>

@@ -15,6 +15,13 @@ namespace ActorCluster.Grains;
 /// <param name="types">The message types that an <c>Any</c> may contain.</param>
 sealed class JsonMethod(NamedMethod method, TypeRegistry types)
 {
+    static readonly JsonSchemaExporterOptions ReferencesAsStrings = new()
+    {
+        TransformSchemaNode = (context, schema) => ReferenceFactory.IsGrainInterface(context.TypeInfo.Type)
+            ? new JsonObject { ["type"] = "string", ["description"] = "kind/identity" }
+            : schema,
+    };
+
     readonly JsonParser _parser = new(JsonParser.Settings.Default.WithTypeRegistry(types));
     readonly JsonFormatter _formatter = new(JsonFormatter.Settings.Default.WithFormatDefaultValues(true).WithTypeRegistry(types));
 
@@ -92,7 +99,8 @@ sealed class JsonMethod(NamedMethod method, TypeRegistry types)
         return description;
     }
 
-    JsonNode SchemaOf(Type type) => DescriptorOf(type) is { } descriptor ? MessageSchema.Of(descriptor) : Options.GetJsonSchemaAsNode(type);
+    JsonNode SchemaOf(Type type) =>
+        DescriptorOf(type) is { } descriptor ? MessageSchema.Of(descriptor) : Options.GetJsonSchemaAsNode(type, ReferencesAsStrings);
 
     public static MessageDescriptor? DescriptorOf(Type type) =>
         type.IsAssignableTo(typeof(IMessage)) ? ((IMessage)Activator.CreateInstance(type)!).Descriptor : null;

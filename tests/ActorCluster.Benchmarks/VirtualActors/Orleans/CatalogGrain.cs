@@ -5,7 +5,7 @@ using Orleans.Runtime;
 namespace ActorCluster.Benchmarks.VirtualActors.Orleans;
 
 /// <summary>The Orleans version of <see cref="ICatalog"/>.</summary>
-public interface IOrleansCatalog : IGrainWithStringKey
+public interface IOrleansCatalog : global::Orleans.IGrainWithStringKey
 {
     Task Fill(int first, int count);
 

@@ -4,7 +4,7 @@ using Orleans.Runtime;
 namespace ActorCluster.Benchmarks.VirtualActors.Orleans;
 
 /// <summary>The same counter that our nodes have built in.</summary>
-public interface ICounter : IGrainWithStringKey
+public interface ICounter : global::Orleans.IGrainWithStringKey
 {
     Task<long> Add(long amount);
 

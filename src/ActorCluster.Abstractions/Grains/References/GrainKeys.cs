@@ -1,0 +1,54 @@
+using System.Globalization;
+
+namespace ActorCluster;
+
+/// <summary>Converts between keys and identities. A key has exactly one identity, so no other spelling is read as that key.</summary>
+public static class GrainKeys
+{
+    /// <summary>Returns the identity of the grain with a key and an optional key extension.</summary>
+    public static string ToIdentity(Guid key, string? keyExtension = null) => Join(key.ToString("N"), keyExtension);
+
+    /// <summary>Returns the identity of the grain with a key and an optional key extension.</summary>
+    public static string ToIdentity(long key, string? keyExtension = null) => Join(key.ToString(CultureInfo.InvariantCulture), keyExtension);
+
+    /// <summary>Returns the identity of a grain or a grain reference.</summary>
+    public static string GetPrimaryKeyString(this IGrain grain) => IAddressable.Of(grain).Identity;
+
+    /// <summary>Returns the <see cref="Guid"/> key of a grain or a grain reference.</summary>
+    /// <exception cref="FormatException">The identity is not such a key.</exception>
+    public static Guid GetPrimaryKey(this IGrain grain) => grain.GetPrimaryKey(out _);
+
+    /// <summary>Returns the <see cref="Guid"/> key of a grain or a grain reference, and its extension, which is null if it has none.</summary>
+    /// <exception cref="FormatException">The identity is not such a key.</exception>
+    public static Guid GetPrimaryKey(this IGrain grain, out string? keyExtension)
+    {
+        var identity = grain.GetPrimaryKeyString();
+        return Guid.TryParseExact(Split(identity, out keyExtension), "N", out var key) && ToIdentity(key, keyExtension) == identity
+            ? key
+            : throw new FormatException($"The identity '{identity}' is not a Guid key; expected 32 lowercase hexadecimal digits without hyphens.");
+    }
+
+    /// <summary>Returns the integer key of a grain or a grain reference.</summary>
+    /// <exception cref="FormatException">The identity is not such a key.</exception>
+    public static long GetPrimaryKeyLong(this IGrain grain) => grain.GetPrimaryKeyLong(out _);
+
+    /// <summary>Returns the integer key of a grain or a grain reference, and its extension, which is null if it has none.</summary>
+    /// <exception cref="FormatException">The identity is not such a key.</exception>
+    public static long GetPrimaryKeyLong(this IGrain grain, out string? keyExtension)
+    {
+        var identity = grain.GetPrimaryKeyString();
+        return long.TryParse(Split(identity, out keyExtension), CultureInfo.InvariantCulture, out var key)
+            && ToIdentity(key, keyExtension) == identity
+                ? key
+                : throw new FormatException($"The identity '{identity}' is not an integer key; expected a decimal number without leading zeros.");
+    }
+
+    static string Join(string key, string? extension) => string.IsNullOrEmpty(extension) ? key : $"{key}+{extension}";
+
+    static ReadOnlySpan<char> Split(string identity, out string? extension)
+    {
+        var plus = identity.IndexOf('+', StringComparison.Ordinal);
+        extension = plus < 0 ? null : identity[(plus + 1)..];
+        return plus < 0 ? identity : identity.AsSpan(0, plus);
+    }
+}
