@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Grains.Actors;
 using ActorCluster.Simulation.Grains;
 using Google.Protobuf;
 

@@ -114,7 +114,10 @@ public sealed class GrainKinds
         var grain = first();
         _ = grain.Methods; // Throws if the class lacks required methods.
         _ = Indexes.KindIndexes.Of(grain.GetType(), kind, stateVersion: 0); // Throws if an index is invalid.
-        _methods[kind] = [.. grain.Handlers.Where(h => h.Shape is not null).Select(h => new NamedMethod(h.Key, h.Shape!, h.IsReadOnly))];
+        _methods[kind] = [.. grain.Handlers.Where(h => h.Shape is not null).Select(h => new NamedMethod(h.Key, h.Shape!, h.IsReadOnly)
+        {
+            Keys = [.. MethodKey.AllOf(h.Key, h.Shape), .. grain.Methods.BasesOf(h.Shape!).Select(inherited => inherited.Key)],
+        })];
         _files.UnionWith(grain.Files);
         if (grain.Find(Undelivered.Descriptor.FullName) is null) _handleUndelivered.Remove(kind);
         else _handleUndelivered.Add(kind);
@@ -199,9 +202,10 @@ public sealed class GrainKinds
         _inferred.Contains(kind) ? GrainKindName.KindsOf(_classes[kind]).Where(other => !Contains(other)) : [];
 
     /// <summary>Returns the kinds whose calls of a method <see cref="HostedKind"/> redirects to a kind.</summary>
-    internal IEnumerable<string> OtherKindsOf(string kind, MethodShape method) => GrainKindName.InterfacesOf(_classes[kind])
+    internal IEnumerable<string> OtherKindsOf(string kind, MethodShape method) => GrainKindName.AllInterfacesOf(_classes[kind])
         .Select(contract => contract.Kind)
-        .Where(other => Interfaces.AliasOf(other) is { } alias && alias.Kind == kind && alias.Covers(method))
+        .Where(other => Interfaces.AliasOf(other) is { } alias && alias.Kind == kind
+            && _interfaceMethods[kind].BasesOf(method).Select(inherited => inherited.Shape).Prepend(method).Any(alias.Covers))
         .Distinct();
 
     /// <summary>Returns the handler of an interface method or a service method of a registered kind, or null.</summary>

@@ -18,7 +18,7 @@ public sealed class GrainMethods
 
     readonly Type _class;
     readonly ConcurrentDictionary<string, GrainHandler> _resolved = new(StringComparer.Ordinal);
-    readonly List<(MethodKey Key, GrainHandler Handler)> _keys = [], _inherited = [];
+    readonly List<(MethodKey Key, GrainHandler Handler)> _keys = [];
     readonly Dictionary<string, GrainHandler> _handlers = new(StringComparer.Ordinal);
     readonly List<string> _missing = [];
 
@@ -31,6 +31,12 @@ public sealed class GrainMethods
     /// always this version's key.
     /// </summary>
     internal GrainHandler? Find(string key) => _handlers.GetValueOrDefault(key) ?? _resolved.GetValueOrDefault(key) ?? Resolve(key);
+
+    /// <summary>Returns the keys and shapes that a method has in the base interfaces from which it is inherited.</summary>
+    internal IEnumerable<(MethodKey Key, MethodShape Shape)> BasesOf(MethodShape method) =>
+        from known in _keys
+        where known.Handler.Shape != method && _handlers[known.Handler.Key].Shape == method
+        select (known.Key, known.Handler.Shape!);
 
     /// <summary>Adds a method that a class implements by overriding either its synchronous or its asynchronous form.</summary>
     /// <typeparam name="TGrain">The generated class that declares both forms.</typeparam>
@@ -94,7 +100,8 @@ public sealed class GrainMethods
     {
         if (All.FirstOrDefault(h => h.Shape?.Arguments?.Method.Method == inherited.Shape!.Arguments!.Method.Method) is not { } own) return;
         var handler = own with { Read = inherited.Read, Write = inherited.Write, RunAsync = inherited.RunAsync, Shape = inherited.Shape };
-        _inherited.AddRange(MethodKey.AllOf(inherited.Key, inherited.Shape).Select(key => (key, handler)));
+        foreach (var key in MethodKey.AllOf(inherited.Key, inherited.Shape))
+            if (!_keys.Exists(known => known.Key.Matches(key) && known.Handler.Key == own.Key)) _keys.Add((key, handler));
     }
 
     void Register(GrainHandler handler)
@@ -106,11 +113,8 @@ public sealed class GrainMethods
 
     GrainHandler? Resolve(string name)
     {
-        if (MethodKey.Parse(name) is not { } called) return null;
-        var matches = _keys.FindAll(known => known.Key.Matches(called));
-        if (matches.Count == 0) matches = _inherited.FindAll(known => known.Key.Matches(called));
         // A name that matches two methods is not guessed.
-        if (matches is not [var (own, handler)]) return null;
+        if (MethodKey.Parse(name) is not { } called || _keys.FindAll(known => known.Key.Matches(called)) is not [var (own, handler)]) return null;
         var resolved = handler.Shape?.Arguments is null ? WithReplyInPackage(handler, own.Namespace, called.Namespace) : handler;
         if (name.Length <= MaxResolvedLength && _resolved.Count < MaxResolved) _resolved[name] = resolved;
         return resolved;

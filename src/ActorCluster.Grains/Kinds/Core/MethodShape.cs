@@ -24,8 +24,8 @@ sealed record NamedMethod(string Key, MethodShape Shape, bool IsReadOnly)
     /// <summary>The short, human-readable name of the method.</summary>
     public string Name { get; } = Key[(Key.LastIndexOfAny(['/', '.']) + 1)..];
 
-    /// <summary>The key and its aliases. Empty for the handler of a protobuf message.</summary>
-    public IReadOnlyList<MethodKey> Keys { get; } = MethodKey.AllOf(Key, Shape);
+    /// <summary>The key, its aliases, and its keys in base interfaces. Empty for the handler of a protobuf message.</summary>
+    public IReadOnlyList<MethodKey> Keys { get; init; } = MethodKey.AllOf(Key, Shape);
 
     /// <summary>The name with its interface or service, such as <c>ICart.Add</c>, which distinguishes methods of the same name.</summary>
     public string QualifiedName => Keys is [var own, ..] ? $"{own.Contract}.{own.Method}" : Key;
