@@ -68,7 +68,7 @@ public sealed class RoundTripTests(TransferNode node) : IClassFixture<TransferNo
     public async Task An_imported_reminder_fires()
     {
         await Client.ImportAsync(
-            "shelf", """{"identity":"due","reminders":[{"name":"r","due":"2001-01-01T00:00:00+02:00","method":"/IShelf/Add","arguments":3}]}""");
+            "shelf", """{"identity":"due","reminders":[{"name":"r","due":"2001-01-01 00:00:00+02","method":"/IShelf/Add","arguments":3}]}""");
         await UntilAsync(() => Client.Shelf("due").Total(), total => total == 3);
     }
 

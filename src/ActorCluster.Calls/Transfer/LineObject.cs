@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Google.Protobuf;
@@ -7,6 +8,13 @@ namespace ActorCluster.Calls.Transfer;
 /// <summary>Reads the properties of an object in an imported line. Every fault is a <see cref="FormatException"/> that names the property.</summary>
 readonly struct LineObject
 {
+    static readonly string[] TimeFormats =
+    [
+        .. from separator in (string[])["'T'", " "]
+           from offset in (string[])["'Z'", "zzz", "zz"]
+           select $"yyyy-MM-dd{separator}HH:mm:ss.FFFFFFF{offset}",
+    ];
+
     readonly JsonElement _json;
     readonly string _what;
 
@@ -52,8 +60,8 @@ readonly struct LineObject
 
     /// <summary>Returns milliseconds since 1970. A time without an offset is ambiguous, so it is rejected.</summary>
     public ulong RequiredTime(string name) =>
-        Find(name) is { ValueKind: JsonValueKind.String } json && json.TryGetDateTime(out var time) && time.Kind != DateTimeKind.Unspecified
-        && json.GetDateTimeOffset().ToUnixTimeMilliseconds() is > 0 and var milliseconds
+        DateTimeOffset.TryParseExact(Text(name), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        && time.ToUnixTimeMilliseconds() is > 0 and var milliseconds
             ? (ulong)milliseconds
             : throw Invalid(name, "a time after 1970 with an offset, such as 2030-01-31T08:00:00Z");
 
