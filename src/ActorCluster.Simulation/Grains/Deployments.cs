@@ -13,19 +13,29 @@ sealed class Deployments
     /// <summary>One instance of each deployed version, oldest first. Its grains are inspected and never run.</summary>
     readonly List<GrainKinds> _inspected = [];
 
+    /// <summary>The position in <see cref="_inspected"/> of each node's version.</summary>
+    readonly int[] _positions;
+
     readonly SortedDictionary<ulong, Advertisement> _advertised = [];
 
     public Deployments(Func<TimeProvider, TableClient, GrainKinds> first, int nodes, TimeProvider time)
     {
         (_time, _nodes) = (time, [.. Enumerable.Repeat(first, nodes)]);
+        _positions = new int[nodes];
         Set(0, first);
     }
 
     public Func<TimeProvider, TableClient, GrainKinds> this[int node] => _nodes[node];
 
+    /// <summary>Gets every version that was ever deployed.</summary>
+    public IEnumerable<GrainKinds> All => _inspected;
+
+    /// <summary>Gets the versions that the nodes have now.</summary>
+    public IEnumerable<GrainKinds> Current => _positions.Distinct().Select(position => _inspected[position]);
+
     public void Set(int node, Func<TimeProvider, TableClient, GrainKinds> version)
     {
-        _nodes[node] = version;
+        (_nodes[node], _positions[node]) = (version, _inspected.Count);
         _inspected.Add(version(
             _time, new TableClient(_ => throw new InvalidOperationException("this grain is only inspected, and does not run"), _time)));
     }

@@ -86,7 +86,7 @@ sealed class GrainNode : IDisposable
             _state, SimCaller.Make(_links, _state, deliveries, time, random), grains, kinds.HandlesUndelivered,
             options.ToDeliveryLimits(), options, _links.Deadlines, time));
         _leadershipSubscribers = [host, effects];
-        (Indexes, _indexBuilders) = (shared.Indexes, new IndexBuilders(shared));
+        _indexBuilders = new IndexBuilders(shared);
         new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
         new ChannelService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
         new QueryService(shared).Serve();
@@ -109,8 +109,8 @@ sealed class GrainNode : IDisposable
     /// <summary>Calls grains as an application on this node does.</summary>
     public GrainClient Grains { get; }
 
-    /// <summary>Opens the indexes of grains, as a query on this node does.</summary>
-    public IndexService Indexes { get; }
+    /// <summary>The node's warning about indexes that cannot be completed, or null.</summary>
+    public string? IndexWarning => _indexBuilders.Condition.Look(false);
 
     /// <summary>Calls tables as an application on this node does.</summary>
     public TableCaller Tables { get; }
@@ -151,6 +151,9 @@ sealed class GrainNode : IDisposable
 
     /// <summary>Returns whether a replica is in service.</summary>
     public bool Has(GroupId group) => _state.Replica(group) is not null;
+
+    /// <summary>Returns a replica that is in service, or null.</summary>
+    public PartitionReplica? Replica(GroupId group) => _state.Replica(group);
 
     /// <summary>Takes a replica out of service.</summary>
     public void Remove(GroupId group)

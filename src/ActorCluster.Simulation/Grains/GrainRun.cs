@@ -13,6 +13,7 @@ using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 using ActorCluster.Simulation.Groups;
+using ActorCluster.Simulation.Indexes;
 using ActorCluster.Tables.Typed;
 using ActorCluster.TableStore;
 
@@ -39,6 +40,7 @@ sealed class GrainRun : GroupSimulation
     readonly MembershipSnapshot[] _known;
     readonly GrainOracle _oracle;
     readonly GrainEventLog _story;
+    readonly IndexOracle _indexes;
     readonly Dictionary<int, GrainNode> _running = [];
     readonly Dictionary<int, (SimProgram Program, DeadLetterClient DeadLetters)> _clients = [];
     readonly List<(string What, Func<bool> Holds)> _always = [];
@@ -54,8 +56,13 @@ sealed class GrainRun : GroupSimulation
         Time = new SimTime(SimTime.Epoch, () => World.NowMicros, Later);
         Random = World.RandomFor("scenario");
         _versions = new Deployments(kinds, swarm.Nodes, Time);
+        _indexes = new IndexOracle(_versions, Coverage);
         _story = new GrainEventLog(World);
-        _oracle = new GrainOracle(Coverage, group => _coordinator!.PartitionOf(group).Root, _story.Committed);
+        _oracle = new GrainOracle(Coverage, group => _coordinator!.PartitionOf(group).Root, turn =>
+        {
+            _story.Committed(turn);
+            _indexes.Committed(turn);
+        });
         World.Trace.Listener = _story.Hear;
         var map = PartitionMapView.BuildFirst(swarm.Groups, swarm.Voters, [.. Nodes.Select(n => n.Uid)]);
         _coordinator = new SimCoordinator(this, map);
@@ -238,6 +245,7 @@ sealed class GrainRun : GroupSimulation
         (entry, result, state) =>
         {
             if (!_oracle.Applied(group, entry, result, state)) return;
+            _indexes.Applied(state);
             foreach (var (what, holds) in _always) ClusterOracle.Check(holds(), group, $"invariant violated after entry {entry.Index}: {what}");
         });
 
@@ -287,9 +295,25 @@ sealed class GrainRun : GroupSimulation
         Await(scenario);
         if (!Nemesis.HasHealed) Await(HealAsync());
         Await(HealAsync());
+        Await(CheckIndexesAsync());
         _oracle.Deliveries.Check(DeadLetters, StoredOf, _versions.LeavesNoTrace);
         CompareStates();
         CheckHistory();
+    }
+
+    /// <summary>Waits for the indexes to be built and dropped, and checks them on every replica.</summary>
+    async Task CheckIndexesAsync()
+    {
+        var until = World.NowMicros + HealMicros;
+        var states = Nodes.SelectMany(node => node.Replicas).Select(StateOf).Where(state => !state.Place.HasEnded);
+        while (states.Select(_indexes.WorkLeftIn).OfType<string>().FirstOrDefault() is { } left)
+        {
+            if (World.NowMicros >= until) throw new OracleViolationException($"{HealMicros / 1_000_000} s after all faults ended, {left}");
+            await Task.Delay(TimeSpan.FromMilliseconds(100), Time);
+            await HealAsync();
+        }
+
+        foreach (var state in states) _indexes.Check(state);
     }
 
     void Await(Task task)

@@ -18,7 +18,7 @@ public sealed record GrainSimulationReport(ulong TraceHash, TimeSpan VirtualTime
 /// <summary>
 /// Runs your grains on simulated clusters, on one thread and in virtual time, with faults that a seed determines. Each run checks that no older
 /// activation of a grain commits after a newer one, that each call, message and reminder takes effect once or is a dead letter, that the replicas
-/// agree, that <see cref="GrainCluster.History"/> is linearizable, and that the scenario's own assertions hold.
+/// agree, that indexes match the states, that <see cref="GrainCluster.History"/> is linearizable, and that the scenario's own assertions hold.
 /// <code>
 /// GrainSimulation.Check(new GrainKinds().Add&lt;TransferGrain&gt;("transfer"), async cluster =>
 /// {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Indexes;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Raft.Storage;
 using Microsoft.Extensions.DependencyInjection;
@@ -42,6 +43,8 @@ static class GrainHost
                     node.DataDirectory = parsed.GetValue(data)!;
                     node.Partitions = parsed.GetValue(partitions);
                 })
+                .AddGrain<RankedGrain>()
+                .AddGrain<IndexedRankedGrain>()
                 .AddGrain<TallyGrain>()
                 .AddGrain<CatalogGrain>()
                 .AddGrain<InventoryGrain>();

@@ -24,6 +24,8 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     /// <summary>Gets how many operations each client completes after each step.</summary>
     public int OperationsPerStep { get; init; } = 150;
 
+    public ActorClusterClient Client => _operator!;
+
     public AdminClient Admin => _operator!.Admin;
 
     public async Task StartAsync(string assembly)
@@ -57,6 +59,14 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
                 ? null
                 : $"{NameOf(node)} leads no partition");
         await Task.WhenAll(_clients.Where(client => !client.IsStopped).Select(client => client.WaitForOperationsAsync(OperationsPerStep)));
+    }
+
+    /// <summary>Kills a node without warning, starts it again, and waits until it serves requests.</summary>
+    public Task KillAndRestartAsync(int node, string assembly, params string[] moreSettings)
+    {
+        _nodes[node].Dispose();
+        output.WriteLine(_nodes[node].Log);
+        return (_nodes[node] = StartNode(node, assembly, moreSettings)).WaitUntilServingAsync("health");
     }
 
     /// <summary>Returns all dead letters with their arguments.</summary>

@@ -18,10 +18,10 @@ sealed record Checkout(string Root, string Configuration)
     }
 
     /// <summary>Compiles a version of the application against this checkout, and returns the folder that holds it without any library.</summary>
-    public async Task<string> CompileAsync(int version, string folder)
+    public async Task<string> CompileAsync(int version, string folder, string project = "Application")
     {
         await RunAsync(
-            "dotnet", "build", Path.Combine(Current.Root, "tests", "ActorCluster.Rollout.Tests", "Application"), "-c", "Release", "-nodeReuse:false",
+            "dotnet", "build", Path.Combine(Current.Root, "tests", "ActorCluster.Rollout.Tests", project), "-c", "Release", "-nodeReuse:false",
             $"-p:ApplicationVersion={version}", $"-p:PrebuiltRoot={Root}", $"-p:PrebuiltConfiguration={Configuration}",
             "--artifacts-path", Path.Combine(folder, "artifacts"), "-o", Path.Combine(folder, "program"));
         return Path.Combine(folder, "program");

@@ -12,7 +12,7 @@ static class IndexLimits
     /// <summary>The maximum size of a grain's encoded value in one index, in bytes.</summary>
     public const int ValueBytes = 1024;
 
-    /// <summary>The maximum number of grains in one step of a build or a drop. It bounds the size of the log entry and the time to apply it.</summary>
+    /// <summary>The maximum number of grains in one step of a build or a drop. It bounds the log entry and the time to apply it.</summary>
     public const int GrainsPerStep = 256;
 
     /// <summary>The size of the states, in bytes, at which a step takes no further grain.</summary>

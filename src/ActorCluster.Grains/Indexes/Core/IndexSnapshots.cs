@@ -28,7 +28,8 @@ sealed class IndexSnapshots(IRowLoad rows)
             var phase = same.Any(index => index.Phase == GrainIndexPhase.Dropping) ? GrainIndexPhase.Dropping
                 : same.Count(index => index.Phase == GrainIndexPhase.Ready) == 2 ? GrainIndexPhase.Ready
                 : GrainIndexPhase.Building;
-            merged.Set(IndexRows.DefinitionKey(same.Key), new StoredGrainIndex { Definition = same.First().Definition, Phase = phase }.ToByteString());
+            var united = new StoredGrainIndex { Definition = same.First().Definition, Phase = phase };
+            merged.Set(IndexRows.DefinitionKey(same.Key), united.ToByteString());
         }
     }
 

@@ -4,7 +4,7 @@ using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Indexes;
 
-/// <summary>A bounded run of consecutive grains that the build or the drop of an index handles at once.</summary>
+/// <summary>A bounded run of consecutive grains that the build or the drop of an index handles in one log entry.</summary>
 /// <param name="Missing">Those of the grains that lack a value.</param>
 /// <param name="Next">The identity at which the next step begins, or null if this is the last one.</param>
 sealed record IndexStep(ComputeIndexValues Missing, string? Next)

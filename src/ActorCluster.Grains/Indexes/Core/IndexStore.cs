@@ -94,7 +94,8 @@ sealed class IndexStore(IRowStore rows)
         var (kind, id) = (index.Definition.Kind, index.Definition.Id);
         Remove(index, identity, IndexValueList.Find(grain.IndexValues, id));
         Add(index, identity, value);
-        rows.Set(IndexRows.GrainKey(kind, identity), GrainRows.ValueOf(grain with { IndexValues = IndexValueList.With(grain.IndexValues, id, value) }));
+        var values = IndexValueList.With(grain.IndexValues, id, value);
+        rows.Set(IndexRows.GrainKey(kind, identity), GrainRows.ValueOf(grain with { IndexValues = values }));
     }
 
     void Add(StoredGrainIndex index, string identity, ReadOnlySpan<byte> value)

@@ -77,8 +77,8 @@ sealed class KindIndexes
         var listed = state.GetCustomAttributes<GrainIndexAttribute>().Concat(grain.GetCustomAttributes<GrainIndexAttribute>())
             .Select(attribute => new DeclaredIndex(state, attribute.Properties, attribute.Revision));
         DeclaredIndex[] all = [.. single.Concat(listed).OrderBy(index => index.Name, StringComparer.Ordinal)];
-        if (all.CountBy(index => index.Name).FirstOrDefault(name => name.Value > 1).Key is { } repeated)
-            throw new ArgumentException($"{grain.Name} declares the index '{repeated}' twice; remove one of the attributes.");
+        if (all.CountBy(index => index.Name).FirstOrDefault(name => name.Value > 1).Key is { } duplicate)
+            throw new ArgumentException($"{grain.Name} declares the index '{duplicate}' twice; remove one of the attributes.");
         return all.Length <= IndexLimits.IndexesPerKind
             ? all
             : throw new ArgumentException($"{grain.Name} declares {all.Length} indexes; at most {IndexLimits.IndexesPerKind} are allowed.");
