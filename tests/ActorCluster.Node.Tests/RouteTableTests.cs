@@ -17,7 +17,7 @@ public sealed class RouteTableTests(MappedApiTests.Application application)
         ["Anonymous"] = "GetApiDocs GetClusterHealth GetDashboard GetHealth GetLiveness GetOpenApiDocument GetReadiness GetSignInPlace "
             + "SignInElsewhere SignOut",
         ["Reader Cluster"] = "GetDashboardHistory GetDashboardStatistics "
-            + "GetDeadLetterSummary GetGroups GetMembers GetMetrics GetPartitions GetSession ListGrainKinds SignIn StreamDashboard",
+            + "GetDeadLetterSummary GetDeployment GetGroups GetMembers GetMetrics GetPartitions GetSession ListGrainKinds SignIn StreamDashboard",
         ["Reader Keys"] = "GetKey GetLease ListKeys",
         ["Writer Keys"] = "ChangeKey DeleteKey GrantLease KeepLeaseAlive PutKey RevokeLease",
         ["Reader Tables"] = "GetItems GetTable ListTables",

@@ -79,7 +79,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     }
 
     KindCalls CallsOf(string kind) =>
-        _calls.GetOrAdd(kind, static (kind, shared) => new KindCalls(kind, shared.Kinds.OptionsOf(kind).MaxCalls, shared), shared);
+        _calls.GetOrAdd(kind, static (kind, shared) => new KindCalls(kind, shared.Hosts.OptionsOf(kind).MaxCalls, shared), shared);
 
     /// <summary>Passes a call to its activation or to a worker. This is one method, because each one that suspends costs an allocation.</summary>
     async ValueTask<GrainReply> ExecuteAsync(
