@@ -16,7 +16,7 @@ sealed class BuildExchange
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long the advertisement of a node that is not in the member table is kept. It can arrive before the gossip about the node.</summary>
+    /// <summary>How long the advertisement of a node that is not in the member table is kept. It can precede the gossip.</summary>
     static readonly TimeSpan NonMemberRetention = TimeSpan.FromMinutes(1);
 
     readonly Lock _gate = new();
