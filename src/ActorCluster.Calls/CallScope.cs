@@ -21,6 +21,9 @@ sealed class CallScope(object owner)
 
     public object Owner => owner;
 
+    /// <summary>The transaction that the code belongs to, or null. It is set before the code starts.</summary>
+    public ITransactionScope? Transaction { get; set; }
+
     /// <summary>The hold on the requests of a turn that runs in a batch, or null. It is set before the handler starts.</summary>
     public RequestHold? Hold { get; set; }
 

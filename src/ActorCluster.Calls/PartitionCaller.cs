@@ -47,6 +47,12 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <summary>Whether the process's links are closed, so that no node can be called anymore.</summary>
     internal bool IsClosed => links.IsClosed;
 
+    /// <summary>The connections, which all callers of one client or node share.</summary>
+    internal NodeLinks Links => links;
+
+    /// <inheritdoc cref="CallOptions.RequestTimeout"/>
+    internal TimeSpan RequestTimeout => options.RequestTimeout;
+
     /// <inheritdoc cref="CallOptions.Reads"/>
     internal MemoryShare? Reads => options.Reads;
 

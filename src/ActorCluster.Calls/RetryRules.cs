@@ -26,6 +26,8 @@ static class RetryRules
         LinkMessage.ContentOneofCase.GrainQueryReply => answer.GrainQueryReply.Failure,
         LinkMessage.ContentOneofCase.RepairReply => answer.RepairReply.Failure,
         LinkMessage.ContentOneofCase.ChannelReply => answer.ChannelReply.Failure,
+        LinkMessage.ContentOneofCase.BlockReply => answer.BlockReply.Failure,
+        LinkMessage.ContentOneofCase.CommitReply => answer.CommitReply.Failure,
         LinkMessage.ContentOneofCase.TableReply => answer.TableReply.Failure,
         LinkMessage.ContentOneofCase.CutReply => answer.CutReply.Failure,
         LinkMessage.ContentOneofCase.TransferReply => answer.TransferReply.Failure,

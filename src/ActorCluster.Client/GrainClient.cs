@@ -32,6 +32,10 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
     Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
         _caller.QueryAsync(query, after, ct);
 
+    /// <inheritdoc/>
+    public Task<T> RunTransactionAsync<T>(Func<Task<T>> block, CancellationToken ct = default) =>
+        _caller.RunTransactionAsync(block, _idempotencyKey, ct);
+
     /// <summary>
     /// Calls a grain and waits for its reply, which the cluster sends only after a majority has written the change to disk. The call is retried with
     /// the same sequence number until it completes or its deadline passes, so it takes effect only once.

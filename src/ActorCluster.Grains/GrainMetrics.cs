@@ -34,6 +34,9 @@ static class GrainMetrics
     public static readonly Counter<long> Stuck = Meter.CreateCounter<long>(
         "actorcluster.grains.stuck", "{turn}", "Handlers that still ran after their deadline and grace period, and were abandoned, by `kind`");
 
+    static readonly Counter<long> Attempts = Meter.CreateCounter<long>(
+        "actorcluster.grains.transactions", "{attempt}", "Attempts of grain transactions, by `outcome`: committed, retried, failed or unknown");
+
     static readonly Histogram<double> ReminderDelay = Meter.CreateHistogram<double>(
         "actorcluster.grains.reminder.delay", "s", "Time from a reminder's due time to the end of its turn, by `kind`");
 
@@ -56,6 +59,8 @@ static class GrainMetrics
             "actorcluster.grains.deliveries.delayed", ObserveDelays, "{message}",
             "Messages and reminders that are being retried in the partitions that this node leads, by `reason`");
     }
+
+    public static void CountAttempt(string outcome) => Attempts.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
     public static void Watch(DeadLetterService node) => Nodes.Add(node, null);
 

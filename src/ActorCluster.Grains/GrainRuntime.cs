@@ -3,6 +3,7 @@ using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Queries;
 using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Transactions;
 using ActorCluster.Grains.Transfer;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
@@ -112,6 +113,9 @@ public sealed class GrainRuntime
     /// <summary>Gets this node's statistics. They are available after <see cref="Start"/>.</summary>
     internal StatisticsReporter Statistics { get; private set; } = null!;
 
+    /// <summary>Gets the keeper of the grains that transactions have locked. It is available after <see cref="Start"/>.</summary>
+    internal IGrainLockKeeper? LockKeeper { get; private set; }
+
     /// <summary>Gets the factory for the parts of a partition's state machine other than grains. It must be the same on every node.</summary>
     public Func<PartitionView, IReadOnlyList<IPartitionPart>> OtherParts { get; init; } = static _ => [];
 
@@ -156,6 +160,8 @@ public sealed class GrainRuntime
         _grainHost = GrainHost.Spawn(system, shared);
         _guests = RemoteActivationHost.Spawn(system, shared);
         var grains = _service = new GrainService(system, shared, Lookup);
+        shared.Transactions = new NodeTransactions(shared, grains, new PartitionCaller(links, State, CallSettings(), _time, NextRandomDouble));
+        LockKeeper = shared.Transactions.Keeper;
         if (_kinds.HasWorkers) Grains.UseWorkers(grains);
         // Use a separate caller, so that application requests and grain messages do not compete for the same in-flight limit.
         _effects = EffectsActor.Spawn(system, new EffectsActor.Services(

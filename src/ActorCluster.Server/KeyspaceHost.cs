@@ -120,7 +120,10 @@ sealed class KeyspaceHost(
             system,
             new TableMaintenanceActor.Services(State, clock, member.Links.Deadlines, options.RequestTimeout, setup.Time));
         _system = system;
-        _transactions = new TransactionKeeper(State, new TransactionEnds(Tables, _runtime.Caller), options, member.Links.Deadlines, setup.Time, Fail);
+        _transactions = new TransactionKeeper(State, new TransactionEnds(Tables, _runtime.Caller), options, member.Links.Deadlines, setup.Time, Fail)
+        {
+            Grains = _runtime.LockKeeper,
+        };
         _transactions.Start();
         _splits = new SplitPlanner(State, Map, options, member.Links.Deadlines, setup.Time);
         _splits.Start();

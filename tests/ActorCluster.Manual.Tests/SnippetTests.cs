@@ -28,6 +28,7 @@ public partial class SnippetTests
     [InlineData("queries")]
     [InlineData("serialization")]
     [InlineData("tables")]
+    [InlineData("transactions")]
     [InlineData("repair")]
     [InlineData("dead-letters")]
     [InlineData("collections")]

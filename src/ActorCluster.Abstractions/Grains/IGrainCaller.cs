@@ -26,4 +26,13 @@ public interface IGrainCaller
     /// The idempotency key, of at most 255 printable ASCII characters, or an empty string for none. Use a different key for each call.
     /// </param>
     IGrainCaller Once(string idempotencyKey) => throw new NotSupportedException($"{GetType().Name} does not support idempotency keys");
+
+    /// <summary>
+    /// Runs a block whose grain calls and table items are atomic and strictly serializable, and returns its result after the commit. After a
+    /// conflict, the block runs again. If it throws or any of its calls fails, nothing is committed. Within a transaction, it joins that one.
+    /// </summary>
+    /// <param name="block">The code of the transaction. It must await all its calls.</param>
+    /// <param name="ct">Cancels the transaction before the caller's own timeout.</param>
+    Task<T> RunTransactionAsync<T>(Func<Task<T>> block, CancellationToken ct = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not support transactions");
 }

@@ -25,8 +25,14 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     public StatelessWorkers? Workers { get; set; }
 
     /// <inheritdoc cref="IGrainQueryProvider.QueryAsync"/>
-    public Task<GrainQueryResult> QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
-        QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct);
+    public Task<GrainQueryResult> QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) => CallScope.Current?.Transaction is null
+        ? QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct)
+        : throw profile.FailureException(TransactionFailures.Invalid("grains cannot be queried inside a transaction; run the query before it"));
+
+    /// <summary>Runs a block as a transaction. A failure is thrown.</summary>
+    public Task<T> RunTransactionAsync<T>(Func<Task<T>> block, string idempotencyKey, CancellationToken ct) => idempotencyKey.Length == 0
+        ? TransactionBlock.RunAsync(partitions, profile, block, ct)
+        : Task.FromException<T>(profile.FailureException(TransactionFailures.IdempotencyKey()));
 
     /// <summary>Sends a protobuf message and returns the reply. A failure is thrown.</summary>
     public Task<TReply> CallAsync<TReply>(GrainTarget target, IMessage message, CancellationToken ct) where TReply : IMessage<TReply>, new() =>
@@ -89,17 +95,21 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         using var activity = GrainTracing.Call(target.Kind, target.Identity, method);
         add = GrainTracing.Inject(add);
         GrainReply? reply = null;
-        if (workers is not null)
+        var transaction = CallScope.Current?.Transaction;
+        if (transaction is not null)
         {
-            var call = new GrainCall { MessageType = method, Message = bytes, Caller = turn?.Grain, Chain = { turn?.Chain ?? [] } };
-            add?.Invoke(call);
+            reply = await CallWithinAsync(transaction, target, RequestOf(target, method, bytes, turn, add), ct).ConfigureAwait(false);
+        }
+        else if (workers is not null)
+        {
             using var timeout = needsTimeout || !ct.CanBeCanceled ? partitions.InTime(ct) : null;
-            reply = await workers.CallAsync(new CallGrain { Kind = target.Kind, Identity = target.Identity, Call = call }, timeout?.Token ?? ct)
-                .ConfigureAwait(false);
+            reply = await workers.CallAsync(RequestOf(target, method, bytes, turn, add), timeout?.Token ?? ct).ConfigureAwait(false);
         }
 
-        // If this node's workers lack the method, the partition's leader finds a node whose workers have it.
-        if (reply is null or { Failure: { AwaitsDeployment: true, Code: ErrorCode.InvalidArgument } })
+        // A worker's transaction starts at a partition's leader, whose log makes it commit once. That leader also finds a node whose workers
+        // have a method that this node's workers lack.
+        if (transaction is null
+            && reply is null or { Failure: { NeedsTransaction: true } or { AwaitsDeployment: true, Code: ErrorCode.InvalidArgument } })
         {
             var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, turn?.Grain, turn?.Chain, add);
             if (ct.CanBeCanceled) request = request with { CanceledBy = ct };
@@ -110,8 +120,22 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             reply = response?.GrainReply ?? new GrainReply { Failure = failure };
         }
 
-        activity?.End(reply.Failure);
-        return reply;
+        activity?.End(reply!.Failure);
+        return reply!;
+    }
+
+    static CallGrain RequestOf(GrainTarget target, string method, ByteString bytes, CallingTurn? turn, Action<GrainCall>? add)
+    {
+        var call = new GrainCall { MessageType = method, Message = bytes, Caller = turn?.Grain, Chain = { turn?.Chain ?? [] } };
+        add?.Invoke(call);
+        return new CallGrain { Kind = target.Kind, Identity = target.Identity, Call = call };
+    }
+
+    ValueTask<GrainReply> CallWithinAsync(ITransactionScope transaction, GrainTarget target, CallGrain request, CancellationToken ct)
+    {
+        if (target.IdempotencyKey.Length > 0) return new(new GrainReply { Failure = TransactionFailures.IdempotencyKey() });
+        if (transaction.Links != partitions.Links) return new(new GrainReply { Failure = TransactionFailures.OtherCluster() });
+        return transaction.CallAsync(request, ct);
     }
 
     Failure? Validate(GrainTarget target, ByteString message, bool isWorker, int chainLength)

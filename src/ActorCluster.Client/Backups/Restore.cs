@@ -104,6 +104,7 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
     {
         var grains = GrainStates.Parser.ParseFrom(state.State);
         grains.EffectsHeld = true;
+        if (grains.Locks.Count > 0) MarkCommitted(grains.Locks);
         // Failures in the other cluster do not count here: the time limits start again.
         foreach (var reminder in grains.Grains.SelectMany(grain => grain.Reminders)) reminder.Attempts = null;
         foreach (var channel in grains.Channels)
@@ -117,6 +118,17 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
         }
 
         return new PartState { Part = state.Part, State = grains.ToByteString() };
+    }
+
+    /// <summary>Marks the prepared turns of committed transactions, so that the import applies them. It discards the others.</summary>
+    void MarkCommitted(IEnumerable<GrainLock> locks)
+    {
+        var committed = _committed.Select(row => TransactionRows.TransactionOf(row.Key.Span)).ToHashSet();
+        foreach (var locked in locks)
+        {
+            locked.Committed = committed.Contains(locked.Transaction);
+            foreach (var message in locked.Turn.Effects?.Messages ?? []) message.Partition = rootOf(message.Identity);
+        }
     }
 
     /// <summary>Adds the commit records, so that the prepared writes of committed transactions become items.</summary>

@@ -39,6 +39,9 @@ sealed partial class ClientConnection(IReadOnlyList<string> seeds, ActorClusterC
     async Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
         await ((IGrainQueryProvider)await Client.WaitAsync(ct)).QueryAsync(query, after, ct);
 
+    public async Task<T> RunTransactionAsync<T>(Func<Task<T>> block, CancellationToken ct = default) =>
+        await (await Client.WaitAsync(ct)).RunTransactionAsync(block, ct);
+
     async Task<TReply> CallAsync<TMessage, TReply>(
         string idempotencyKey, GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct)
     {

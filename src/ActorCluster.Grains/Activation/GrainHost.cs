@@ -3,6 +3,7 @@ using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -72,6 +73,9 @@ public sealed class GrainHost : IActor, IActivationHost
         internal LocalActivations Active { get; } = new();
 
         internal BatchExclusions BatchExclusions { get; } = new();
+
+        /// <summary>Gets or sets the node's grain transactions. It is set before the first request is served.</summary>
+        internal NodeTransactions? Transactions { get; set; }
 
         internal NodeLossTokens Lives { get; } = new();
 

@@ -42,15 +42,21 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
             identity,
             m => (
                 isLocal ? m.Part<GrainStatePart>().Open(kind, identity) : m.Part<GrainStatePart>().Find(kind, identity),
-                _placer.FormerKind(m.Part<GrainStatePart>(), kind, identity)),
+                (m.Part<GrainStatePart>().Locks.Find(kind, identity), _placer.FormerKind(m.Part<GrainStatePart>(), kind, identity))),
             shared.Deadlines.After(shared.Options.ActivationTimeout));
         context.ReenterAfter(read.AsTask(), async done =>
         {
-            var ((stored, formerKind), failure) = await done;
+            var ((stored, (locked, formerKind)), failure) = await done;
             if (activation.State != ActivationState.Activating) return;
+            if (locked is not null)
+            {
+                BeginAfter(context, activation, locked, () => Begin(context, activation, partition, caller));
+                return;
+            }
+
             if (shared.Kinds.Contains(kind)) failure ??= shared.Kinds.CheckStored(kind, identity, stored, formerKind);
             if (failure?.Code == ErrorCode.ActivationFailed) shared.FaultLog.NotActivated(kind, identity, failure);
-            var log = new LocalGrainLog(replica, kind, identity);
+            var log = new LocalGrainLog(replica, activation);
             if (failure is not null) host.Failed(context, activation, failure);
             else if (_placer.Plan(activation, stored, caller, formerKind) is { } plan) Place(context, activation, partition.Root, stored, log, plan);
             else StartHere(context, activation, partition.Root, stored, log);
@@ -59,6 +65,18 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
 
     public static Failure NoReplica(GrainHost.Shared shared, PartitionView partition) =>
         Failures.NotExecuted(ErrorCode.NotLeader, $"node {shared.NodeName} holds no replica of partition {partition.Id}");
+
+    /// <summary>Resolves the lock that an earlier activation has left. No activation begins on a locked grain, whose state is not known.</summary>
+    void BeginAfter(IContext context, Activation activation, Protocol.Grains.GrainLock locked, Action begin)
+    {
+        var settled = shared.Transactions!.Keeper.SettleAsync([locked], aborts: true, shared.Deadlines.After(shared.Options.ActivationTimeout));
+        context.ReenterAfter(settled, async done =>
+        {
+            if (activation.State != ActivationState.Activating) return;
+            if (await done is { } failure) host.Failed(context, activation, failure);
+            else begin();
+        });
+    }
 
     void StartHere(IContext context, Activation activation, uint root, StoredGrain stored, LocalGrainLog log) =>
         context.ReenterAfter(GrainInstanceFactory.MakeAsync(shared, activation, stored, root), async making =>

@@ -158,6 +158,8 @@ sealed partial class ReplicatedGrainActor
     {
         _ended = true;
         turns.Grain.Timers.Stop();
+        _holds?.EndAll(failure);
+        _holds = null;
         var batch = _groupCommit?.Current;
         var writer = batch is null ? _order.Writer : null;
         if (batch?.TryDiscard() == false && !batch.Execution!.IsFaulted) _lastBatch = batch;

@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Transactions;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -16,7 +17,8 @@ namespace ActorCluster.Grains.Actors;
 /// cancellations apply, however slow a handler or a commit is.
 /// A turn that cannot be committed or confirmed ends the activation, and the next request gets a new one, built from the applied state.
 /// </summary>
-sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turns, IGrainLog log, GrainHost.Shared shared, PID host) : IActor
+sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turns, IGrainLog log, GrainHost.Shared shared, PID host)
+    : IActor, IHeldActivation
 {
     static readonly MailboxProducer SmallMailbox = static () => new DefaultMailbox(new SmallQueue(), new SmallQueue());
 
@@ -33,6 +35,9 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
 
     /// <summary>Null until several calls have had to wait.</summary>
     GroupCommit? _groupCommit;
+
+    /// <summary>Null unless a transaction holds the grain or waits for it.</summary>
+    ActivationHolds? _holds;
 
     bool _ended;
 
@@ -81,6 +86,12 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
                 return EndLifeAsync(context);
             case SystemMessage:
                 break;
+            case ActivationHolds.Changed changed:
+                ReleaseMessage(context);
+                if (changed.Returned is { } returned) _holds?.Reply(returned);
+                _holds?.Advance(context);
+                if (_holds is { IsIdle: true }) _holds = null;
+                break;
             case Late late:
                 OnLate(context, late.Call, late.Lateness);
                 break;
@@ -116,6 +127,23 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
         return Task.CompletedTask;
     }
 
+    void IHeldActivation.Admit(IContext context, GrainTurnCall call, ReplyTarget asker) => Admit(context, call, asker);
+
+    void IHeldActivation.Join(IContext context, GrainTurnCall call, GrainTurnCall turn, TransactionScope scope)
+    {
+        _order.Begin(call, NewTurn(context, call, turn), turn);
+        call.Turn!.Requests.Transaction = scope;
+        TurnRunner.Post(_context, turns, call);
+    }
+
+    void IHeldActivation.Continue(IContext context, TurnOutcome outcome)
+    {
+        if (outcome.Ends is { } reason) End(context, outcome.Why, reason);
+        Continue(context);
+    }
+
+    ActivationHolds NewHolds(IRootContext root, PID self) => new(this, _order, turns, Commits, _context, shared, message => root.Send(self, message));
+
     static int MaxWaiting(GrainHost.Shared shared, Activation activation) =>
         shared.Kinds.OptionsOf(activation.Kind).MaxWaiting ?? shared.Options.MaxWaiting;
 
@@ -134,6 +162,13 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
             return;
         }
 
+        if (message is GrainCall { Transaction: { Abort: true } aborted })
+        {
+            shared.Transactions!.Attempts.Abort(aborted.Attempt);
+            asker.Answer(new CallResponse(new GrainReply(), null));
+            return;
+        }
+
         var (request, rejection) = _ended ? (null, RejectAfterEnd(context)) : turns.Read(message);
         if (request is null)
         {
@@ -148,13 +183,27 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
 
     void Tick(IContext context, GrainTimer timer)
     {
-        if (_ended || timer.IsOver || turns.Read(timer.Message).Request is not { } request) return;
+        if (_ended || timer.IsOver) return;
+        var (request, rejection) = turns.Read(timer.Message);
+        if (request is null)
+        {
+            shared.FaultLog.FailedUnobserved(activation.Kind, activation.Identity, "a timer", rejection!);
+            return;
+        }
+
         var call = new GrainTurnCall(request, turns.Find(request)!, null, shared.NowMs, shared.Options.RequestTimeout) { Answered = timer.Again };
         Admit(context, call, default);
     }
 
     void Admit(IContext context, GrainTurnCall call, ReplyTarget asker)
     {
+        if (call.Request.Call?.Transaction is not null)
+        {
+            (_holds ??= NewHolds(context.System.Root, context.Self)).Take(context, call, asker);
+            return;
+        }
+
+        if (_holds?.TryDefer(call, asker) == true) return;
         while (_order.OldestWhenFull is GrainTurnCall oldest && oldest.HasExpired(shared.NowMs) && _order.Remove(oldest)) Expire(oldest);
         switch (_order.Admit(call, out var other))
         {
@@ -206,6 +255,12 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     /// <summary>Starts a turn.</summary>
     void Begin(IContext context, GrainTurnCall call)
     {
+        if (call == _holds?.Turn)
+        {
+            _holds.Grant(context);
+            return;
+        }
+
         _order.Begin(call, NewTurn(context, call, null));
         call.Execution = NewExecution(context, call);
         Commits.Start(_context, call);

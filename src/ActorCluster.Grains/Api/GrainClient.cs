@@ -58,6 +58,10 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
     Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
         _caller.QueryAsync(query, after, ct);
 
+    /// <inheritdoc/>
+    public Task<T> RunTransactionAsync<T>(Func<Task<T>> block, CancellationToken ct = default) =>
+        _caller.RunTransactionAsync(block, _idempotencyKey, ct);
+
     /// <summary>Calls a grain.</summary>
     /// <typeparam name="TReply">The type of the reply.</typeparam>
     /// <param name="kind">The grain's kind.</param>

@@ -58,8 +58,9 @@ sealed class QueryService(GrainHost.Shared shared)
         var (kind, hashes) = (request.Query.Kind, new HashRange(request.Slice.FirstHash, request.Slice.LastHash));
         var deadline = _dispatcher.Deadline(shared.Options.RequestTimeout, timeLeft);
         // The partition's own log decides what it owns, because every map may be behind a split.
-        var (rows, failure) = await admission.Replica.ReadAsync(
-            hashes.Last, machine => machine.Place.Range.Contains(hashes.First) ? machine.Part<GrainStatePart>().CaptureRows() : null, deadline);
+        var (rows, failure) = await shared.Transactions!.Keeper.ReadCommittedAsync(
+            admission.Replica, kind, hashes.Last,
+            machine => machine.Place.Range.Contains(hashes.First) ? machine.Part<GrainStatePart>().CaptureRows() : null, deadline);
         if (rows is null)
             return Fail(failure ?? Failures.NotExecuted(ErrorCode.WrongPartition, $"partition {request.Partition} does not own the hashes {hashes}"));
 

@@ -16,8 +16,8 @@ sealed record CheckedCall(GrainCall Call) : IIgnoreDeadLetterLogging
     /// <summary>Removes the unverified claims of a call that was sent directly. Its session belongs to the client that the headers name.</summary>
     public static GrainCall Strip(GrainCall call, MessageHeader headers)
     {
-        if (call.Caller is null && call.Tick is null && call.Chain.Count == 0 && call.Session is null) return call;
-        var plain = new GrainCall(call) { Caller = null, Tick = null };
+        if (call.Caller is null && call.Tick is null && call.Chain.Count == 0 && call.Session is null && call.Transaction is null) return call;
+        var plain = new GrainCall(call) { Caller = null, Tick = null, Transaction = null };
         plain.Chain.Clear();
         plain.Session?.Principal = PrincipalHeader.Read(headers);
         return plain;

@@ -63,6 +63,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 if (call.Session is { } session && RequestValidation.CheckCaller(session) is { } invalid) return ValueTask.FromResult(Fail(invalid));
                 call.Chain.Clear();
                 call.Caller = null;
+                call.Transaction = null;
             }
         }
 
@@ -73,9 +74,25 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
 
         request.Kind = _mover.HostedKind(request.Kind, request.Call);
         var isReplicated = _finder.IsReplicated(request.Kind);
+        if (request.Call?.Transaction is { } transaction && ExecuteWithoutGrain(request, transaction, isReplicated) is { } reply) return new(reply);
         if (request.Call?.IsCancellation() != true) return ExecuteAsync(question, from, isReplicated ? CallsOf(request.Kind) : null, cancellation);
+        shared.Transactions!.Methods.Cancel(request);
         // A plain actor would get the cancellation as a message.
         return isReplicated ? ExecuteAsync(question, from, calls: null, default) : ValueTask.FromResult(new GrainReply());
+    }
+
+    /// <summary>Executes one attempt of a call that has started a transaction on this node. The call is counted already.</summary>
+    internal ValueTask<GrainReply> CallInTransactionAsync(CallGrain request) =>
+        ExecuteAsync(new LinkMessage { GrainRequest = request, TimeLeftMs = request.Call.PatienceMs }, from: null, calls: null, default);
+
+    /// <summary>Returns the reply to a message of a transaction that no activation can take, or null.</summary>
+    GrainReply? ExecuteWithoutGrain(CallGrain request, TransactionContext transaction, bool isReplicated)
+    {
+        if (!isReplicated)
+            return Fail(Failures.NotExecuted(ErrorCode.UnknownKind, $"a transaction can call only replicated grains, not kind '{request.Kind}'"));
+        if (!transaction.Abort || shared.Hosts.OptionsOf(request.Kind).Workers == 0) return null;
+        shared.Transactions!.Attempts.Abort(transaction.Attempt);
+        return new GrainReply();
     }
 
     KindCalls CallsOf(string kind) =>
@@ -95,8 +112,11 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             if (shared.Hosts.OptionsOf(request.Kind).Workers > 0)
             {
                 var local = WorkersOf(request.Kind) is { } workers ? await workers.CallAsync(request.Identity, request.Call, cancellation) : null;
-                // A caller on this node sends the call to a partition if the local workers lack its method.
-                return reply = from is null && local is not null ? local : await _remoteWorkers.CompleteAsync(request, local);
+                // Outside a transaction, a caller on this node sends the call to a partition if the local workers lack its method.
+                if (from is null && local is not null && request.Call.Transaction is null) return reply = local;
+                reply = await _remoteWorkers.CompleteAsync(request, local);
+                if (reply.Failure is { NeedsTransaction: true }) reply = await shared.Transactions!.Methods.RunAsync(request);
+                return reply;
             }
 
             // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
@@ -123,6 +143,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             timeout.Unregister();
             if (mayMove && GrainMover.LacksCode(reply.Failure)) return reply = await MoveAsync(question, from, reply, activation, deadline);
             if (reply.Failure?.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping) await ForgetAsync(request, activation);
+            if (reply.Failure is { NeedsTransaction: true }) reply = await shared.Transactions!.Methods.RunAsync(request);
             return reply;
         }
         finally

@@ -136,7 +136,7 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
         ? new TurnReport(turn) { Applied = (commit.Reply, commit.Index) }
         : new TurnReport(turn) { Failure = commit.Reply?.Failure ?? commit.Failure };
 
-    GrainCommand EntryOf(TurnResult turn)
+    public GrainCommand EntryOf(TurnResult turn)
     {
         var entry = turns.Command(turn);
         var level = shared.State.Members.Capability;

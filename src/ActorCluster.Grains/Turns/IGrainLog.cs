@@ -28,7 +28,7 @@ interface IGrainLog
 }
 
 /// <summary>The log of a partition that this node leads.</summary>
-sealed class LocalGrainLog(PartitionReplica replica, string kind, string identity) : IGrainLog
+sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IGrainLog
 {
     public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
         GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline) =>
@@ -43,17 +43,16 @@ sealed class LocalGrainLog(PartitionReplica replica, string kind, string identit
     public async ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(TurnBatch batch, CancellationToken deadline)
     {
         var ((version, areNew), failure) = await replica.ReadAsync(
-            identity,
-            machine => (machine.Part<GrainStatePart>().Find(kind, identity).ConfirmedVersion, BatchedCalls.AreNew(machine.Sessions, batch.Calls)),
+            activation.Identity,
+            machine => (VersionIn(machine), BatchedCalls.AreNew(machine.Sessions, batch.Calls)),
             deadline);
         return (new GrainVersionRead(version, null), failure ?? (areNew ? null : BatchedCalls.Conflict()));
     }
 
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
         replica.ReadSharedAsync(
-            identity,
-            m => new GrainVersionRead(
-                m.Part<GrainStatePart>().Find(kind, identity).ConfirmedVersion, session is null ? null : m.Look(session, hash)),
+            activation.Identity,
+            m => new GrainVersionRead(VersionIn(m), session is null ? null : m.Look(session, hash)),
             continuesInline: true,
             deadline);
 
@@ -61,7 +60,15 @@ sealed class LocalGrainLog(PartitionReplica replica, string kind, string identit
         GrainCommand turn, ByteString command, CancellationToken deadline)
     {
         if ((replica.Full() ?? replica.Part<GrainStatePart>().Delays.Reject(turn)) is { } full) return new((null, full, 0));
-        replica.Asked(identity);
+        replica.Asked(activation.Identity);
         return replica.ProposeSharedAsync(command, deadline, continuesInline: true);
+    }
+
+    /// <summary>A lock of another activation may belong to a commit, so it counts as a version that this one does not have.</summary>
+    ulong VersionIn(PartitionStateMachine machine)
+    {
+        var (part, kind, identity) = (machine.Part<GrainStatePart>(), activation.Kind, activation.Identity);
+        var isSuperseded = part.Locks.Find(kind, identity) is { } locked && Epoch.From(locked.Turn.Epoch) != activation.Epoch;
+        return isSuperseded ? ulong.MaxValue : part.Find(kind, identity).ConfirmedVersion;
     }
 }

@@ -2,6 +2,10 @@ namespace ActorCluster.Grains.Actors;
 
 static class TaskCompletions
 {
+    /// <summary>Gives one of several waiters its own task. Otherwise, all but the first continue on the thread pool, outside a simulation.</summary>
+    public static Task<T> JoinAsync<T>(this Task<T> shared) =>
+        shared.ContinueWith(static done => done.Result, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
     /// <summary>Completes a task so that its continuations run immediately, and do not capture the current context.</summary>
     public static void CompleteWithoutContext<T>(this TaskCompletionSource<T> source, T result, Exception? error = null)
     {

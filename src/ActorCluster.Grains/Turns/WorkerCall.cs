@@ -34,5 +34,6 @@ sealed class WorkerCall
 
     /// <summary>Returns whether a call with the same sequence number is the same request with the same permissions.</summary>
     public bool IsRetriedBy(GrainCall other) =>
-        other.MessageType == Envelope.MessageType && other.OnlyReads == Envelope.OnlyReads && other.Message.Equals(Envelope.Message);
+        other.MessageType == Envelope.MessageType && other.OnlyReads == Envelope.OnlyReads && other.Message.Equals(Envelope.Message)
+        && other.Transaction?.Attempt == Envelope.Transaction?.Attempt;
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Transactions;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Failure = ActorCluster.Protocol.Failure;
@@ -127,10 +128,12 @@ sealed class WorkerPool(string kind, int maxWorkers, GrainHost.Shared shared) : 
         var result = await RunAsync(worker, call);
         if (call.Overdue.IsCompleted) GrainInstanceFactory.Discard(worker.Grain);
         else _free.Add(worker);
-        if (result.Error is { } error) shared.FaultLog.Threw(kind, identity, call.Envelope.MessageType, error, trace);
+        var inTransaction = (call.Turn?.Requests.Transaction as TransactionScope)?.Reply(result, call.Turn!, self: null);
+        if (result.Error is { } error && inTransaction?.Transaction.Health != AttemptHealth.Conflict)
+            shared.FaultLog.Threw(kind, identity, call.Envelope.MessageType, error, trace);
         var answer = call.Turn is { Requests.MayHaveWritten: true } ? CallResponse.Of(result).AfterPossibleWrites() : CallResponse.Of(result);
-        trace?.End(answer.Reply.Failure);
-        return answer.Reply;
+        trace?.End(answer.Reply.Failure is { NeedsTransaction: true } ? null : answer.Reply.Failure);
+        return inTransaction ?? answer.Reply;
     }
 
     async Task<TurnResult> RunAsync(GrainTurns worker, WorkerCall call)
@@ -141,6 +144,8 @@ sealed class WorkerPool(string kind, int maxWorkers, GrainHost.Shared shared) : 
         var handler = worker.Find(request)!;
         var turn = call.Turn = worker.Begin(request, shared.Time.GetUtcNow(), call.Deadline.Signal);
         turn.Expired = call.Deadline.Expired;
+        if (call.Envelope.Transaction is { } transaction)
+            turn.Requests.Transaction = new TransactionScope(shared.Transactions!, transaction, shared.Transactions!.ExpiryOf(call.Envelope));
         using var current = Turn.Enter(turn);
         try
         {

@@ -19,6 +19,7 @@ static class CallerBinding
         if (question.KvRequest is { } keys) keys.Principal = Resolve(keys.Principal, sender);
         else if (question.RepairRequest is { } repair) Apply(repair.Session, sender);
         else if (question.TransferRequest is { } transfer) Apply(transfer.Session, sender);
+        else if (question.BlockRequest is { } block) Apply(block.Session, sender);
         else if (question.TableRequest is { } table) Apply(table, sender);
         else Apply(question.GrainRequest?.Call?.Session ?? question.DeadLetterRequest?.Session ?? question.ImportRequest?.Session, sender);
     }

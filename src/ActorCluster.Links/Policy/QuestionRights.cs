@@ -18,6 +18,7 @@ public static class QuestionRights
     {
         Content.GetRoutes => AccessRight.Look,
         Content.KvRequest => Of(question.KvRequest),
+        Content.BlockRequest => Of(question.BlockRequest),
         // Only the grain's host knows which methods are read-only: see OnlyReads.
         Content.GrainRequest => new(AccessRole.Reader, AccessScope.Kinds, question.GrainRequest.Kind),
         Content.RepairRequest when question.RepairRequest is { Inspect: not null } or { ReadCollection: not null } =>
@@ -62,9 +63,10 @@ public static class QuestionRights
     /// <summary>Marks a reader's grain call so that methods that may write reject it.</summary>
     internal static void RestrictToRole(AccessRole role, LinkMessage question)
     {
-        if (question.GrainRequest is { } request) (request.Call ??= new GrainCall()).OnlyReads = role < AccessRole.Writer;
         // Sends, dead letters and exceptions name other grains and hold stack traces.
         question.RepairRequest?.Inspect?.Restricted |= role < AccessRole.Operator;
+        if ((question.GrainRequest ?? question.BlockRequest?.Call) is { } request)
+            (request.Call ??= new GrainCall()).OnlyReads = role < AccessRole.Writer;
     }
 
     /// <summary>
@@ -92,6 +94,14 @@ public static class QuestionRights
         KvLeaseRequest.OpOneofCase.Revoke => new(AccessRole.Writer, AccessScope.Keys, LeaseIds.PrefixOf(request.Revoke)),
         KvLeaseRequest.OpOneofCase.Look => new(AccessRole.Reader, AccessScope.Keys, LeaseIds.PrefixOf(request.Look)),
         _ => new(AccessRole.Reader, AccessScope.Everything),
+    };
+
+    /// <summary>Returns the right for a step of a transaction. Its end needs only the minimum, because it commits only authorized steps.</summary>
+    static AccessRight Of(BlockRequest request) => request switch
+    {
+        { Call: { } call } => new(AccessRole.Reader, AccessScope.Kinds, call.Kind),
+        { Item: { } item } => new(item.Changes.Count == 0 ? AccessRole.Reader : AccessRole.Writer, AccessScope.Everything),
+        _ => AccessRight.Look,
     };
 
     static bool IsRead(TableRequest request) => request.RequestCase

@@ -11,6 +11,9 @@ sealed class NodeGrains(NodeWhenJoined node, string idempotencyKey = "") : IGrai
     async Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
         await ((IGrainQueryProvider)(await node.GetAsync(ct).ConfigureAwait(false)).Grains).QueryAsync(query, after, ct).ConfigureAwait(false);
 
+    public async Task<T> RunTransactionAsync<T>(Func<Task<T>> block, CancellationToken ct = default) =>
+        await (await node.GetAsync(ct)).Grains.Once(idempotencyKey).RunTransactionAsync(block, ct);
+
     public Task<TReply> CallAsync<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default)
     {

@@ -19,7 +19,7 @@ sealed class DeliveryOracle(Coverage coverage)
     readonly Dictionary<Content, int> _open = [];
 
     /// <summary>The message that each number carried over the network.</summary>
-    readonly Dictionary<(string Kind, string Identity, ulong Session, ulong Sequence), Content> _numbered = [];
+    readonly Dictionary<(ulong Receiver, ulong Session, ulong Sequence), Content> _numbered = [];
     readonly Dictionary<(string Kind, string Identity), SortedDictionary<string, (ulong DueMs, bool MaySkip)>> _reminders = [];
     readonly Dictionary<string, Content> _letters = new(StringComparer.Ordinal);
 
@@ -28,7 +28,7 @@ sealed class DeliveryOracle(Coverage coverage)
     {
         if (request.Call is not { Caller: { } from, UsesNumber: true, Session: { IdempotencyKey: "" } session } call) return;
         var message = ByteString.CopyFrom([.. call.Message.Span, .. call.Signature.Span]);
-        _numbered[(request.Kind, request.Identity, session.SessionId, session.Sequence)] =
+        _numbered[(StableHash.Of(request.Identity), session.SessionId, session.Sequence)] =
             new Content(from.Kind, from.Identity, request.Kind, request.Identity, call.MessageType, message);
     }
 
@@ -42,6 +42,14 @@ sealed class DeliveryOracle(Coverage coverage)
             coverage.Count(decision.Discard ? "dead letter discarded" : "dead letter retried");
             if (decision.Discard) Count(_letters[decision.Id], -1);
         }
+    }
+
+    /// <summary>Records that a call has committed, given the hash of the identity that it was sent to.</summary>
+    public void TookEffect(GroupId group, ulong receiver, SessionRef session)
+    {
+        if (!_numbered.TryGetValue((receiver, session.SessionId, session.Sequence), out var taken)) return;
+        ClusterOracle.Check(_open.GetValueOrDefault(taken) > 0, group, $"{taken} takes effect more often than it was sent");
+        Count(taken, -1);
     }
 
     /// <summary>Checks the final state. No message may be in an outbox.</summary>
@@ -67,13 +75,7 @@ sealed class DeliveryOracle(Coverage coverage)
 
     void Committed(GroupId group, GrainCommand turn, SessionRef[] sessions)
     {
-        foreach (var session in sessions)
-        {
-            if (!_numbered.TryGetValue((turn.Kind, turn.Identity, session.SessionId, session.Sequence), out var taken)) continue;
-            ClusterOracle.Check(_open.GetValueOrDefault(taken) > 0, group, $"{taken} takes effect more often than it was sent");
-            Count(taken, -1);
-        }
-
+        foreach (var session in sessions) TookEffect(group, StableHash.Of(turn.Identity), session);
         if (turn.Effects is not { } effects) return;
         foreach (var message in effects.Messages) Count(Content.Of(turn.Kind, turn.Identity, message), 1);
         if (effects.Tick is { } tick) Pass(turn.Kind, turn.Identity, tick);
@@ -91,6 +93,7 @@ sealed class DeliveryOracle(Coverage coverage)
         foreach (var moved in progress.Moved.Where(moved => state.Place.Range.Contains(moved.Grain.Identity)))
         {
             var (kind, identity) = (moved.Grain.Kind, moved.Grain.Identity);
+            if (state.Part<GrainStatePart>().Locks.Find(kind, identity) is not null) continue;
             if (!RemindersOf(kind, identity).TryGetValue(moved.Tick.Name, out var due) || due.DueMs != moved.Tick.DueMs) continue;
             ClusterOracle.Check(
                 due.MaySkip, group, $"{kind}/{identity}: a tick of reminder '{moved.Tick.Name}' was dropped, although it does not skip missed ticks");

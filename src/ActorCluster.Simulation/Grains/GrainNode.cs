@@ -4,6 +4,7 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Queries;
+using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -96,9 +97,13 @@ sealed class GrainNode : IDisposable
         var caller = SimCaller.Make(_links, _state, new CallOptions(), time, random);
         Tables = new TableCaller(caller);
         _keys = new KvRouter(_state, caller);
+        shared.Transactions = new NodeTransactions(shared, grains, caller);
         _transactions = new TransactionKeeper(
             _state, new TransactionEnds(Tables, caller), _options, _links.Deadlines, time,
-            e => soon(() => throw new InvariantViolationException($"transaction maintenance on {name} failed: {e}")));
+            e => soon(() => throw new InvariantViolationException($"transaction maintenance on {name} failed: {e}")))
+        {
+            Grains = shared.Transactions.Keeper,
+        };
         _transactions.Start();
         (_placed = new PlacedGrainService(_system, shared)).Serve(_links.Handlers);
         new DeploymentService(shared, grains).Serve(_links.Handlers);

@@ -24,6 +24,8 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
 
     public DeliveryOracle Deliveries { get; } = new(coverage);
 
+    public TransactionOracle Transactions { get; } = new(coverage);
+
     /// <returns>Whether the entry was applied for the first time.</returns>
     public bool Applied(GroupId group, Entry entry, object? result, PartitionStateMachine state)
     {
@@ -37,6 +39,21 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
         if (command.Part?.Part != GrainStatePart.PartName || reply.Version != entry.Index) return true;
         var turn = GrainCommand.Parser.ParseFrom(command.Part.Payload);
         SessionRef[] sessions = command.Session is { } own ? [own] : [.. command.Calls.Where(call => call.HasPartReply).Select(call => call.Session)];
+        if (turn.Transaction is not { } transaction) return Applied(group, entry, command, turn, sessions, reply, state);
+        foreach (var written in Transactions.Applied(transaction, reply)) Applied(group, entry, command, written, [], reply, state);
+        foreach (var session in sessions)
+        {
+            Deliveries.TookEffect(group, command.Place, session);
+            Once(group, _effects, (rootOf(group), session.SessionId, session.Sequence), entry.Index, "a transaction");
+        }
+
+        return true;
+    }
+
+    bool Applied(
+        GroupId group, Entry entry, PartitionCommand command, GrainCommand turn, SessionRef[] sessions,
+        CommandReply reply, PartitionStateMachine state)
+    {
         Deliveries.Applied(group, turn, sessions, reply, state);
         if (turn.Progress is not null || turn.DeadLetter is not null) return true;
 

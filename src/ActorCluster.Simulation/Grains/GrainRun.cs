@@ -187,8 +187,9 @@ sealed class GrainRun : GroupSimulation
 
         void Look()
         {
-            if (IsSettled() && _partitions.IsIdle && Sent.Count == 0) healed.SetResult();
+            if (IsSettled() && _partitions.IsIdle && _oracle.Transactions.Locks == 0 && Sent.Count == 0) healed.SetResult();
             else if (World.NowMicros < until) World.After(50_000, Look);
+            else if (_oracle.Transactions.Locks > 0) _violation = $"{_oracle.Transactions.Locks} grains are still locked long after all faults ended";
             else
                 _violation = $"{HealMicros / 1_000_000} s after all faults ended, {Sent.Count} messages are still undelivered: "
                     + $"{string.Join(", ", Sent.Take(5).Select(m => $"{m.MessageType} to {m.Kind}/{m.Identity}"))}";

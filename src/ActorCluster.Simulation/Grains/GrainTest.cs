@@ -44,6 +44,7 @@ public sealed class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
     readonly PartitionView _partition;
     readonly GrainNode _node;
     LinkMessage? _last;
+    bool _isInTransaction;
 
     /// <summary>Creates a test for a grain that needs constructor arguments.</summary>
     /// <param name="make">Creates the grain for each activation. A grain that needs a <see cref="TimeProvider"/> can use <see cref="Time"/>.</param>
@@ -174,10 +175,29 @@ public sealed class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
     public Task<TReply> CallAsync<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default)
     {
+        if (_isInTransaction) return _node.Grains.CallAsync(method, kind, identity, message, ct);
         Task<TReply> call = null!;
         _loop.Run(() => call = _node.Grains.CallAsync(method, kind, identity, message, ct));
         _loop.RunTo(call);
         return call;
+    }
+
+    /// <summary>Runs a block as a transaction over the hosted grains and the tables. Virtual time advances until it has ended.</summary>
+    public Task<T> RunTransactionAsync<T>(Func<Task<T>> block, CancellationToken ct = default)
+    {
+        if (_isInTransaction) return _node.Grains.RunTransactionAsync(block, ct);
+        Task<T> transaction = null!;
+        _isInTransaction = true;
+        try
+        {
+            _loop.Run(() => transaction = _node.Grains.RunTransactionAsync(block, ct));
+            _loop.RunTo(transaction);
+            return transaction;
+        }
+        finally
+        {
+            _isInTransaction = false;
+        }
     }
 
     /// <summary>
@@ -290,7 +310,7 @@ public sealed class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
         if (question.GrainRequest is { } request)
         {
             var call = request.Call;
-            if (call is { Caller: null, Chain.Count: 0 }) _last = question.Clone();
+            if (call is { Caller: null, Chain.Count: 0, Transaction: null }) _last = question.Clone();
             // A handler's call names the turns that wait for it. A sent message has a caller but no such turn.
             if (call is { Caller: not null, Chain.Count: 0 } && !_released.Contains(call.Session.Sequence))
             {

@@ -13,7 +13,7 @@ namespace ActorCluster.Simulation.Indexes;
 /// Checks that indexes agree with the stored states, from which it computes every value again: for each committed turn, and for all rows of all
 /// replicas at the end of a run.
 /// </summary>
-sealed class IndexOracle(Deployments versions, Coverage coverage)
+sealed class IndexOracle(Grains.Deployments versions, Coverage coverage)
 {
     readonly List<GrainCommand> _turns = [];
 

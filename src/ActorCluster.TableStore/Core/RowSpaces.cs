@@ -141,12 +141,7 @@ static class RowSpaces
     public static byte[] Removal(ReadOnlySpan<byte> place) => [Removals, place[TableKeys.HashBytes - 1]];
 
     /// <summary>Returns the transaction ID in a row's key.</summary>
-    public static TransactionId TransactionOf(ReadOnlySpan<byte> key) => new()
-    {
-        UntilMs = BinaryPrimitives.ReadUInt64BigEndian(key[1..]),
-        Home = BinaryPrimitives.ReadUInt64BigEndian(key[9..]),
-        Number = BinaryPrimitives.ReadUInt64BigEndian(key[17..]),
-    };
+    public static TransactionId TransactionOf(ReadOnlySpan<byte> key) => TransactionRows.TransactionOf(key);
 
     static byte[] Of(byte space, TransactionId transaction) =>
         new KeyWriter().Add(space).Add(transaction.UntilMs).Add(transaction.Home).Add(transaction.Number).ToArray();

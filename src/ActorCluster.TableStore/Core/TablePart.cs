@@ -3,6 +3,7 @@ using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Keys;
@@ -16,7 +17,7 @@ namespace ActorCluster.TableStore;
 /// can be in memory or on disk. Invariant: an item and its index rows change in the same log entry.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TablePart : IPartitionPart
+public sealed class TablePart : IPartitionPart, ITransactionTables
 {
     /// <summary>All stored rows. <c>_rows</c> has only the visible ones.</summary>
     IRowStore _stored;
@@ -119,7 +120,7 @@ public sealed class TablePart : IPartitionPart
     /// <summary>
     /// Returns the unfinished transactions, oldest first: those that hold locks here, and commits that participants may not have learned of yet.
     /// </summary>
-    internal (IReadOnlyList<TransactionId> Prepared, IReadOnlyList<(TransactionId Transaction, IReadOnlyList<ulong> Routes)> Unfinished) Transactions(
+    internal (IReadOnlyList<TransactionId> Prepared, IReadOnlyList<(TransactionId Transaction, UnfinishedTransaction Locks)> Unfinished) Transactions(
         int atMost) => ([.. _locks.Prepared.Take(atMost)], [.. _decisions.Unfinished.Take(atMost)]);
 
     /// <summary>Returns the time of the <see cref="HistoryClock"/>.</summary>
@@ -147,6 +148,26 @@ public sealed class TablePart : IPartitionPart
     }
 
     public IPartRestore BeginRestore() => new Restore(this);
+
+    Failure? ITransactionTables.CheckForm(TransactionItem item) => GrainTransactionItems.CheckForm(item);
+
+    Failure? ITransactionTables.Validate(IReadOnlyList<TransactionItem> items) => GrainTransactionItems.Validate(this, _tables, items);
+
+    Failure? ITransactionTables.Prepare(IReadOnlyList<TransactionItem> items, TransactionId? transaction, in ApplyContext context) =>
+        GrainTransactionItems.FailureOf(Write(GrainTransactionItems.WritesOf(_tables, items), transaction, context).Written);
+
+    ulong? ITransactionTables.Commit(TransactionId transaction, CommitPoint commit, in ApplyContext context)
+    {
+        var decide = new DecideTransaction { Transaction = transaction, Commit = true, Routes = { commit.Routes }, EarliestMs = commit.EarliestMs };
+        var state = Decide(new TableCommand { Decide = decide, KeepsCommitTimes = true }, context, commit.Grains).Transaction;
+        return state.Standing == TransactionStanding.Committed ? state.CommitMs : null;
+    }
+
+    void ITransactionTables.Resolve(ResolvedTransaction outcome, in ApplyContext context) => Resolve([outcome], keepsCommitTimes: true, context);
+
+    ulong ITransactionTables.HistoryMs(ulong partitionMs) => ClockMs(partitionMs);
+
+    ulong ITransactionTables.CoordinatorMs() => CoordinatorClock.Read(_rows).PassedMs;
 
     Failure? Check(TableRef? table, IEnumerable<TableRef>? more)
     {
@@ -186,10 +207,11 @@ public sealed class TablePart : IPartitionPart
     }
 
     /// <summary>Decides a transaction. The coordinator immediately resolves the items that it holds itself.</summary>
-    TableReply Decide(TableCommand command, in ApplyContext context)
+    TableReply Decide(TableCommand command, in ApplyContext context, IEnumerable<string>? grains = null)
     {
         var request = command.Decide;
-        var state = _decisions.Decide(request, context.TimeMs, command.KeepsCommitTimes ? Math.Max(request.EarliestMs, ClockMs(context.TimeMs)) : 0);
+        var commitMs = command.KeepsCommitTimes ? Math.Max(request.EarliestMs, ClockMs(context.TimeMs)) : 0;
+        var state = _decisions.Decide(request, context.TimeMs, commitMs, grains);
         var commits = state.Standing == TransactionStanding.Committed;
         Resolve([new ResolvedTransaction { Transaction = request.Transaction, Commit = commits, CommitMs = state.CommitMs }],
             keepsCommitTimes: true, context);

@@ -31,6 +31,9 @@ public sealed class TransactionKeeper(
     ITimer? _timer;
     int _isLooking;
 
+    /// <summary>Gets the keeper of the grains that transactions have locked.</summary>
+    internal IGrainLockKeeper? Grains { get; init; }
+
     public void Start() => _timer = time.CreateTimer(_ => Look(), null, Every, Every);
 
     public void Dispose() => _timer?.Dispose();
@@ -44,6 +47,7 @@ public sealed class TransactionKeeper(
     {
         try
         {
+            Grains?.Check();
             foreach (var led in state.Led)
             {
                 if (state.Replica(led.Partition.Group) is { } replica && replica.Part<TablePart>().HasTransactions) await KeepAsync(replica);
@@ -80,7 +84,7 @@ public sealed class TransactionKeeper(
             // If a commit of the previous batch remains, one of its participants is unavailable. The next check retries.
             if (failure is not null || found.Unfinished.Count == 0 || found.Unfinished.Any(u => previous.Contains(u.Transaction))) return;
             previous = [.. found.Unfinished.Select(u => u.Transaction)];
-            await ends.FinishAsync(replica.Partition.Id, found.Unfinished, deadline);
+            await FinishAsync(replica.Partition.Id, found.Unfinished, deadline);
         }
     }
 
@@ -99,6 +103,13 @@ public sealed class TransactionKeeper(
         await Task.WhenAll(
             found.Prepared.Where(t => time.GetElapsedTime(seen[t], now) > options.RequestTimeout).Select(t => ends.EndAsync(t, partition, deadline)));
         var unfinished = found.Unfinished.Where(u => seen[u.Transaction] < now).ToArray();
-        if (unfinished.Length > 0) await ends.FinishAsync(partition, unfinished, deadline);
+        if (unfinished.Length > 0) await FinishAsync(partition, unfinished, deadline);
+    }
+
+    async Task FinishAsync(uint partition, IReadOnlyList<(TransactionId Id, UnfinishedTransaction Locks)> commits, CancellationToken deadline)
+    {
+        var grains = commits.SelectMany(commit => commit.Locks.Grains, (commit, grain) => (commit.Id, grain));
+        var locked = Grains is null ? grains.Select(grain => grain.Id).ToHashSet() : await Grains.FinishAsync(grains, deadline);
+        await ends.FinishAsync(partition, [.. commits.Where(c => !locked.Contains(c.Id)).Select(c => (c.Id, c.Locks.Routes))], deadline);
     }
 }

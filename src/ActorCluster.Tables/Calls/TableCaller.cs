@@ -20,6 +20,9 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     /// <inheritdoc cref="PartitionCaller.Time"/>
     internal TimeProvider Time => caller.Time;
 
+    /// <inheritdoc cref="ItemsInTransaction.Current"/>
+    internal ItemsInTransaction? InTransaction => ItemsInTransaction.Current(this, caller);
+
     /// <inheritdoc cref="PartitionCaller.DrawNumber"/>
     internal ulong DrawNumber() => caller.DrawNumber();
 
@@ -31,7 +34,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     /// The request failed. <see cref="ErrorCode.TableChanged"/> means that the definition is outdated.
     /// </exception>
     public Task<ItemsWritten> WriteAsync(TableDefinition table, IReadOnlyList<ItemWrite> writes, CancellationToken ct) =>
-        WriteAsync(table, Place.Of(table, KeyOf(writes[0])), writes, ct);
+        InTransaction?.WriteAsync(TransactionWritesOf(table, writes), ct) ?? WriteAsync(table, Place.Of(table, KeyOf(writes[0])), writes, ct);
 
     /// <summary>Writes items in any partitions. The items of one partition are written atomically.</summary>
     /// <param name="table">The table.</param>
@@ -44,7 +47,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     public async Task WriteAllAsync(
         TableDefinition table, IReadOnlyList<ItemWrite> writes, Action<IReadOnlyList<int>, ItemsWritten> written, CancellationToken ct)
     {
-        if (HaveOneRoute(table, writes))
+        if (HaveOneRoute(table, writes) || InTransaction is not null)
         {
             written([.. Enumerable.Range(0, writes.Count)], await WriteAsync(table, writes, ct));
             return;
@@ -90,6 +93,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     public async Task<IReadOnlyList<ItemRead>> ReadAsync(
         TableDefinition table, IReadOnlyList<Item> keys, IReadOnlyList<DocumentPath> projection, CancellationToken ct)
     {
+        if (InTransaction is { } items) return await items.ReadAsync(keys.Select(key => new TransactionRead(table, key, projection)), ct);
         if (keys.Count == 1) return (await ReadAsync(Place.Of(table, keys[0]), keys)).Items;
         return await GatherAsync((long)keys.Count * ItemRules.MaxItemBytes, inTime => AskAllAsync(
             async (_, end) =>
@@ -150,6 +154,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     /// </exception>
     public async Task<RangeRead> ReadRangeAsync(TableDefinition table, PartitionRange partition, ReadRange range, CancellationToken ct)
     {
+        if (InTransaction is not null) throw ItemsInTransaction.NoRanges();
         while (true)
         {
             var read = (await CallAsync(table, Place.Of(partition), Effect.None, new TableRequest { Range = range }, ct)).Range;
@@ -271,6 +276,9 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
         var route = TableKeys.NumberOf(table, KeyOf(writes[0]));
         return writes.Skip(1).All(write => TableKeys.NumberOf(table, KeyOf(write)) == route);
     }
+
+    static TransactionWrite[] TransactionWritesOf(TableDefinition table, IEnumerable<ItemWrite> writes) =>
+        [.. writes.Select(write => new TransactionWrite(table, write))];
 
     static TableRef RefTo(TableDefinition table) => new() { Id = table.Id, Version = table.Version };
 

@@ -70,6 +70,7 @@ public sealed class TransactionCaller
     /// <exception cref="TableCallException">The transaction is not known to have committed. The failure indicates whether it may have.</exception>
     public async Task<TransactionResult> WriteAsync(IReadOnlyList<TransactionWrite> writes, string token, CancellationToken ct)
     {
+        if (_tables.InTransaction is { } items) return await items.WriteAsync(writes, token, ct);
         using var inTime = _caller.InTime(ct);
         return await DivideAsync(
             [.. writes.Select(w => (w.Table, TableCaller.KeyOf(w.Write)))],
@@ -80,7 +81,8 @@ public sealed class TransactionCaller
     /// <summary>Reads items as of a single point in time. The results are in the order of the reads.</summary>
     /// <exception cref="TableCallException">The request failed, or the items kept changing.</exception>
     public Task<IReadOnlyList<ItemRead>> ReadAsync(IReadOnlyList<TransactionRead> reads, CancellationToken ct) =>
-        _tables.GatherAsync((long)reads.Count * ItemRules.MaxItemBytes, end => ReadTogetherAsync(reads, end), ct);
+        _tables.InTransaction?.ReadAsync(reads, ct)
+        ?? _tables.GatherAsync((long)reads.Count * ItemRules.MaxItemBytes, end => ReadTogetherAsync(reads, end), ct);
 
     async Task<IReadOnlyList<ItemRead>> ReadTogetherAsync(IReadOnlyList<TransactionRead> reads, CancellationToken ct)
     {

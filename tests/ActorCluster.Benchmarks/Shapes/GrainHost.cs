@@ -46,6 +46,7 @@ static class GrainHost
                 .AddGrain<RankedGrain>()
                 .AddGrain<IndexedRankedGrain>()
                 .AddGrain<TallyGrain>()
+                .AddGrain<Transactions.PayerGrain>()
                 .AddGrain<CatalogGrain>()
                 .AddGrain<InventoryGrain>();
             await builder.Build().RunAsync(ct);

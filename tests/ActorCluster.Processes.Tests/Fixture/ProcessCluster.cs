@@ -38,7 +38,8 @@ sealed class ProcessCluster : IDisposable
         FailingDisk? on = null,
         long heapBytes = 0,
         Func<IReadOnlyList<NodeProcess>, Task>? start = null,
-        bool older = false)
+        bool older = false,
+        string? program = null)
     {
         var directory = on?.Directory ?? NewDirectory();
         var ports = Enumerable.Range(0, nodes).Select(_ => (Cluster: Ports.Take(), Http: Ports.Take(older ? 4 : 1))).ToList();
@@ -51,6 +52,7 @@ sealed class ProcessCluster : IDisposable
             Within = on?.Within ?? [],
             HeapBytes = heapBytes,
             ServesOlder = older,
+            Program = program,
         })).ToList();
         return await StartAsync(new ProcessCluster(directory, processes), start);
     }
@@ -58,7 +60,7 @@ sealed class ProcessCluster : IDisposable
     /// <summary>
     /// Starts a node on every host of a test network and waits until they serve. <paramref name="more"/> returns extra options by host.
     /// </summary>
-    public static Task<ProcessCluster> StartAsync(TestNetwork network, int nodes, int partitions, Func<int, string[]> more)
+    public static Task<ProcessCluster> StartAsync(TestNetwork network, int nodes, int partitions, Func<int, string[]> more, string? program = null)
     {
         const int Port = 4050;
         const int Http = 8080;
@@ -70,6 +72,7 @@ sealed class ProcessCluster : IDisposable
                 Host = network.AddressOf(i),
                 Within = network.On(i),
                 More = more(i),
+                Program = program,
             }))]));
     }
 

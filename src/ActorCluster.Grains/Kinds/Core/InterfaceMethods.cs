@@ -22,6 +22,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             RunAsync = InterfaceCall.For(call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
             IsReadOnly = method.IsReadOnly || target?.IsDefined(typeof(ReadOnlyAttribute)) == true,
+            Transaction = TransactionOf(target),
             Shape = new MethodShape(typeof(TMessage), typeof(TReply), codec),
         });
 
@@ -36,6 +37,9 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             ? new(method.Reply.Name, method.Reply.Write(box.Value))
             : new(Empty.Descriptor.FullName, ByteString.Empty);
     }
+
+    TransactionOption? TransactionOf(MethodInfo? target) => _map.InterfaceMethods.Where((_, i) => _map.TargetMethods[i] == target).Prepend(target)
+        .Select(declared => declared?.GetCustomAttribute<TransactionAttribute>()?.Option).FirstOrDefault(option => option is not null);
 
     MethodInfo? TargetOf(MethodInfo declared) =>
         Array.IndexOf(_map.InterfaceMethods, declared) is >= 0 and var index ? _map.TargetMethods[index] : null;

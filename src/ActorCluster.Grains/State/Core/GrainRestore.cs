@@ -2,6 +2,7 @@ using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.DeadLetters;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
@@ -40,6 +41,8 @@ sealed class GrainRestore(IRowLoad rows, Action<IRowStore> complete) : IPartRest
             throw new InvalidDataException("partition snapshot: a chunk of part 'grains' is not a GrainStates", e);
         }
 
+        foreach (var locked in states.Locks) rows.Add(GrainLocks.RowOf(locked), locked.ToByteString());
+        if (states.Locks.Count > 0) return;
         foreach (var state in states.Grains) Add(state);
         _indexes.Add(states);
         foreach (var grain in states.Collections) Add(grain);

@@ -5,6 +5,7 @@ using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.Expiry;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Repair;
+using ActorCluster.Grains.Transactions;
 using ActorCluster.Grains.Transfer;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
@@ -41,6 +42,8 @@ public sealed class GrainStatePart : IPartitionPart
     volatile CollectionStore _collections;
     volatile IndexStore _indexes;
     volatile DelayReport _delays = DelayReport.Empty;
+    volatile GrainLocks _locks;
+    ITransactionTables? _tables;
     Action<EffectsApplied>? _watch;
     HashRange _range = HashRange.All;
 
@@ -67,7 +70,8 @@ public sealed class GrainStatePart : IPartitionPart
 
     IRowStore IPartitionPart.Rows => _rows;
 
-    uint IPartitionPart.ImportLevel => _collections.HasRows ? Capabilities.Collections : _letters.Totals.Count > 0 ? Capabilities.DeadLetters : 0;
+    uint IPartitionPart.ImportLevel => _locks.HasAny ? Capabilities.GrainTransactions
+        : _collections.HasRows ? Capabilities.Collections : _letters.Totals.Count > 0 ? Capabilities.DeadLetters : 0;
 
     bool IPartitionPart.HasGarbage => _collections.HasGarbage;
 
@@ -76,6 +80,12 @@ public sealed class GrainStatePart : IPartitionPart
 
     /// <summary>Gets the indexes. Other threads may only list and watch them.</summary>
     internal IndexStore Indexes => _indexes;
+
+    /// <summary>Gets the grains that transactions have locked. Other threads may read only whether there are any.</summary>
+    internal GrainLocks Locks => _locks;
+
+    /// <summary>Gets the rules for transactions, whose decisions the partition's tables store.</summary>
+    internal TransactionApplier Transactions => new(this, _tables!, _range);
 
     /// <summary>Gets or sets what the partition's leader is retrying. It is not replicated, and any thread may use it.</summary>
     internal DelayReport Delays
@@ -109,36 +119,16 @@ public sealed class GrainStatePart : IPartitionPart
         if (command.Progress is { } progress) return Apply(progress, context);
         if (!command.Imported.IsEmpty) return ApplyImport(command, context.Index);
         if (command.DeadLetter is { } decision) return Apply(decision, context);
+        if (command.Transaction is { } transaction) return Transactions.Apply(transaction, context);
         if (!_range.Contains(command.Identity))
             return Refuse(ErrorCode.WrongPartition, $"{command.Kind}/{command.Identity} lives in another partition since this one was split");
         if (command.Repair is not null && RepairCommands.Complete(command, Find(command.Kind, command.Identity)) is { } rejected)
             return new CommandReply { Failure = rejected };
         var key = KeyOf(command.Kind, command.Identity);
-        var epoch = Epoch.From(command.Epoch);
         var row = GrainRows.Of(key);
         var known = TryGet(row, out var grain);
-        if (epoch < grain.Epoch) return Refuse(ErrorCode.StaleEpoch, $"{key}: epoch {epoch} was superseded by {grain.Epoch}");
-        if (command.OnlyInTerm && epoch.Term != context.Term)
-            return Refuse(ErrorCode.StaleEpoch, $"{key}: epoch {epoch} ended before term {context.Term}");
-        if (command.BaseVersion != grain.Version)
-            return Refuse(
-                ErrorCode.StaleEpoch,
-                $"{key}: the turn was computed from version {command.BaseVersion}, the applied one is {grain.Version}");
-        if (command.Effects?.Tick is { } tick && !grain.Reminders.IsDue(tick))
-            return Refuse(ErrorCode.Conflict, $"{key}: reminder '{tick.Name}' is not due at {tick.DueMs} any more");
-
-        if (grain.IdleSinceMs > 0) grain = grain with { IdleSinceMs = 0 };
-        var state = !command.HasState ? grain.State
-            : command.Appends ? Joined(grain.State, command.State)
-            : StateDelta.Expand(command, grain.State.Span);
-        var version = command.HasState || command.Effects is not null ? context.Index : grain.Version;
-        if (command.Effects is { } effects) Apply(command, effects, key, grain, state, context);
-        else if (command.HasState)
-        {
-            var written = grain with { State = state, StateVersion = command.StateVersion, Epoch = epoch, Version = version };
-            _rows.Set(row, GrainRows.ValueOf(_indexes.Write(key, grain, written, command.IndexValues)));
-        }
-
+        if (Check(command, key, grain, context) is { } failure) return new CommandReply { Failure = failure };
+        var version = Write(command, key, row, grain, context);
         return new CommandReply
         {
             Found = known,
@@ -147,6 +137,60 @@ public sealed class GrainStatePart : IPartitionPart
         };
 
         static CommandReply Refuse(ErrorCode code, string message) => new() { Failure = Failures.NotExecuted(code, message) };
+    }
+
+    /// <summary>Returns why a transaction's turn cannot be applied now, or null.</summary>
+    internal Failure? CheckTurn(GrainCommand turn, in ApplyContext context)
+    {
+        var key = KeyOf(turn.Kind, turn.Identity);
+        if (!_range.Contains(turn.Identity)) return Failures.NotExecuted(ErrorCode.WrongPartition, $"a split has moved {key} to another partition");
+        TryGet(key, out var grain);
+        return Check(turn, key, grain with { Version = grain.ConfirmedVersion }, context);
+    }
+
+    /// <summary>Writes a transaction's turn that has passed <see cref="CheckTurn"/>.</summary>
+    internal void WriteTurn(GrainCommand turn, in ApplyContext context)
+    {
+        var key = KeyOf(turn.Kind, turn.Identity);
+        var row = GrainRows.Of(key);
+        TryGet(row, out var grain);
+        Write(turn, key, row, grain, context);
+    }
+
+    /// <summary>Returns the whole state that a turn leaves.</summary>
+    internal static ByteString StateAfter(GrainCommand command, in StoredGrain grain) => !command.HasState ? grain.State
+        : command.Appends ? Joined(grain.State, command.State)
+        : StateDelta.Expand(command, grain.State.Span);
+
+    Failure? Check(GrainCommand command, string key, in StoredGrain grain, in ApplyContext context)
+    {
+        var epoch = Epoch.From(command.Epoch);
+        if (epoch < grain.Epoch) return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{key}: epoch {epoch} was superseded by {grain.Epoch}");
+        if (command.OnlyInTerm && epoch.Term != context.Term)
+            return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{key}: epoch {epoch} ended before term {context.Term}");
+        if (command.BaseVersion != grain.Version)
+            return Failures.NotExecuted(
+                ErrorCode.StaleEpoch,
+                $"{key}: the turn was computed from version {command.BaseVersion}, the applied one is {grain.Version}");
+        if (command.Effects?.Tick is { } tick && !grain.Reminders.IsDue(tick))
+            return Failures.NotExecuted(ErrorCode.Conflict, $"{key}: reminder '{tick.Name}' is not due at {tick.DueMs} any more");
+        return _locks.Check(key);
+    }
+
+    /// <returns>The grain's version after the turn.</returns>
+    ulong Write(GrainCommand command, string key, byte[] row, StoredGrain grain, in ApplyContext context)
+    {
+        if (grain.IdleSinceMs > 0) grain = grain with { IdleSinceMs = 0 };
+        var (epoch, state) = (Epoch.From(command.Epoch), StateAfter(command, grain));
+        var version = command.HasState || command.Effects is not null ? context.Index : grain.Version;
+        if (command.Effects is { } effects) Apply(command, effects, key, grain, state, context);
+        else if (command.HasState)
+        {
+            var written = grain with { State = state, StateVersion = command.StateVersion, Epoch = epoch, Version = version };
+            _rows.Set(row, GrainRows.ValueOf(_indexes.Write(key, grain, written, command.IndexValues)));
+        }
+
+        return version;
     }
 
     /// <summary>
@@ -248,6 +292,8 @@ public sealed class GrainStatePart : IPartitionPart
 
     CommandReply ApplyImport(GrainCommand command, ulong version)
     {
+        foreach (var grain in _locks.HasAny ? ImportBatch.Parser.ParseFrom(command.Imported).Grains : [])
+            if (_locks.Check(KeyOf(command.Kind, grain.Identity)) is { } locked) return new CommandReply { Failure = locked };
         var import = new ImportApplier(_rows, _collections, _range, Set);
         var reply = import.Apply(command, version);
         Publish();
@@ -256,7 +302,8 @@ public sealed class GrainStatePart : IPartitionPart
     }
 
     bool TryGetDue(GrainRef reference, ReminderTick tick, out string key, out StoredGrain grain) =>
-        TryGet(key = KeyOf(reference.Kind, reference.Identity), out grain) && _range.Contains(reference.Identity) && grain.Reminders.IsDue(tick);
+        TryGet(key = KeyOf(reference.Kind, reference.Identity), out grain) && _range.Contains(reference.Identity) && grain.Reminders.IsDue(tick)
+        && _locks.Find(key) is null;
 
     static ByteString Joined(ByteString first, ByteString second)
     {
@@ -266,11 +313,12 @@ public sealed class GrainStatePart : IPartitionPart
         return UnsafeByteOperations.UnsafeWrap(both);
     }
 
-    [MemberNotNull(nameof(_rows), nameof(_due), nameof(_outbox), nameof(_letters), nameof(_collections), nameof(_indexes))]
+    [MemberNotNull(nameof(_rows), nameof(_due), nameof(_outbox), nameof(_letters), nameof(_collections), nameof(_indexes), nameof(_locks))]
     void Use(IRowStore rows)
     {
         (_rows, _due, _outbox, _letters) = (rows, new DueReminders(rows), new Outbox(rows), new DeadLetterQueue(rows));
         (_collections, _indexes) = (new CollectionStore(rows), new IndexStore(rows));
+        _locks = new GrainLocks(rows);
     }
 
     /// <summary>Shows the current rows to the turns on this node. It also releases the rows that only the previous view kept in memory.</summary>
@@ -338,6 +386,7 @@ public sealed class GrainStatePart : IPartitionPart
         var earliest = ulong.MaxValue;
         foreach (var (key, grain, indexValues) in grains)
         {
+            _locks.Remove(key);
             if (TryGet(key, out var before)) _collections.Delete(key);
             earliest = Math.Min(earliest, Set(key, before, grain, indexValues));
         }
@@ -350,6 +399,7 @@ public sealed class GrainStatePart : IPartitionPart
             if (TryGet(key, out var grain)) Set(key, grain, grain with { Version = context.Index });
         }
 
+        Transactions.Import(states.Locks, range, context);
         Publish();
         var sent = new List<PendingMessage>();
         foreach (var message in messages)
@@ -371,6 +421,8 @@ public sealed class GrainStatePart : IPartitionPart
         _watch?.Invoke(new EffectsApplied([], ulong.MaxValue, areHeld));
     }
 
+    void IPartitionPart.Attach(IReadOnlyList<IPartitionPart> parts) => _tables = parts.OfType<ITransactionTables>().FirstOrDefault();
+
     public IPartRestore BeginRestore() => new GrainRestore(_rows.BeginLoad(), rows =>
     {
         _rows.Dispose();
@@ -390,6 +442,7 @@ public sealed class GrainStatePart : IPartitionPart
         _tidied = GrainRows.AllGrains.From;
         var gone = Chunks(_rows.Capture(), division.Gone, _outbox.Divide(division));
         _letters.Remove(division.Gone);
+        _locks.Remove(division.Gone);
         return gone;
     }
 
@@ -421,6 +474,7 @@ public sealed class GrainStatePart : IPartitionPart
             indexes.AddRange(IndexRows.ReadIndexes(rows));
             outbox.TakeIn(new OutboxView(rows), partition);
             letters.TakeIn(rows);
+            foreach (var locked in GrainLocks.Read(rows)) both.Set(GrainLocks.RowOf(locked), locked.ToByteString());
         }
 
         IndexSnapshots.Unite(indexes, both);
@@ -512,6 +566,7 @@ public sealed class GrainStatePart : IPartitionPart
         foreach (var collections in CollectionChunks.Of(rows, range)) yield return collections.ToByteString();
         foreach (var channels in outbox.Chunks()) yield return channels.ToByteString();
         foreach (var letters in DeadLetterQueue.Chunks(rows, range)) yield return letters.ToByteString();
+        foreach (var locked in GrainLocks.Chunks(rows, range)) yield return locked;
     }
 
     /// <summary>Returns the key of a grain. Kinds contain no '/', so the key is unique, and the grains of a kind are adjacent.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -129,6 +130,7 @@ public sealed class GrainTurns
         if (call.Headers.Count > 0 && OutgoingFilters.Check(call.Headers) is { } tooMany) return (null, tooMany);
         if (_grain.Find(call.MessageType) is not { } handler) return (null, Unhandled(call.MessageType));
         if (call.OnlyReads && !handler.IsReadOnly) return (null, ReadOnlyViolation(call.MessageType));
+        if (TransactionRules.Check(handler, call) is { } misplaced) return (null, misplaced);
         try
         {
             var argument = handler.Read(CallSignature.MessageOf(call));
@@ -355,11 +357,13 @@ public sealed class GrainTurns
     };
 
     /// <summary>Returns the hash that a retry of a call must match. It covers the request, not the result.</summary>
-    ulong HashOf(GrainCall call)
+    ulong HashOf(GrainCall call) => HashOf(_grain.Kind, _grain.Identity, call);
+
+    internal static ulong HashOf(string kind, string identity, GrainCall call)
     {
         var hash = new RequestHash(100);
-        hash.Add(_grain.Kind);
-        hash.Add(_grain.Identity);
+        hash.Add(kind);
+        hash.Add(identity);
         hash.Add(call.MessageType);
         hash.Add(call.Message.Span);
         return hash.Value;

@@ -68,6 +68,13 @@ sealed class TurnOrder(string kind, string identity, Epoch epoch, int capacity, 
     /// <summary>All calls that have a turn, with the calls that joined them.</summary>
     public IEnumerable<AcceptedCall> InTurn => _turns.Calls.SelectMany(turn => turn.Parts?.Prepend(turn) ?? [turn]).Concat(_batch ?? []);
 
+    /// <summary>The maximum number of waiting messages.</summary>
+    public int Capacity => capacity;
+
+    /// <summary>Returns whether a running turn waits for a call, directly or through other grains.</summary>
+    public bool IsWaitingFor(AcceptedCall running, AcceptedCall call) => running.Turn is { HasEnded: false } turn
+        && call.Request.Call!.Chain.LastOrDefault(IsMine) is { } waits && waits.Turn == turn.Number && Epoch.From(waits.Epoch) == epoch;
+
     /// <summary>Returns the accepted call with a key, or null.</summary>
     public AcceptedCall? Find(CallKey key) => _known.Find(key);
 
@@ -131,6 +138,7 @@ sealed class TurnOrder(string kind, string identity, Epoch epoch, int capacity, 
         if (outermost.Parts is null) return;
         foreach (var part in outermost.Parts)
         {
+            if (part.Request.Call?.Transaction is not null) continue; // The transaction's hold recognizes its retries.
             if (part.HasStarted && !part.Handler.IsReadOnly) (_endedParts ??= new EndedParts()).Add(turn.Number, part.Key);
             Forget(part);
         }

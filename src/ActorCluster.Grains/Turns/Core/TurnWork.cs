@@ -104,7 +104,7 @@ sealed class TurnWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly =
     }
 
     /// <summary>Returns the data that a read-only call within the turn begins from.</summary>
-    public GrainBasis Snapshot() => Basis with { State = Save(), Collections = _collections?.Snapshot() ?? Basis.Collections };
+    public GrainBasis Snapshot() => new(Save(), Reminders, _collections?.Snapshot() ?? Basis.Collections);
 
     /// <summary>Adds the changes of collections to <see cref="Effects"/> after the handlers have returned.</summary>
     /// <returns>The collections that the turn leaves, or null if it has not changed them.</returns>

@@ -192,7 +192,7 @@ public static class Commands
         try
         {
             var states = Protocol.Grains.GrainStates.Parser.ParseFrom(part.State);
-            return states.DeadLetters.Count > 0 || states.Collections.Count > 0
+            return states.Locks.Count > 0 || states.DeadLetters.Count > 0 || states.Collections.Count > 0
                 || states.Grains.Any(grain => grain.Reminders.Any(reminder => reminder.Attempts is not null));
         }
         catch (InvalidProtocolBufferException)

@@ -116,6 +116,11 @@ public interface IPartitionPart
     /// <returns>Whether more data may remain.</returns>
     bool Sweep(int atMost) => false;
 
+    /// <summary>Introduces all parts of the partition, before the first entry is applied.</summary>
+    void Attach(IReadOnlyList<IPartitionPart> parts)
+    {
+    }
+
     /// <summary>Called when a snapshot has been saved or has failed.</summary>
     void EndKeeping() => Rows?.EndKeeping();
 }

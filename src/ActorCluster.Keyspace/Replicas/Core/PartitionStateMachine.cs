@@ -42,6 +42,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         Partition = partition;
         _keys = new KeyUpdater(new KvStore(), 0, null);
         _parts = [.. parts.OrderBy(p => p.Name, StringComparer.Ordinal)];
+        foreach (var part in _parts) part.Attach(_parts);
     }
 
     public uint Partition { get; }

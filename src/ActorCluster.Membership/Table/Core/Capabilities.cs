@@ -28,6 +28,9 @@ public static class Capabilities
     /// <summary>The level that introduced the commit times of table transactions and the lineage of stream shards.</summary>
     public const uint TableLineage = 6;
 
+    /// <summary>The level that introduced transactions across grains.</summary>
+    public const uint GrainTransactions = 6;
+
     /// <summary>The level that introduced dead letters, stored delivery attempts and the renumbering of delayed messages.</summary>
     public const uint DeadLetters = 6;
 

@@ -39,17 +39,18 @@ sealed class Decisions
     /// <summary>The number of commits that participants may not have learned of yet. Any thread may read it.</summary>
     public int UnfinishedCount => Volatile.Read(ref _unfinished);
 
-    /// <summary>The unfinished commits with the routes to their items, ordered by transaction deadline.</summary>
-    public IEnumerable<(TransactionId Transaction, IReadOnlyList<ulong> Routes)> Unfinished => _rows
+    /// <summary>The unfinished commits with the locations of their locks, ordered by transaction deadline.</summary>
+    public IEnumerable<(TransactionId Transaction, UnfinishedTransaction Locks)> Unfinished => _rows
         .Read(RowSpaces.AllUnfinished, KeyWriter.After(RowSpaces.AllUnfinished))
-        .Select(row => (RowSpaces.TransactionOf(row.Key), (IReadOnlyList<ulong>)UnfinishedTransaction.Parser.ParseFrom(row.Value).Routes));
+        .Select(row => (RowSpaces.TransactionOf(row.Key), UnfinishedTransaction.Parser.ParseFrom(row.Value)));
 
     /// <summary>Decides a transaction, unless it is already decided.</summary>
     /// <param name="request">The proposed decision.</param>
     /// <param name="timeMs">The time of the entry.</param>
     /// <param name="commitMs">The commit time, if this entry commits the transaction.</param>
+    /// <param name="grains">The grains that the transaction has locked in other partitions.</param>
     /// <returns>The state of the transaction, which is final.</returns>
-    public TransactionState Decide(DecideTransaction request, ulong timeMs, ulong commitMs)
+    public TransactionState Decide(DecideTransaction request, ulong timeMs, ulong commitMs, IEnumerable<string>? grains = null)
     {
         var clock = Pass(timeMs);
         Forget(clock);
@@ -65,7 +66,7 @@ sealed class Decisions
                 _rows.Set(
                     RowSpaces.Token(request.Token),
                     new TokenUse { Transaction = request.Transaction, RequestHash = request.RequestHash }.ToByteString());
-            var unfinished = new UnfinishedTransaction { Routes = { request.Routes } };
+            var unfinished = new UnfinishedTransaction { Routes = { request.Routes }, Grains = { grains ?? [] } };
             _unfinishedRows.Set(RowSpaces.UnfinishedOf(request.Transaction), unfinished.ToByteString());
             Volatile.Write(ref _unfinished, _unfinished + 1);
         }

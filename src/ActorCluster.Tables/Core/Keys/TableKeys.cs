@@ -31,7 +31,7 @@ public static class TableKeys
     public static string RouteOf(TableDefinition table, Item key) => RouteOf(NumberOf(table, key));
 
     /// <summary>Returns the route for a route number.</summary>
-    public static string RouteOf(ulong number) => number.ToString("x16", CultureInfo.InvariantCulture);
+    public static string RouteOf(ulong number) => TransactionRows.RouteOf(number);
 
     /// <summary>Returns the route number for the items with one partition key.</summary>
     public static ulong NumberOf(TableDefinition table, Item key) =>

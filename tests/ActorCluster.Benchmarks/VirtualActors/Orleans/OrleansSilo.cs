@@ -46,6 +46,10 @@ static class OrleansSilo
         builder.UseOrleans(orleans =>
         {
             orleans.UseDevelopmentClustering(primary);
+            orleans.UseTransactions();
+            orleans.Services.AddGrainStorage(
+                OrleansPayerGrain.Store,
+                (services, _) => (IGrainStorage)new PostgresStorage(source, services.GetRequiredService<IGrainStorageSerializer>()));
             orleans.ConfigureEndpoints(silo.Address, silo.Port, gateway.Port);
             orleans.Configure<ClusterOptions>(options => (options.ClusterId, options.ServiceId) = (Cluster, Cluster));
             orleans.Services.AddGrainStorage(

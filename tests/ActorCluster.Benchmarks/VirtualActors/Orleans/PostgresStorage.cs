@@ -11,7 +11,8 @@ namespace ActorCluster.Benchmarks.VirtualActors.Orleans;
 /// Stores grain state in one table, one row per grain. Each read or write is one prepared statement, and a write checks the version that was read.
 /// This does less than Orleans' own database provider, so that the benchmark compares against the store and not the provider.
 /// </summary>
-sealed class PostgresStorage(NpgsqlDataSource database) : IGrainStorage
+/// <remarks>A transactional state contains grain references, so it needs Orleans' own serializer.</remarks>
+sealed class PostgresStorage(NpgsqlDataSource database, IGrainStorageSerializer? serializer = null) : IGrainStorage
 {
     public static async Task CreateTableAsync(NpgsqlDataSource database, CancellationToken ct)
     {
@@ -26,7 +27,8 @@ sealed class PostgresStorage(NpgsqlDataSource database) : IGrainStorage
         read.Parameters.Add(new NpgsqlParameter<string> { TypedValue = grainId.ToString() });
         await using var rows = await read.ExecuteReaderAsync();
         if (!await rows.ReadAsync()) return;
-        grainState.State = JsonSerializer.Deserialize<T>(rows.GetFieldValue<byte[]>(0))!;
+        var bytes = rows.GetFieldValue<byte[]>(0);
+        grainState.State = (serializer is null ? JsonSerializer.Deserialize<T>(bytes) : serializer.Deserialize<T>(new BinaryData(bytes)))!;
         grainState.ETag = rows.GetInt64(1).ToString(CultureInfo.InvariantCulture);
         grainState.RecordExists = true;
     }
@@ -38,7 +40,8 @@ sealed class PostgresStorage(NpgsqlDataSource database) : IGrainStorage
             "INSERT INTO grains VALUES ($1, $2, $3 + 1) ON CONFLICT (id) DO UPDATE SET state = excluded.state, "
                 + "version = excluded.version WHERE grains.version = $3");
         write.Parameters.Add(new NpgsqlParameter<string> { TypedValue = grainId.ToString() });
-        write.Parameters.Add(new NpgsqlParameter<byte[]> { TypedValue = JsonSerializer.SerializeToUtf8Bytes(grainState.State) });
+        var bytes = serializer?.Serialize(grainState.State).ToArray() ?? JsonSerializer.SerializeToUtf8Bytes(grainState.State);
+        write.Parameters.Add(new NpgsqlParameter<byte[]> { TypedValue = bytes });
         write.Parameters.Add(new NpgsqlParameter<long> { TypedValue = version });
         if (await write.ExecuteNonQueryAsync() == 0) throw new InconsistentStateException($"{grainId} is not at version {version} any more");
         grainState.ETag = (version + 1).ToString(CultureInfo.InvariantCulture);

@@ -1,0 +1,109 @@
+using ActorCluster.Links;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Links;
+
+namespace ActorCluster.Calls;
+
+/// <summary>
+/// One attempt of a transaction block. All its steps go to one node, which keeps the list of participants, so a client cannot commit a part of
+/// what its calls did.
+/// </summary>
+/// <param name="partitions">Sends the steps.</param>
+/// <param name="began">The timestamp at which the first attempt began.</param>
+/// <param name="deadline">The transaction's deadline.</param>
+sealed class BlockAttempt(PartitionCaller partitions, long began, CancellationToken deadline) : ITransactionScope
+{
+    readonly Lock _gate = new();
+    readonly ulong _block = partitions.DrawNumber();
+    string? _anchor;
+    ulong _attempt;
+    int _inFlight;
+    bool _hasEnded;
+
+    /// <summary>Why the attempt cannot commit, if only this process may know it.</summary>
+    BlockReply? _failed;
+
+    public NodeLinks Links => partitions.Links;
+
+    public async ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken ct)
+    {
+        var reply = await StepAsync(new BlockRequest { Call = request }, request.Identity, ct).ConfigureAwait(false);
+        return reply.Reply ?? new GrainReply { Failure = reply.Rejection };
+    }
+
+    public async ValueTask<(TransactionItem? Item, Failure? Failure)> UseAsync(TransactionItem item, CancellationToken ct)
+    {
+        var reply = await StepAsync(new BlockRequest { Item = item }, TransactionRows.RouteOf(item.Route), ct).ConfigureAwait(false);
+        return (reply.Item, reply.Rejection);
+    }
+
+    public void Fail(Failure failure)
+    {
+        lock (_gate) _failed ??= Rejected(failure);
+    }
+
+    /// <summary>Commits the attempt, or releases its grains.</summary>
+    public async Task<BlockReply> EndAsync(bool commits)
+    {
+        BlockReply? failed;
+        bool isAbandoned;
+        lock (_gate)
+        {
+            _hasEnded = true;
+            failed = _failed ?? (_inFlight > 0 ? Rejected(TransactionFailures.NotAwaited()) : null);
+            isAbandoned = _inFlight > 0 || _attempt == 0 || failed is { Retry: true } || deadline.IsCancellationRequested;
+        }
+
+        if (_anchor is null) return failed ?? new BlockReply();
+        if (isAbandoned)
+        {
+            _ = SendAsync(new BlockRequest { Commit = false }, CancellationToken.None);
+            return failed ?? Rejected(TransactionFailures.Conflict("its block was still running"));
+        }
+
+        var end = await SendAsync(new BlockRequest { Commit = commits && failed is null }, deadline).ConfigureAwait(false);
+        return end.Retry ? end : failed ?? end;
+    }
+
+    async Task<BlockReply> StepAsync(BlockRequest step, string key, CancellationToken ct)
+    {
+        lock (_gate)
+        {
+            if (_hasEnded) return Rejected(TransactionFailures.NotAwaited());
+            if (_failed is not null) return _failed;
+            _anchor ??= key;
+            _inFlight++;
+        }
+
+        using var either = ct.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(ct, deadline) : null;
+        var reply = await SendAsync(step, either?.Token ?? deadline).ConfigureAwait(false);
+        lock (_gate)
+        {
+            _inFlight--;
+            if (_attempt == 0) _attempt = reply.Attempt;
+            if (reply.Rejection is null && reply.Attempt != _attempt) reply = Rejected(TransactionFailures.Conflict("its node has changed"));
+            if (ct.IsCancellationRequested) reply.Retry = false;
+            if (reply.Rejection is not null) _failed ??= reply;
+            return reply;
+        }
+    }
+
+    async Task<BlockReply> SendAsync(BlockRequest step, CancellationToken ct)
+    {
+        var elapsed = partitions.Time.GetElapsedTime(began);
+        lock (_gate) (step.Anchor, step.Block, step.Attempt) = (_anchor!, _block, _attempt);
+        step.ElapsedMs = (uint)elapsed.TotalMilliseconds;
+        step.RemainingMs = (uint)Math.Clamp((partitions.RequestTimeout - elapsed).TotalMilliseconds, 1, uint.MaxValue);
+        var request = new PartitionRequest(step.Anchor, Effect.Once, session => new LinkMessage { BlockRequest = new(step) { Session = session } })
+        {
+            OnlyReads = !step.Commit,
+        };
+        var (response, failure) = await partitions.CallAsync(request, ct).ConfigureAwait(false);
+        if (failure is null) return response!.BlockReply;
+        return step.Commit && failure.Outcome == OutcomeKind.Unknown ? new BlockReply { Rejection = failure } : Rejected(failure);
+    }
+
+    static BlockReply Rejected(Failure failure) =>
+        new() { Rejection = TransactionFailures.Discarded(failure), Retry = TransactionFailures.IsRetryable(failure) };
+}

@@ -1,0 +1,145 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Tables;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains.Transactions;
+
+/// <summary>The request that a transaction executes. The partition of its key stores its reply together with the decision.</summary>
+sealed record CommitAnchor(string Key, SessionRef? Session, ulong Hash);
+
+/// <summary>How an attempt ended.</summary>
+/// <param name="Failure">Why it is not known to have succeeded, or null.</param>
+/// <param name="Retries">Whether it had no effect, and another attempt may succeed.</param>
+/// <param name="Stored">The reply that the log has for the request, from this attempt or an earlier one.</param>
+readonly record struct AttemptEnd(Failure? Failure, bool Retries = false, CommandReply? Stored = null)
+{
+    /// <summary>Gets whether the failure concerns the entry of the commit, whose outcome a retry of the request finds out.</summary>
+    public bool IsInDoubt { get; init; }
+
+    public static AttemptEnd Rejected(Failure failure) => new(TransactionFailures.Discarded(failure), TransactionFailures.IsRetryable(failure));
+}
+
+/// <summary>
+/// Ends one attempt, on the leader of its anchor's partition (its home). The other partitions prepare concurrently. One entry of the home then
+/// checks and writes its own share, decides, and stores the reply. Finally, the others resolve. This node may fail at any point, because
+/// <see cref="GrainLockKeeper"/> finishes the rest.
+/// </summary>
+sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionReport report, CommitAnchor anchor)
+{
+    /// <param name="reply">The reply to store, or null if the transaction's code failed.</param>
+    public async Task<AttemptEnd> RunAsync(ByteString? reply)
+    {
+        var end = await EndAsync(report.FirstFailure is null ? reply : null).ConfigureAwait(false);
+        if (end.Failure is not null) node.Release(attempt, report);
+        GrainMetrics.CountAttempt(
+            end.Retries ? "retried" : end.IsInDoubt ? "unknown" : end.Failure is null && reply is not null ? "committed" : "failed");
+        return end;
+    }
+
+    async ValueTask<AttemptEnd> EndAsync(ByteString? reply)
+    {
+        if (report.Health != AttemptHealth.Sound) return new AttemptEnd(report.FirstFailure, Retries: report.Health == AttemptHealth.Conflict);
+        var home = node.Admit(anchor.Key);
+        if (home.IsRejected) return AttemptEnd.Rejected(home.Failure);
+        var shares = Divide(home.Map);
+        var writes = report.Participants.Any(participant => participant.MayWrite) || report.Items.Any(item => item.Changes.Count > 0);
+        if (reply is null || !writes) return await ValidateAsync(shares.Values).ConfigureAwait(false);
+        var own = shares.Remove(home.Partition.Id, out var share) ? share : new TransactionShare();
+        if (shares.Count > 0)
+        {
+            (own.Transaction, var failure) = await node.Homes.CreateAsync(home.Replica, home.Map.RangeOf(home.Partition)).ConfigureAwait(false);
+            if (failure is not null) return AttemptEnd.Rejected(failure);
+        }
+
+        var (command, lost) = await node.Shares.SealAsync(attempt, own, discards: false).ConfigureAwait(false);
+        if (lost is not null) return AttemptEnd.Rejected(lost);
+        command.Commit = new CommitPoint { Reply = reply };
+        return await CommitAsync(home.Replica, command, [.. shares.Values]).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Checks an attempt that writes nothing. If all that it read is still current, all of it was current when its last call returned. A failure is
+    /// checked too, so that a caller never gets an exception that an inconsistent state has caused.
+    /// </summary>
+    async ValueTask<AttemptEnd> ValidateAsync(IEnumerable<TransactionShare> shares)
+    {
+        var replies = await SendAsync(shares, share => new CommitRequest { Validate = share }).ConfigureAwait(false);
+        return RejectionOf(replies) is { } rejection ? AttemptEnd.Rejected(rejection) : new AttemptEnd(report.FirstFailure);
+    }
+
+    async ValueTask<AttemptEnd> CommitAsync(PartitionReplica home, TransactionCommand command, TransactionShare[] others)
+    {
+        foreach (var share in others)
+        {
+            share.Transaction = command.Transaction;
+            command.Commit.Grains.Add(share.Participants.Select(participant => participant.Key()));
+            if (share.Items.Count > 0) command.Commit.Routes.Add(share.Items.Select(item => item.Route).Distinct());
+        }
+
+        var prepared = await SendAsync(others, share => new CommitRequest { Prepare = share }).ConfigureAwait(false);
+        if (RejectionOf(prepared) is { } rejection)
+        {
+            node.Shares.End(command, 0);
+            _ = ResolveAsync(others, commitMs: null);
+            return AttemptEnd.Rejected(rejection);
+        }
+
+        foreach (var share in prepared) command.Commit.EarliestMs = Math.Max(command.Commit.EarliestMs, share.ClockMs);
+        var (stored, failure, version) = await node.Shares.ProposeAsync(home, command, anchor).ConfigureAwait(false);
+        // The entry may still commit, so the others must not be aborted. Their leaders find out the decision.
+        if (stored is null && failure!.Outcome == OutcomeKind.Unknown) return new AttemptEnd(failure) { IsInDoubt = true };
+        // A reply with another version belongs to an earlier attempt of the same request.
+        var isCommitted = failure is null && stored!.Version == version;
+        if (failure is null) node.Shares.End(command, isCommitted ? version : 0);
+        Task resolved = ResolveAsync(others, isCommitted ? (ulong)stored!.Number : null);
+        // Waiting is not needed for safety, but it keeps the caller's next request from meeting these locks.
+        await resolved.WaitAsync(node.Shared.Deadlines.After(node.Caller.AttemptTimeout / 2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (failure is null) return new AttemptEnd(null, Stored: stored);
+        return failure.Outcome == OutcomeKind.Unknown ? new AttemptEnd(failure) { IsInDoubt = true } : AttemptEnd.Rejected(failure);
+    }
+
+    Task<CommitReply[]> ResolveAsync(TransactionShare[] shares, ulong? commitMs) => SendAsync(shares, share =>
+    {
+        var resolution = new Resolution
+        {
+            Outcome = new ResolvedTransaction { Transaction = share.Transaction, Commit = commitMs is not null, CommitMs = commitMs ?? 0 },
+            Grains = { share.Participants.Select(participant => participant.Key()) },
+            HasItems = share.Items.Count > 0,
+        };
+        return new CommitRequest { Resolve = new Resolutions { Transactions = { resolution } } };
+    });
+
+    Task<CommitReply[]> SendAsync(IEnumerable<TransactionShare> shares, Func<TransactionShare, CommitRequest> stepOf) =>
+        Task.WhenAll(shares.Select(share =>
+        {
+            var step = stepOf(share);
+            step.Attempt = attempt;
+            step.Key = share.Participants.Count > 0 ? share.Participants[0].Identity : TransactionRows.RouteOf(share.Items[0].Route);
+            return node.CallLeaderAsync(step, node.StepDeadline);
+        }));
+
+    /// <summary>A conflict takes precedence, because another rejection may result from what the attempt has read.</summary>
+    static Failure? RejectionOf(CommitReply[] replies) => Array.TrueForAll(replies, reply => reply.Rejection is null)
+        ? null
+        : replies.Select(reply => reply.Rejection).OfType<Failure>().MaxBy(TransactionFailures.IsRetryable);
+
+    Dictionary<uint, TransactionShare> Divide(PartitionMapView map)
+    {
+        var shares = new Dictionary<uint, TransactionShare>();
+        foreach (var participant in report.Participants) ShareOf(participant.Identity).Participants.Add(participant);
+        foreach (var item in report.Items) ShareOf(TransactionRows.RouteOf(item.Route)).Items.Add(item);
+        return shares;
+
+        TransactionShare ShareOf(string key)
+        {
+            var partition = map.Find(key).Id;
+            return shares.TryGetValue(partition, out var share) ? share : shares[partition] = new TransactionShare();
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Rows;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains.Transactions;
+
+/// <summary>
+/// The prepared turns of a partition's grains. Invariant: a locked grain changes only when its lock is resolved, so its turn can always be written.
+/// Locks are few and short-lived, so their rows are also kept in memory.
+/// </summary>
+sealed class GrainLocks
+{
+    const byte Prefix = 21;
+
+    readonly IRowStore _rows;
+    readonly Dictionary<string, GrainLock> _locks;
+    volatile bool _hasAny;
+
+    public GrainLocks(IRowStore rows)
+    {
+        (_rows, _locks) = (rows, Read(rows).ToDictionary(locked => locked.Key(), StringComparer.Ordinal));
+        _hasAny = _locks.Count > 0;
+    }
+
+    /// <summary>Gets whether any grain is locked. Any thread may read it.</summary>
+    public bool HasAny => _hasAny;
+
+    /// <summary>Gets the locks, in no particular order. They must not be changed.</summary>
+    public IEnumerable<GrainLock> All => _locks.Values;
+
+    public GrainLock? Find(string key) => _hasAny ? _locks.GetValueOrDefault(key) : null;
+
+    public GrainLock? Find(string kind, string identity) => _hasAny ? Find(GrainStatePart.KeyOf(kind, identity)) : null;
+
+    /// <summary>Returns a transient failure if a grain is locked, and otherwise null.</summary>
+    public Failure? Check(string key) => Find(key) is null ? null : Failures.NotExecuted(ErrorCode.StaleEpoch, $"a transaction has locked {key}");
+
+    public void Add(GrainLock locked)
+    {
+        var key = locked.Key();
+        _locks.Add(key, locked);
+        _rows.Set(RowOf(key), locked.ToByteString());
+        _hasAny = true;
+    }
+
+    public void Remove(string key)
+    {
+        if (_locks.Remove(key)) _rows.Remove(RowOf(key));
+        _hasAny = _locks.Count > 0;
+    }
+
+    /// <summary>Removes the locks that a split has moved away.</summary>
+    public void Remove(HashRange gone)
+    {
+        foreach (var locked in All.Where(locked => gone.Contains(locked.Turn.Identity)).ToArray()) Remove(locked.Key());
+    }
+
+    public static IEnumerable<GrainLock> Read(IRowReader rows) =>
+        rows.Read([Prefix], [Prefix + 1]).Select(row => GrainLock.Parser.ParseFrom(row.Value));
+
+    /// <summary>Returns the snapshot chunks of the locks in a range.</summary>
+    public static IEnumerable<ByteString> Chunks(IRowReader rows, HashRange range) =>
+        Read(rows).Where(locked => range.Contains(locked.Turn.Identity)).Select(locked => new GrainStates { Locks = { locked } }.ToByteString());
+
+    /// <summary>Returns the row key of a lock from a snapshot or a backup.</summary>
+    /// <exception cref="InvalidDataException">The lock is incomplete.</exception>
+    public static byte[] RowOf(GrainLock locked) => locked is { Transaction: not null, Turn: not null }
+        ? RowOf(locked.Key())
+        : throw new InvalidDataException("the lock of a grain has no transaction or no turn");
+
+    static byte[] RowOf(string key)
+    {
+        var row = GrainRows.Of(key);
+        row[0] = Prefix;
+        return row;
+    }
+}

@@ -1,0 +1,105 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Transactions;
+
+/// <summary>The progress of a <see cref="Hold"/>.</summary>
+enum HoldPhase
+{
+    /// <summary>Its calls wait for the grain or run. It can be aborted at any time.</summary>
+    Open,
+
+    /// <summary>Its turn may be in the log, so only the result of an entry ends it.</summary>
+    Sealed,
+
+    Ended,
+}
+
+/// <summary>
+/// One attempt's claim on an activation. It exists only in memory, and keeps transactions from invalidating each other. The activation's actor and
+/// the commit protocol race for its phase, so it is thread-safe.
+/// </summary>
+/// <param name="id">A random number.</param>
+/// <param name="context">The context of its first call.</param>
+/// <param name="expiresMs">The transaction's deadline.</param>
+/// <param name="owner">The holds of its activation.</param>
+sealed class Hold(ulong id, TransactionContext context, long expiresMs, ActivationHolds owner)
+{
+    volatile HoldPhase _phase;
+    volatile bool _mayCommit;
+    int _calls;
+    int _unanswered;
+    long _usedMs;
+
+    public ulong Id => id;
+
+    public TransactionContext Context => context;
+
+    public HoldPhase Phase => _phase;
+
+    /// <summary>Gets whether its changes may have committed, so that the activation's committed state may be outdated.</summary>
+    public bool MayCommit => _mayCommit;
+
+    /// <summary>Gets the version of its committed changes after it has ended: 0 if nothing was committed, or null if that is unknown.</summary>
+    public ulong? Version { get; private set; }
+
+    /// <summary>Gets its calls. Only the actor changes them.</summary>
+    public HeldCalls Calls { get; } = new();
+
+    /// <summary>Gets or sets the turn that its calls join, or null while it waits for the grain.</summary>
+    public GrainTurnCall? Turn { get; set; }
+
+    /// <summary>Gets or sets the result of its turn after it was sealed.</summary>
+    public TurnResult? Result { get; set; }
+
+    public long ExpiresMs => expiresMs;
+
+    /// <summary>Returns whether no call has arrived or ended for as long as the attempt may keep others waiting.</summary>
+    public bool IsStalled(long nowMs) => nowMs - Volatile.Read(ref _usedMs) >= context.PatienceMs;
+
+    /// <summary>Counts a call, unless the hold is no longer open.</summary>
+    public bool TryBeginCall(long nowMs)
+    {
+        lock (this)
+        {
+            if (_phase != HoldPhase.Open) return false;
+            (_calls, _unanswered, _usedMs) = (_calls + 1, _unanswered + 1, nowMs);
+            return true;
+        }
+    }
+
+    public void EndCall(long nowMs)
+    {
+        lock (this) (_unanswered, _usedMs) = (_unanswered - 1, nowMs);
+    }
+
+    /// <summary>Ends its calls and returns its turn. This succeeds at most once, and only if it ran exactly the reported calls.</summary>
+    /// <returns>Null if it cannot be sealed.</returns>
+    public Task<CommitReply>? TrySeal(SealHold seal)
+    {
+        lock (this)
+        {
+            if (_phase != HoldPhase.Open || _unanswered > 0 || _calls != seal.Participant.Calls) return null;
+            (_mayCommit, _phase) = (seal.Participant.MayWrite && !seal.Discards, HoldPhase.Sealed);
+        }
+
+        return owner.CompleteTurnAsync(this);
+    }
+
+    /// <summary>Ends the hold if it has a given phase.</summary>
+    public void End(HoldPhase from, ulong? version)
+    {
+        lock (this)
+        {
+            if (_phase != from) return;
+            (Version, _phase) = (version, HoldPhase.Ended);
+        }
+
+        Wake();
+    }
+
+    /// <summary>Makes the actor check its holds.</summary>
+    public void Wake() => owner.Wake();
+}

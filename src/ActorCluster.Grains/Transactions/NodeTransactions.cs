@@ -1,0 +1,141 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Links;
+
+namespace ActorCluster.Grains.Transactions;
+
+/// <summary>Assembles the grain transactions of one node, and sends their requests. This class is thread-safe.</summary>
+sealed class NodeTransactions
+{
+    readonly GrainService _grains;
+
+    /// <summary>Creates the parts, and serves their requests from now on.</summary>
+    public NodeTransactions(GrainHost.Shared shared, GrainService grains, PartitionCaller caller)
+    {
+        (Shared, _grains, Caller) = (shared, grains, caller);
+        Dispatcher = new RequestDispatcher(shared.State, shared.Deadlines);
+        Attempts = new LocalAttempts(shared, AbortAt);
+        (Shares, Homes, Methods, Keeper) = (new(this), new(this), new(this, grains), new(this));
+        var blocks = new BlockService(this);
+        Dispatcher.Register(
+            shared.Links.Handlers,
+            LinkMessage.ContentOneofCase.BlockRequest,
+            (from, message) => blocks.ExecuteAsync(message.BlockRequest, from),
+            reply => new LinkMessage { BlockReply = reply },
+            reply => reply.Failure,
+            forClients: true);
+        Dispatcher.Register(
+            shared.Links.Handlers,
+            LinkMessage.ContentOneofCase.CommitRequest,
+            (_, message) =>
+                message.CommitRequest.Key.Length > 0 ? Shares.ExecuteAsync(message.CommitRequest) : ExecuteAsHostAsync(message.CommitRequest),
+            reply => new LinkMessage { CommitReply = reply },
+            reply => reply.Failure);
+    }
+
+    public GrainHost.Shared Shared { get; }
+
+    public PartitionCaller Caller { get; }
+
+    public RequestDispatcher Dispatcher { get; }
+
+    public LocalAttempts Attempts { get; }
+
+    public ShareService Shares { get; }
+
+    public TransactionHomes Homes { get; }
+
+    public TransactionalCalls Methods { get; }
+
+    public GrainLockKeeper Keeper { get; }
+
+    /// <summary>Gets the deadline of a step of the commit protocol, which continues even if the transaction's caller no longer waits.</summary>
+    public CancellationToken StepDeadline => Shared.Deadlines.After(Shared.Options.RequestTimeout);
+
+    /// <summary>Admits a request for the leader of a key's partition.</summary>
+    public AdmissionResult Admit(string key) => Dispatcher.CheckLevel(Capabilities.GrainTransactions, "grain transactions") is { } unsupported
+        ? new AdmissionResult(unsupported)
+        : Dispatcher.Admit(RequestTarget.OfKey(key));
+
+    public long ExpiryOf(GrainCall call) => Shared.NowMs + (long)Shared.CallTimeouts.Of(call).TotalMilliseconds;
+
+    /// <summary>Creates the context of an attempt. Its patience grows with the transaction's age, so that a slow one completes too.</summary>
+    public TransactionContext NewAttempt(TimeSpan age) => new()
+    {
+        Attempt = Caller.DrawNumber() | 1,
+        BeganTicks = (Shared.Time.GetUtcNow() - age).UtcTicks,
+        PatienceMs = (uint)Math.Max(TransactionLimits.PatienceMs, age.TotalMilliseconds),
+    };
+
+    /// <summary>Sends a call that belongs to a transaction.</summary>
+    public async ValueTask<GrainReply> CallAsync(CallGrain request, long expiresMs, CancellationToken ct)
+    {
+        var leftMs = Math.Max(1, expiresMs - Shared.NowMs);
+        request.Call.PatienceMs = (uint)leftMs;
+        if (!ct.CanBeCanceled) ct = Shared.Deadlines.After(TimeSpan.FromMilliseconds(leftMs));
+        if (_grains.HasWorkers(request.Kind))
+            return await _grains.CallAsync(new() { GrainRequest = request, TimeLeftMs = (uint)leftMs }, cancellation: ct).ConfigureAwait(false);
+        var (response, failure) = await Caller.CallAsync(RequestOf(request, request.Call, Effect.Once), ct).ConfigureAwait(false);
+        return response?.GrainReply ?? new GrainReply { Failure = failure };
+    }
+
+    /// <summary>Aborts an attempt on the node of a grain that has not replied to it.</summary>
+    public void AbortAt(ulong attempt, CallGrain target)
+    {
+        if (_grains.HasWorkers(target.Kind)) return;
+        var abort = new GrainCall { MessageType = target.Call.MessageType, Transaction = new TransactionContext { Attempt = attempt, Abort = true } };
+        _ = Caller.CallAsync(RequestOf(target, abort, Effect.Harmless), CancellationToken.None).AsTask();
+    }
+
+    /// <summary>Releases the holds of an attempt that will not commit. If a message is lost, its holds time out.</summary>
+    public void Release(ulong attempt, TransactionReport report)
+    {
+        foreach (var host in report.Participants.Select(participant => participant.Host).Distinct(StringComparer.Ordinal))
+            _ = CallHostAsync(host, new CommitRequest { Attempt = attempt, Abort = true }).AsTask();
+    }
+
+    /// <summary>Sends a step to the leader of its partition. Any failure is returned as the rejection.</summary>
+    public async Task<CommitReply> CallLeaderAsync(CommitRequest step, CancellationToken ct)
+    {
+        var request = new PartitionRequest(step.Key, Effect.Harmless, _ => new LinkMessage { CommitRequest = step })
+        {
+            // A hold is sealed only once, so a retry after a timeout would abort a transaction that is merely slow.
+            AttemptTimeout = step.Resolve is null ? 2 * Caller.AttemptTimeout : null,
+        };
+        var (response, failure) = await Caller.CallAsync(request, ct).ConfigureAwait(false);
+        return response?.CommitReply ?? new CommitReply { Rejection = failure };
+    }
+
+    /// <summary>Sends a step to the node of an activation. Any failure is returned as the rejection.</summary>
+    public async ValueTask<CommitReply> CallHostAsync(string host, CommitRequest step)
+    {
+        if (host == Shared.State.Address) return await ExecuteAsHostAsync(step).ConfigureAwait(false);
+        var (_, response, _) = await Shared.Links.AskAsync(host, new LinkMessage { CommitRequest = step }, Caller.AttemptTimeout, default)
+            .ConfigureAwait(false);
+        return response?.CommitReply ?? new CommitReply { Rejection = TransactionFailures.Conflict($"{host} did not respond") };
+    }
+
+    async ValueTask<CommitReply> ExecuteAsHostAsync(CommitRequest step)
+    {
+        if (step.Abort) Attempts.Abort(step.Attempt);
+        if (step.End is { } end) Attempts.Find(step.Attempt, end.Hold)?.End(HoldPhase.Sealed, end.HasVersion ? end.Version : null);
+        if (step.Seal is not { } seal) return new CommitReply();
+        if (Attempts.Find(step.Attempt, seal.Participant.Hold) is { } hold && hold.TrySeal(seal) is { } turn)
+        {
+            await ((Task)turn).WaitAsync(StepDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (turn is not { IsCompleted: true, Result.Turn: not null }) hold.End(HoldPhase.Sealed, 0);
+            if (turn.IsCompleted && (turn.Result.Turn is null || hold.Phase == HoldPhase.Sealed)) return turn.Result;
+        }
+
+        return new CommitReply { Rejection = TransactionFailures.Conflict($"it no longer holds {seal.Participant.Key()}") };
+    }
+
+    static PartitionRequest RequestOf(CallGrain target, GrainCall call, Effect effect) => new(target.Identity, effect, session => new LinkMessage
+    {
+        GrainRequest = new CallGrain { Kind = target.Kind, Identity = target.Identity, Call = new GrainCall(call) { Session = session } },
+    });
+}

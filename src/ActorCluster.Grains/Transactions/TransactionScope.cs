@@ -1,0 +1,113 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Links;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Transactions;
+
+/// <summary>The part of an attempt that one handler or one block runs on this node. This class is thread-safe.</summary>
+sealed class TransactionScope : ITransactionScope
+{
+    static readonly Failure Aborted = TransactionFailures.Conflict("it lost a conflict, or waited for too long");
+
+    readonly TransactionLedger _ledger = new();
+    readonly NodeTransactions _node;
+    readonly TransactionContext _context;
+    readonly long _expiresMs;
+    int _inFlight;
+    bool _isClosed;
+
+    public TransactionScope(NodeTransactions node, TransactionContext context, long expiresMs)
+    {
+        (_node, _context, _expiresMs) = (node, context, expiresMs);
+        for (var i = 0; i < context.Items.Count; i++) _ledger.Add(context.Items[i]);
+    }
+
+    public NodeLinks Links => _node.Caller.Links;
+
+    public ulong Attempt => _context.Attempt;
+
+    public async ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken ct)
+    {
+        CallScope.Leave();
+        lock (_ledger)
+        {
+            if (WhyNot() is { } failure) return new GrainReply { Failure = failure };
+            if (!_node.Attempts.TryBeginCall(Attempt, request)) return Add(new GrainReply { Failure = Aborted });
+            request.Call.Transaction = new() { Attempt = Attempt, BeganTicks = _context.BeganTicks, PatienceMs = _context.PatienceMs };
+            request.Call.Transaction.Items.Add(_ledger.Items);
+            _inFlight++;
+        }
+
+        var reply = await _node.CallAsync(request, _expiresMs, ct).ConfigureAwait(false);
+        _node.Attempts.EndCall(Attempt, request);
+        if (reply.Failure is { Outcome: OutcomeKind.Unknown, Code: not ErrorCode.GrainFailed }) _node.AbortAt(Attempt, request);
+        lock (_ledger)
+        {
+            _inFlight--;
+            if (!_isClosed) return Add(reply);
+        }
+
+        if (reply.Transaction is { } late) _node.Release(Attempt, late);
+        return new GrainReply { Failure = TransactionFailures.NotAwaited() };
+    }
+
+    /// <summary>Records the reply to a call.</summary>
+    /// <returns>The reply as its caller sees it.</returns>
+    public GrainReply Add(GrainReply reply)
+    {
+        if (reply.Transaction is not { } report)
+        {
+            if (reply.Failure is not null) Fail(reply.Failure);
+            return reply.Failure is null ? reply : new GrainReply { Failure = TransactionFailures.Discarded(reply.Failure) };
+        }
+
+        lock (_ledger) _ledger.Add(report);
+        return new GrainReply { Failure = report.CallFailure, MessageType = reply.MessageType, Message = reply.Message };
+    }
+
+    public ValueTask<(TransactionItem? Item, Failure? Failure)> UseAsync(TransactionItem item, CancellationToken ct)
+    {
+        lock (_ledger) return new((WhyNot() is null ? _ledger.Add(item) : null, WhyNot()));
+    }
+
+    public void Fail(Failure failure)
+    {
+        var health = TransactionFailures.IsRetryable(failure) ? AttemptHealth.Conflict : AttemptHealth.Sound;
+        lock (_ledger) _ledger.Fail(TransactionFailures.Discarded(failure), health);
+    }
+
+    /// <summary>Closes the scope after its handler has returned, and builds the reply that carries its report.</summary>
+    /// <param name="result">The handler's result.</param>
+    /// <param name="turn">The handler's turn.</param>
+    /// <param name="self">The handler's grain, or null for a stateless worker.</param>
+    public GrainReply Reply(TurnResult result, Turn turn, Participant? self)
+    {
+        var failure = turn.Requests.MayHaveWritten ? CallResponse.Of(result).AfterPossibleWrites().Reply.Failure : result.Failure;
+        lock (_ledger)
+        {
+            if (self is not null) _ledger.Add(self);
+            if (failure is not null) _ledger.Fail(failure, AttemptHealth.Sound);
+        }
+
+        var report = Close();
+        report.CallFailure = failure;
+        return new GrainReply { MessageType = result.ReplyType, Message = result.ReplyBytes, Transaction = report };
+    }
+
+    /// <summary>Ends the scope. Later calls fail.</summary>
+    public TransactionReport Close()
+    {
+        lock (_ledger)
+        {
+            _isClosed = true;
+            if (_node.Attempts.IsAborted(Attempt)) _ledger.Fail(Aborted, AttemptHealth.Conflict);
+            if (_inFlight > 0 && _ledger.Health == AttemptHealth.Sound)
+                _ledger.Fail(_ledger.FirstFailure ?? TransactionFailures.NotAwaited(), AttemptHealth.Invalid);
+            return _ledger.ToReport();
+        }
+    }
+
+    Failure? WhyNot() => _isClosed ? TransactionFailures.NotAwaited() : _ledger.FirstFailure;
+}

@@ -1,0 +1,21 @@
+namespace ActorCluster.Protocol.Grains;
+
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class BlockReply;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class BlockRequest;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CommitPoint;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CommitReply;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CommitRequest;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class EndHold;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GrainLock;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Participant;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Resolution;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Resolutions;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class SealHold;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransactionApplied;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransactionCommand;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransactionContext;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransactionItem;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransactionReport;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransactionShare;
+[EditorBrowsable(EditorBrowsableState.Never)] public static partial class TransactionScopeReflection;
+[EditorBrowsable(EditorBrowsableState.Never)] public static partial class TransactionsReflection;

@@ -1,0 +1,30 @@
+using Orleans;
+using Orleans.Concurrency;
+using Orleans.Transactions.Abstractions;
+
+namespace ActorCluster.Benchmarks.VirtualActors.Orleans;
+
+/// <summary>The account of the transactions benchmark, in Orleans.</summary>
+public interface IOrleansPayer : global::Orleans.IGrainWithStringKey
+{
+    [global::Orleans.Transaction(global::Orleans.TransactionOption.CreateOrJoin)]
+    Task<long> Add(long amount);
+
+    [global::Orleans.Transaction(global::Orleans.TransactionOption.Create)]
+    Task Pay(string to);
+}
+
+[Reentrant]
+public sealed class OrleansPayerGrain([TransactionalState("balance", OrleansPayerGrain.Store)] ITransactionalState<CounterState> balance)
+    : Grain, IOrleansPayer
+{
+    public const string Store = "transactions";
+
+    public Task<long> Add(long amount) => balance.PerformUpdate(state => state.Value += amount);
+
+    public async Task Pay(string to)
+    {
+        await Add(-1);
+        await GrainFactory.GetGrain<IOrleansPayer>(to).Add(1);
+    }
+}
