@@ -9,20 +9,19 @@ namespace ActorCluster.Grains;
 /// <summary>Registers the methods of an interface that a grain class implements.</summary>
 sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add) : IGrainMethods<TInterface> where TInterface : class
 {
-    readonly InterfaceMapping _map = @class.GetInterfaceMap(typeof(TInterface));
-
     public void Add<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string name, Func<TInterface, TMessage, CancellationToken, Task<TReply>> call)
     {
         // The host does not use method.Message, because references that release 982f35f generated have a format that checks no names.
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
-        var target = TargetOf(codec.Method.Method);
+        var declared = codec.Method.Method;
+        var target = TargetOf(declared);
         add(new GrainHandler(method.Name, Read, Write)
         {
             RunAsync = InterfaceCall.For(call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
             IsReadOnly = method.IsReadOnly || target?.IsDefined(typeof(ReadOnlyAttribute)) == true,
-            Transaction = TransactionOf(target),
+            Transaction = (target?.GetCustomAttribute<TransactionAttribute>() ?? declared.GetCustomAttribute<TransactionAttribute>())?.Option,
             Shape = new MethodShape(typeof(TMessage), typeof(TReply), codec),
         });
 
@@ -38,11 +37,12 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             : new(Empty.Descriptor.FullName, ByteString.Empty);
     }
 
-    TransactionOption? TransactionOf(MethodInfo? target) => _map.InterfaceMethods.Where((_, i) => _map.TargetMethods[i] == target).Prepend(target)
-        .Select(declared => declared?.GetCustomAttribute<TransactionAttribute>()?.Option).FirstOrDefault(option => option is not null);
-
-    MethodInfo? TargetOf(MethodInfo declared) =>
-        Array.IndexOf(_map.InterfaceMethods, declared) is >= 0 and var index ? _map.TargetMethods[index] : null;
+    /// <summary>Returns the implementation of a method, which a base interface may declare.</summary>
+    MethodInfo? TargetOf(MethodInfo declared)
+    {
+        var map = @class.GetInterfaceMap(declared.DeclaringType!);
+        return map.TargetMethods.ElementAtOrDefault(Array.IndexOf(map.InterfaceMethods, declared));
+    }
 }
 
 /// <summary>Holds the message or the reply of an interface method, which can be null.</summary>
