@@ -39,6 +39,8 @@ sealed class GrainMover(ActorSystem system, GrainHost.Shared shared)
     /// <summary>Does what <see cref="GrainKinds.HostedKind"/> does, for the classes of all builds.</summary>
     public string HostedKind(string kind, GrainCall? call)
     {
+        // The class that has the kind takes precedence over a local one that also implements its interface.
+        if (shared.Hosts.Catalog.IsMixed && shared.Hosts.IsKnown(kind)) return kind;
         kind = shared.Kinds.HostedKind(kind, call);
         if (shared.Hosts.Catalog is not { IsMixed: true } catalog || call is not { Tick: null } || shared.Hosts.IsKnown(kind)) return kind;
         foreach (var build in catalog.Builds)
