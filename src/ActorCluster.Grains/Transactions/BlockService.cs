@@ -30,7 +30,9 @@ sealed class BlockService(NodeTransactions node)
         var (block, earlier) = Begin(request, step.Task);
         if (earlier is not null) return await earlier.JoinAsync().ConfigureAwait(false);
         if (block is null) return request.Commit ? await CloseAsync(admission.Replica, request).ConfigureAwait(false) : Lost();
-        var reply = await (request.HasCommit ? EndAsync(block, request) : StepAsync(block, request, from)).ConfigureAwait(false);
+        var reply = request.HasCommit
+            ? await EndAsync(block, request).ConfigureAwait(false)
+            : await StepAsync(block, request, from).ConfigureAwait(false);
         reply.Attempt = block.Scope.Attempt;
         step.CompleteWithoutContext(reply);
         return reply;

@@ -1,6 +1,5 @@
-using ActorCluster.Calls;
+using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Transactions;
@@ -76,16 +75,17 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
     }
 
     /// <summary>Ends its calls and returns its turn. This succeeds at most once, and only if it ran exactly the reported calls.</summary>
-    /// <returns>Null if it cannot be sealed.</returns>
-    public Task<CommitReply>? TrySeal(SealHold seal)
+    public bool TrySeal(SealHold seal, [NotNullWhen(true)] out Task<CommitReply>? turn)
     {
+        turn = null;
         lock (this)
         {
-            if (_phase != HoldPhase.Open || _unanswered > 0 || _calls != seal.Participant.Calls) return null;
+            if (_phase != HoldPhase.Open || _unanswered > 0 || _calls != seal.Participant.Calls) return false;
             (_mayCommit, _phase) = (seal.Participant.MayWrite && !seal.Discards, HoldPhase.Sealed);
         }
 
-        return owner.CompleteTurnAsync(this);
+        turn = owner.CompleteTurnAsync(this);
+        return true;
     }
 
     /// <summary>Ends the hold if it has a given phase.</summary>

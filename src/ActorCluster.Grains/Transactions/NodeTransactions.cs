@@ -2,7 +2,6 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
@@ -124,7 +123,7 @@ sealed class NodeTransactions
         if (step.Abort) Attempts.Abort(step.Attempt);
         if (step.End is { } end) Attempts.Find(step.Attempt, end.Hold)?.End(HoldPhase.Sealed, end.HasVersion ? end.Version : null);
         if (step.Seal is not { } seal) return new CommitReply();
-        if (Attempts.Find(step.Attempt, seal.Participant.Hold) is { } hold && hold.TrySeal(seal) is { } turn)
+        if (Attempts.Find(step.Attempt, seal.Participant.Hold) is { } hold && hold.TrySeal(seal, out var turn))
         {
             await ((Task)turn).WaitAsync(StepDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (turn is not { IsCompleted: true, Result.Turn: not null }) hold.End(HoldPhase.Sealed, 0);

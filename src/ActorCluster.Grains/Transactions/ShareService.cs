@@ -1,4 +1,3 @@
-using ActorCluster.Calls;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
@@ -21,8 +20,9 @@ sealed class ShareService(NodeTransactions node)
         if (step.Resolve is not null) return await ResolveAsync(admission.Replica, step).ConfigureAwait(false);
         var (command, rejection) = await SealAsync(step.Attempt, step.Prepare ?? step.Validate, discards: step.Prepare is null).ConfigureAwait(false);
         if (rejection is not null) return new CommitReply { Rejection = rejection };
-        return await (step.Prepare is null ? ValidateAsync(admission.Replica, command) : PrepareAsync(admission.Replica, command))
-            .ConfigureAwait(false);
+        return step.Prepare is null
+            ? await ValidateAsync(admission.Replica, command).ConfigureAwait(false)
+            : await PrepareAsync(admission.Replica, command).ConfigureAwait(false);
     }
 
     /// <summary>Seals the holds of a share and collects their turns. After a failure, none of them is left sealed.</summary>

@@ -3,7 +3,6 @@ using ActorCluster.Calls;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Tables;
 
 namespace ActorCluster.Grains.Transactions;

@@ -3,7 +3,6 @@ using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Simulation.Grains;
 using ActorCluster.Simulation.Groups;
 using Google.Protobuf;
 

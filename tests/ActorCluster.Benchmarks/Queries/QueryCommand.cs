@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ActorCluster.Benchmarks.Calls;
-using ActorCluster.Benchmarks.Limits;
 using ActorCluster.Benchmarks.Reports;
 using ActorCluster.Benchmarks.SteadyState;
 using ActorCluster.Grains;
