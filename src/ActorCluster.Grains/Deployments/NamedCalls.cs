@@ -29,6 +29,10 @@ sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
     public static bool IsUntranslated(Failure? failure) =>
         failure is { Outcome: OutcomeKind.NotExecuted, Code: ErrorCode.UnknownKind or ErrorCode.InvalidArgument };
 
+    /// <summary>Does what <see cref="GrainKinds.HostedMethod"/> does, unless a class on any node has the kind itself.</summary>
+    public (string Kind, string Method) HostedMethod(string kind, string method) =>
+        shared.Hosts.Catalog.IsMixed && shared.Hosts.IsKnown(kind) ? (kind, method) : shared.Kinds.HostedMethod(kind, method);
+
     /// <summary>Tries one node of each other build that has the kind.</summary>
     /// <param name="call">The call.</param>
     /// <param name="rejection">Why this node did not execute it.</param>
@@ -86,7 +90,7 @@ sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
     async Task<GrainReply> ExecuteAsync(NamedCall call, CancellationToken ct)
     {
         using var activity = ActivityContext.TryParse(call.TraceParent, null, isRemote: true, out var parent) ? GrainTracing.Forwarded(parent) : null;
-        var (kind, method) = shared.Kinds.HostedMethod(call.Kind, call.Method);
+        var (kind, method) = HostedMethod(call.Kind, call.Method);
         try
         {
             var (reply, failure) = await local

@@ -18,7 +18,7 @@ sealed class NodeGrainOperations(NamedCalls grains, GrainKinds kinds) : IGrainOp
     public async ValueTask<(ByteString Reply, Failure? Failure)> CallAsync(
         string kind, string identity, string method, ByteString body, bool isProtobuf, string idempotencyKey, bool onlyReads, CancellationToken ct)
     {
-        var hosted = kinds.HostedMethod(kind, method);
+        var hosted = grains.HostedMethod(kind, method);
         var (reply, failure) = await grains.Local
             .CallAsync(hosted.Kind, identity, hosted.Method, body, isProtobuf, idempotencyKey, onlyReads, ct).ConfigureAwait(false);
         if (!NamedCalls.IsUntranslated(failure)) return (reply, failure);

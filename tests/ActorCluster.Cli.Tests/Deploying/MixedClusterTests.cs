@@ -51,6 +51,7 @@ public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<Mixe
             Assert.Equal("6", (await PostAsync($"trolley/h{node}/Add", """{"count":2,"times":3}""", "add")).Body);
             Assert.Equal("12", (await PostAsync($"trolley/h{node}/Twice", "", "twice")).Body);
             Assert.Equal("4", (await PostAsync("rack/once/Fill", "4", "the same on every node")).Body);
+            Assert.Equal("\"rack\"", (await PostAsync("rack/x/HostedAs", "", $"from {node}")).Body);
             Assert.Equal(HttpStatusCode.NotFound, (await PostAsync("rack/x/Fly", "")).Status);
             Assert.Equal(HttpStatusCode.BadRequest, (await PostAsync("rack/x/Fill", """{"cont":1}""")).Status);
 

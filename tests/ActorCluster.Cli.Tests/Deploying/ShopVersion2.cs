@@ -33,6 +33,12 @@ public interface IShelfAudit : IGrain
     Task<int> Count();
 }
 
+/// <summary>An interface that <see cref="ShelfGrain"/> inherits, although another application hosts the kind of this name.</summary>
+public interface IRack : IGrain
+{
+    Task<string> HostedAs();
+}
+
 public sealed class TrolleyState
 {
     public int Count { get; set; }
@@ -58,9 +64,11 @@ public sealed class PricerGrain : Grain<TrolleyState>, IPricer
     public Task<int> Gross(int price) => Task.FromResult(price + 20);
 }
 
-public class RackGrain : Grain<TrolleyState>, IShelf
+public class RackGrain : Grain<TrolleyState>, IShelf, IRack
 {
     protected DurableDictionary<int, int> Stock => GetDictionary<int, int>("stock");
+
+    public Task<string> HostedAs() => Task.FromResult(Kind);
 
     public Task<int> Fill(int count)
     {
