@@ -12,7 +12,7 @@ public sealed class SessionsOverSnapshotsTests : IDisposable
 {
     readonly NodeCertificates _certificates = new();
 
-    /// <summary>More entries than a leader retains before its snapshot for slightly lagging followers.</summary>
+    /// <summary>Enough for several snapshots. The writes share entries, so the leader retains none before its snapshot.</summary>
     const int Writes = 2_500;
 
     public void Dispose() => _certificates.Dispose();
@@ -24,7 +24,7 @@ public sealed class SessionsOverSnapshotsTests : IDisposable
         {
             options.Partitions = 1;
             options.PlacementInterval = TimeSpan.FromMilliseconds(50);
-            options.SnapshotEntries = 500;
+            options.Raft = options.Raft with { SnapshotEntries = 500, KeepTailEntries = 0 };
             _certificates.Give(options);
         });
         var opened = await SendAsync(cluster.Nodes[0], new KvRequest { OpenSession = new OpenSession { Owner = 7 } });
@@ -37,9 +37,11 @@ public sealed class SessionsOverSnapshotsTests : IDisposable
             new ParallelOptions { MaxDegreeOfParallelism = 64 },
             async (i, _) => await SendAsync(cluster.Nodes[i % 2], new KvRequest { Put = Put($"other-{i % 100}", "x") }));
 
+        await UntilAsync(() => cluster.Nodes.All(node => Replica(node)!.Status.SnapshotIndex > first.Version));
+        var written = cluster.Nodes.Max(node => Replica(node)!.Status.CommitIndex);
         var newcomer = await cluster.StartNodeAsync(2);
         cluster.Nodes.Add(newcomer);
-        await UntilAsync(() => Replica(newcomer)?.Status is { Suspicion: null } s && s.Voters.Contains(newcomer.Uid) && s.AppliedIndex > Writes);
+        await UntilAsync(() => Replica(newcomer)?.Status is { Suspicion: null } s && s.Voters.Contains(newcomer.Uid) && s.AppliedIndex > written);
         var status = Replica(newcomer)!.Status;
         Assert.True(status.AppliedEntries < status.AppliedIndex, "the replica applied every entry instead of installing a snapshot");
         await UntilAsync(() =>

@@ -20,7 +20,7 @@ sealed class EntryApplier(
     readonly List<Entry> _heldBack = [];
     long _heldBackBytes;
 
-    /// <summary>Gets the number of entries applied since the actor was created. Each command of a batch counts as one.</summary>
+    /// <summary>Gets the number of entries applied since the actor was created.</summary>
     public ulong Count { get; private set; }
 
     public bool HoldsBackTooMuch => _heldBackBytes > options.MaxUncommittedBytes;
@@ -52,14 +52,13 @@ sealed class EntryApplier(
         foreach (var entry in entries)
         {
             var value = stateMachine.Apply(entry);
-            var commands = (value as IBatchResult)?.Commands ?? 1;
-            growth.Add(entry, commands);
-            Count += (ulong)commands;
+            growth.Add(entry, (value as IBatchResult)?.Commands ?? 1);
             if (logs) RaftLogging.Applied(logger, core.Group.Value, entry.Index, entry.Term, entry.Kind.ToString());
             proposals.EndAt(entry, value);
             check.Applied(entry);
         }
 
+        Count += (ulong)entries.Count;
         var applied = entries[^1].Index;
         Invariant.Check(
             stateMachine.AppliedIndex == applied,
