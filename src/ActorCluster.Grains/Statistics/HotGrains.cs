@@ -16,12 +16,13 @@ sealed class HotGrains(TimeProvider time)
     FrequentIdentities _current = new(), _previous = new();
     long _windowEnds = time.GetTimestamp();
     int _counted;
+    ulong _calls;
 
     public void Record(string identity, long now)
     {
-        // The sample is random, because a fixed stride would always pick the same grain of a caller that goes round in a cycle.
+        // The sample is scattered, because a fixed stride would always pick the same grain of a caller that goes round in a cycle.
         var isSampled = Volatile.Read(ref _counted) >= ExactCalls && now < Volatile.Read(ref _windowEnds);
-        if (isSampled && Random.Shared.Next(SampleOneIn) != 0) return;
+        if (isSampled && Scatter(Interlocked.Increment(ref _calls)) % SampleOneIn != 0) return;
         lock (_gate)
         {
             Advance(now);
@@ -40,6 +41,15 @@ sealed class HotGrains(TimeProvider time)
             var seconds = Math.Max(1, time.GetElapsedTime(Math.Max(_start, _windowEnds - (2 * _window)), now).TotalSeconds);
             return [.. _current.Counts.Concat(_previous.Counts).GroupBy(c => c.Key, c => c.Value).Select(c => (c.Key, c.Sum() / seconds))];
         }
+    }
+
+    /// <summary>Mixes the bits of a number, as the SplitMix64 generator does.</summary>
+    static ulong Scatter(ulong number)
+    {
+        number *= 0x9E3779B97F4A7C15;
+        number = (number ^ (number >> 30)) * 0xBF58476D1CE4E5B9;
+        number = (number ^ (number >> 27)) * 0x94D049BB133111EB;
+        return number ^ (number >> 31);
     }
 
     void Advance(long now)

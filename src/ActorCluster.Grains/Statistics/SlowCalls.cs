@@ -43,8 +43,8 @@ sealed class SlowCalls(TimeProvider time)
     public long? End(CallGrain request) =>
         Volatile.Read(ref _waits) > 0 && request.Call.Session is not null && _calls.TryRemove(KeyOf(request), out var call) ? call.Began : null;
 
-    static Key KeyOf(CallGrain request) => new(
-        request.Call.Session.SessionId, request.Call.Session.Sequence, HashCode.Combine(request.Identity, request.Call.Session.IdempotencyKey));
+    static Key KeyOf(CallGrain request) =>
+        new(request.Call.Session.SessionId, request.Call.Session.Sequence, request.Identity, request.Call.Session.IdempotencyKey);
 
-    readonly record struct Key(ulong Session, ulong Sequence, int Target);
+    readonly record struct Key(ulong Session, ulong Sequence, string Identity, string IdempotencyKey);
 }
