@@ -76,7 +76,7 @@ public sealed class ObservationTests : IAsyncLifetime
 
         var seen = new Dictionary<string, Activity>(StringComparer.Ordinal);
         var later = new Dictionary<string, Activity>(StringComparer.Ordinal);
-        while (later.Count < 2)
+        while (later.Count < 2 || !seen.ContainsValue(root))
         {
             var activity = await ended.Reader.ReadAsync(TestCluster.Soon());
             if (activity.TraceId == root.TraceId)
