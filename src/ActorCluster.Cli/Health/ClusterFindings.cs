@@ -118,7 +118,7 @@ static class ClusterFindings
         "memory_full" => "give the nodes more memory, add nodes, or delete keys",
         "diverged" => "restart the node whose replica differs, so that it rebuilds its state, and test that machine's memory",
         "suspect" => "the leader repairs the replica automatically; check the disk for faults",
-        "grains_not_indexed" => "repair or delete the grain that the warning names, or start a node that declares the index",
+        "grains_not_indexed" => "repair or delete the grain that a query of the index names, or start a node that declares the index",
         "grain_threads" => "fix the handler that the node's log names, then restart the node",
         "dead_letters" => "find the cause with actorctl dead-letters list and show, fix it, then retry or discard them",
         "dead_letter_queue_full" => "free capacity with actorctl dead-letters retry or discard",

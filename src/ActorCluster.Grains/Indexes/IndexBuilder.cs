@@ -134,7 +134,10 @@ sealed partial class IndexBuilder(GrainHost.Shared shared, PartitionReplica repl
     {
         var (values, failure) = await shared.Indexes.ComputeAsync(step.Missing, Deadline);
         if (values.Count > 0) failure = replica.Full();
-        pass.Problem ??= failure is null ? IndexService.ErrorIn(index, values) : $"{IndexService.NameOf(index)} is stalled: {failure.Message}";
+        // Warnings are readable without a token, so this one contains neither an identity nor the text of an application's exception.
+        if (failure is not null) pass.Problem ??= $"{IndexService.NameOf(index)} is stalled: {failure.Message}";
+        else if (values.Any(value => value.Error.Length > 0))
+            pass.Problem ??= $"{IndexService.NameOf(index)} lacks a grain that cannot be indexed; a query of the index names it";
         return failure is null ? new() { Kind = index.Kind, Id = index.Id, Values = { values.Where(value => value.Error.Length == 0) } } : null;
     }
 

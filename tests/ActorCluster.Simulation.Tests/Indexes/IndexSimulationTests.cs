@@ -119,7 +119,8 @@ public sealed class IndexSimulationTests
             var query = cluster.Client().ListGrains("ticket").Where("rank >= 0");
             var failure = await Assert.ThrowsAnyAsync<RequestFailedException>(() => query.CountAsync());
             Assert.Contains("lacks grain '1'", failure.Message, StringComparison.Ordinal);
-            Assert.Contains("lacks grain '1'", Warning(), StringComparison.Ordinal);
+            Assert.Contains("of kind 'ticket' lacks a grain", Warning(), StringComparison.Ordinal);
+            Assert.DoesNotContain("'1'", Warning(), StringComparison.Ordinal);
 
             await RestoreAsync(cluster, intact);
             Assert.Equal(3, await query.CountAsync());
