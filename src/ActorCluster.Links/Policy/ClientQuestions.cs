@@ -33,6 +33,7 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
         var isWatch = question.KvRequest is { OpCase: KvRequest.OpOneofCase.Watch };
         var isAuditedByHandler = question.AccessRequest is not null || question.RepairRequest is not null;
         var reply = await answer(isAuditedByHandler ? peer with { Name = admission.Caller.Name } : peer, question).ConfigureAwait(false);
+        if (reply.DeadLetterReply?.Summary is { } summary) reply.DeadLetterReply.Summary = admission.Caller.Filter(summary);
         deed ??= QuestionRights.ExportDeed(question, reply);
         if (deed is not null) audit(new AuditEntry { By = admission.Caller.Name, From = peer.Caller?.ToString() ?? "", What = deed, Once = true });
         // A watch may have waited for a long time, and its changes may postdate the end of the token's validity.

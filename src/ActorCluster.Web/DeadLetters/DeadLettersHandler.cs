@@ -24,7 +24,7 @@ sealed class DeadLettersHandler(DeadLetterOperations letters, Deadlines deadline
         await (operation switch
         {
             Operation.List => ListAsync(http, ct),
-            Operation.Summarize => WriteAsync(http, await letters.SummarizeAsync(ct), DeliverySummaryView.Of),
+            Operation.Summarize => WriteAsync(http, await letters.SummarizeAsync(ct), all => DeliverySummaryView.Of(caller?.Filter(all) ?? all)),
             Operation.Get => WriteAsync(http, await letters.GetAsync(id, ct), DeadLetterView.Of),
             Operation.Discard => ChangeAsync(http, caller, new(id, "Discarded"), (by, from) => letters.DiscardAsync(id, by, from, ct)),
             Operation.Retry => ChangeAsync(http, caller, new(id, "Retried"), (by, from) => letters.RetryAsync(id, by, from, ct)),

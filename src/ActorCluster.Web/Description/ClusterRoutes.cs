@@ -44,7 +44,7 @@ static class ClusterRoutes
             .Get("GetDeployment", (api, request) => api.Deployment.HandleAsync(request.Http, request.Caller),
                 View("Lists the application versions, kinds and methods of the nodes", () => DeploymentReport.Descriptor)),
         new HttpResource(Cluster, HttpRights.AnyToken, "/metrics")
-            .Get("GetMetrics", (api, request) => api.WriteMetricsAsync(request.Http), signature =>
+            .Get("GetMetrics", (api, request) => api.WriteMetricsAsync(request.Http, request.Caller), signature =>
                 signature(() => Returns<string>()).Is("Returns the metrics of the process in Prometheus format").Text("text/plain").Fails(404)),
     ];
 

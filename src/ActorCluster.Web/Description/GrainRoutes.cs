@@ -36,5 +36,5 @@ static class GrainRoutes
     ];
 
     static ValueTask HandleAsync(HttpHandlers api, RoutedRequest request) =>
-        api.Grains.HandleAsync(request.Http, request.Path.ToString(), onlyReads: request.Caller is { Role: AccessRole.Reader });
+        api.Grains.HandleAsync(request.Http, request.Path.ToString(), request.Caller, onlyReads: request.Caller is { Role: AccessRole.Reader });
 }

@@ -1,6 +1,8 @@
 using System.Text.Json;
+using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Web.Access;
 using ActorCluster.Web.Input;
 using ActorCluster.Web.Keys;
 
@@ -20,8 +22,9 @@ sealed class GrainsHandler(IKvOperations node, Deadlines deadlines, MemoryShare 
 
     /// <param name="http">The request.</param>
     /// <param name="path">The raw request path. An identity may contain slashes, which are percent-encoded.</param>
+    /// <param name="caller">The caller, or null if the node requires no token.</param>
     /// <param name="onlyReads">Whether the caller may call only read-only methods.</param>
-    public async ValueTask HandleAsync(HttpContext http, string path, bool onlyReads)
+    public async ValueTask HandleAsync(HttpContext http, string path, Caller? caller, bool onlyReads)
     {
         var parts = PartsOf(path);
         var isCall = parts.Length == 3;
@@ -42,7 +45,7 @@ sealed class GrainsHandler(IKvOperations node, Deadlines deadlines, MemoryShare 
 
         if (node.Grains is not { } grains) await JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.NotAMember, "this node is starting"));
         else if (isCall) await CallAsync(http, grains, names, onlyReads, deadlines.After(timeout));
-        else if (names.Length == 0) await WriteAsync(http, grains.Description);
+        else if (names.Length == 0) await WriteAsync(http, KindFilter.Description(grains.Description, caller));
         else await LocateAsync(http, grains, names, deadlines.After(timeout));
     }
 

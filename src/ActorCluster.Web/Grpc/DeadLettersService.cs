@@ -1,3 +1,4 @@
+using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.V1;
 using ActorCluster.Web.DeadLetters;
@@ -34,10 +35,10 @@ sealed class DeadLettersService(GrpcApi api) : Service.DeadLettersBase
                 (new DiscardDeadLetterReply(), await _letters.DiscardAsync(request.Id, caller?.Name ?? "", context.Peer, ct).ConfigureAwait(false))));
 
     public override Task<DeadLetterSummary> GetSummary(GetDeadLetterSummaryRequest request, ServerCallContext context) =>
-        api.ReadAsync(request, context, async ct =>
+        api.ReadAsync(request, context, async (caller, ct) =>
         {
             var summary = ResultOf(await _letters.SummarizeAsync(ct).ConfigureAwait(false));
-            var delayed = summary.Delayed.Select(d => new DelayedGroup
+            var delayed = (caller?.Filter(summary) ?? summary).Delayed.Select(d => new DelayedGroup
             {
                 Reason = d.Reason.ToString(),
                 Kind = d.Kind,

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.V1;
+using ActorCluster.Web.Access;
 using ActorCluster.Web.Grains;
 using ActorCluster.Web.Input;
 using Google.Protobuf;
@@ -46,8 +47,8 @@ sealed class GrainsService(GrpcApi api) : Service.GrainsBase
     });
 
     public override Task<ListKindsReply> ListKinds(ListKindsRequest request, ServerCallContext context) =>
-        api.ReadAsync(
-            request, context, _ => Task.FromResult(Descriptions.Parse<ListKindsReply>(Encoding.UTF8.GetString(Operations.Description.Span))));
+        api.ReadAsync(request, context, (caller, _) => Task.FromResult(
+            Descriptions.Parse<ListKindsReply>(Encoding.UTF8.GetString(KindFilter.Description(Operations.Description, caller).Span))));
 
     IGrainOperations Operations => api.Node.Grains ?? throw GrpcApi.Starting();
 }

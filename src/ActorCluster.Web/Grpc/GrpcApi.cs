@@ -128,6 +128,10 @@ public sealed partial class GrpcApi
     internal Task<T> ReadAsync<T>(IMessage request, ServerCallContext context, Func<CancellationToken, Task<T>> execute) =>
         AnswerAsync(request, context, isWrite: false, _defaultTimeout, execute, static (read, _, ct) => read(ct));
 
+    /// <summary>Executes a read whose result depends on the caller.</summary>
+    internal Task<T> ReadAsync<T>(IMessage request, ServerCallContext context, Func<Caller?, CancellationToken, Task<T>> execute) =>
+        AnswerAsync(request, context, isWrite: false, _defaultTimeout, execute, static (read, caller, ct) => read(caller, ct));
+
     /// <summary>Executes a call that may write.</summary>
     /// <param name="request">The request, which counts against the memory budget while it is in flight.</param>
     /// <param name="context">The call context.</param>

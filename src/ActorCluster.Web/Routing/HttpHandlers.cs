@@ -1,3 +1,4 @@
+using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Web.Access;
 using ActorCluster.Web.Admin;
@@ -63,12 +64,12 @@ sealed class HttpHandlers : IDisposable
     public SignInHandler SignIn { get; }
     public ApiDescription Description { get; } = new();
 
-    public ValueTask WriteMetricsAsync(HttpContext http)
+    public ValueTask WriteMetricsAsync(HttpContext http, Caller? caller)
     {
         if (_metrics is null)
             return JsonResponse.WriteAsync(http, StatusCodes.Status404NotFound, "MetricsOff", "Metrics are disabled: Metrics is false on this node");
         http.Response.ContentType = PrometheusMetrics.ContentType;
-        return new ValueTask(http.Response.WriteAsync(_metrics.Write()));
+        return new ValueTask(http.Response.WriteAsync(KindFilter.Metrics(_metrics.Write(), caller)));
     }
 
     public void Dispose()

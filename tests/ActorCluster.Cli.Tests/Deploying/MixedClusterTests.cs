@@ -1,8 +1,11 @@
 using System.Net;
 using ActorCluster.Cli.Tests.Deploying.Version2;
+using ActorCluster.Links.Access;
+using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.V1;
 using Grpc.Net.Client;
+using DelayedDeliveries = ActorCluster.Protocol.Grains.DelayedDeliveries;
 using GrainsClient = ActorCluster.Protocol.V1.Grains.GrainsClient;
 
 namespace ActorCluster.Cli.Tests.Deploying;
@@ -74,6 +77,24 @@ public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<Mixe
         Assert.Equal("0", (await cluster.HttpAsync(0, "/v1/grains/shelfaudit/t/Count", "", "limited")).Body);
         Assert.Equal(["trolley"], (await ReportAsync("limited")).Kinds.Select(kind => kind.Kind));
         Assert.DoesNotContain("only on", (await cluster.ActorCtlAsync("doctor", "limited")).Output);
+    }
+
+    [Theory]
+    [InlineData("operator", true)]
+    [InlineData("limited", false)]
+    public async Task A_token_that_is_limited_to_kinds_sees_only_those_in_lists_metrics_and_summaries(string token, bool seesAll)
+    {
+        await Task.WhenAll(cluster.Client.Trolley("listed").Add(1), cluster.Client.Pricer("listed").Net(1));
+        using var channel = GrpcChannel.ForAddress($"http://{cluster.Addresses[0]}");
+        var kinds = await new GrainsClient(channel).ListKindsAsync(new(), [new("authorization", $"Bearer {cluster.Tokens[token]}")]);
+        var caller = new Caller(token, AccessRole.Reader, seesAll ? null : new AccessLimits { Kinds = { "trolley" } });
+        var summary = caller.Filter(new() { Delayed = { new DelayedDeliveries { Kind = "trolley" }, new DelayedDeliveries { Kind = "pricer" } } });
+
+        string[] reports = [kinds.ToString(), summary.ToString(), await ReadAsync("/v1/grains"), await ReadAsync("/metrics")];
+
+        Assert.All(reports, text => Assert.Equal((true, seesAll), (text.Contains("\"trolley\""), text.Contains("\"pricer\""))));
+
+        async Task<string> ReadAsync(string path) => (await cluster.HttpAsync(0, path, token: token)).Body;
     }
 
     [Fact]

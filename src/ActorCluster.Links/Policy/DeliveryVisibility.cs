@@ -1,0 +1,18 @@
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Links.Access;
+
+/// <summary>Limits what a caller sees of the cluster's delayed deliveries.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class DeliveryVisibility
+{
+    /// <summary>Returns a summary without the delayed deliveries to other kinds, if the caller is limited to kinds.</summary>
+    public static DeliverySummary Filter(this Caller caller, DeliverySummary summary)
+    {
+        if (caller.Limits?.Kinds is not { Count: > 0 } visible) return summary;
+        var filtered = summary.Clone();
+        filtered.Delayed.Clear();
+        filtered.Delayed.Add(summary.Delayed.Where(group => visible.Contains(group.Kind)));
+        return filtered;
+    }
+}
