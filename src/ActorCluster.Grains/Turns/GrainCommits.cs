@@ -20,7 +20,7 @@ sealed record TurnReport(TurnResult? Turn)
     /// <summary>Why the log could not be written or read.</summary>
     public Failure? Failure { get; init; }
 
-    /// <summary>How the turn's entry was applied, and its log index.</summary>
+    /// <summary>How the turn's entry was applied, and its version.</summary>
     public (CommandReply Reply, ulong Index)? Applied { get; init; }
 
     /// <summary>The result of the linearizable read that confirms a turn without changes.</summary>

@@ -16,7 +16,7 @@ readonly record struct GrainVersionRead(ulong Version, CommandReply? Stored);
 interface IGrainLog
 {
     /// <summary>Commits a turn.</summary>
-    /// <returns>The result of applying the turn and its log index, or the failure.</returns>
+    /// <returns>The result of applying the turn and its version, or the failure.</returns>
     ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
         GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline);
 

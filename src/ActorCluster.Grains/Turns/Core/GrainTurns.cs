@@ -71,7 +71,7 @@ public sealed record TurnResult(Failure? Failure, IMessage? Reply, ByteString Re
 /// <summary>
 /// The pure part of an activation. It runs handlers on a copy of the applied state and returns what to propose. The actor shell
 /// (<c>ReplicatedGrainActor</c>) proposes, confirms and replies.
-/// Invariant: <see cref="Version"/> is the log index of exactly the state that the next turn begins from.
+/// Invariant: <see cref="Version"/> identifies exactly the state that the next turn begins from.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GrainTurns
@@ -100,7 +100,7 @@ public sealed class GrainTurns
         _stateVersion = stored.StateVersion;
     }
 
-    /// <summary>Gets the log index of the last change, or 0 before the first change.</summary>
+    /// <summary>Gets the version of the last change, or 0 before the first change.</summary>
     public ulong Version { get; private set; }
 
     /// <summary>Whether the current state is the output of <see cref="GrainKindOptions.Migrate"/> and differs from the stored state.</summary>
