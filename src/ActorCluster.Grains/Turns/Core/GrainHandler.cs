@@ -24,6 +24,9 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     /// <summary>Whether the handler changes nothing, so that it may run while another turn waits.</summary>
     public bool IsReadOnly { get; init; }
 
+    /// <summary>Whether the method or its interface has the <see cref="ReentrantAttribute"/>.</summary>
+    public bool IsReentrant { get; init; }
+
     /// <summary>The option of the handler's <see cref="TransactionAttribute"/>, or null if it has none.</summary>
     public TransactionOption? Transaction { get; init; }
 

@@ -43,17 +43,35 @@ public sealed class IdempotencyTable
     /// </summary>
     internal CommandReply? Find(string id, ulong requestHash, ulong principal)
     {
-        if (principal == Principals.None || !_answered.TryGet(BoundIdOf(id, principal), out var answered))
-        {
-            if (!_answered.TryGet(id, out answered)) return null;
-            if (principal != Principals.None && answered.Principal != Principals.None && answered.Principal != principal) return null;
-        }
-
+        if (RequestOf(id, principal) is not { } answered) return null;
         if (answered.RequestHash == requestHash) return answered.Reply;
         return new CommandReply
         {
             Failure = Failures.NotExecuted(ErrorCode.Conflict, "this idempotency key was used for another request: each request needs its own"),
         };
+    }
+
+    /// <summary>Stores a caller's reply, or replaces it. A replaced reply keeps its time of expiry.</summary>
+    internal void Replace(string id, ulong requestHash, ulong principal, CommandReply reply)
+    {
+        if (RequestOf(id, principal) is { } known)
+        {
+            // A snapshot may still refer to the stored object.
+            var replacement = new AnsweredRequest(known) { Reply = reply };
+            _answered.Set(known.Id, replacement, out _);
+            Bytes += Cost(replacement) - Cost(known);
+            return;
+        }
+
+        id = FreeIdOf(id, principal);
+        Store(new() { Id = id, Index = reply.Version, TimeMs = NowMs, RequestHash = requestHash, Reply = reply, Principal = principal });
+    }
+
+    AnsweredRequest? RequestOf(string id, ulong principal)
+    {
+        if (principal != Principals.None && _answered.TryGet(BoundIdOf(id, principal), out var bound)) return bound;
+        if (!_answered.TryGet(id, out var answered)) return null;
+        return principal == Principals.None || answered.Principal == Principals.None || answered.Principal == principal ? answered : null;
     }
 
     /// <summary>Returns the id under which a caller's new request is stored.</summary>
@@ -78,8 +96,8 @@ public sealed class IdempotencyTable
         while (_oldest.TryPeek(out var oldest) && oldest.TimeMs + KeptMs <= NowMs)
         {
             _oldest.Dequeue();
-            _answered.Remove(oldest.Id, out _);
-            Bytes -= Cost(oldest);
+            _answered.Remove(oldest.Id, out var latest);
+            Bytes -= Cost(latest ?? oldest);
         }
 
         if (_oldest.Count == 0) NowMs = 0;

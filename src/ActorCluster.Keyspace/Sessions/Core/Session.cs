@@ -115,6 +115,12 @@ public sealed class Session
         StoredBytes += bytes;
     }
 
+    /// <summary>Drops the reply of one sequence number, if it has one.</summary>
+    internal void Remove(ulong sequence)
+    {
+        if (TryGet(sequence, out _, out _)) Clear(ref _slots[IndexOf(sequence)]);
+    }
+
     internal SessionState Save()
     {
         var state = new SessionState

@@ -187,6 +187,18 @@ public sealed class SessionTable
         while (ReplyBytes > SessionLimits.MaxReplyBytes && _ring.Next.Session.Id != session.Id) End(_ring.Next);
     }
 
+    /// <summary>Stores or replaces a reply, unless the session no longer accepts a retry of the request.</summary>
+    internal void Replace(SessionRef reference, CommandReply reply, ulong requestHash, ulong timeMs)
+    {
+        Begin(reference, requestHash, timeMs, out _);
+        if (Find(reference.SessionId) is not { Channel: 0 } session || !session.Admits(reference.Principal)) return;
+        if (reference.Sequence < session.LowestPending || reference.Sequence - session.LowestPending >= session.Window) return;
+        var before = session.StoredBytes;
+        session.Remove(reference.Sequence);
+        ReplyBytes += session.StoredBytes - before;
+        Store(reference, reply, requestHash);
+    }
+
     /// <summary>Ends those of the listed sessions that have been idle for as long as the entry specifies.</summary>
     public void Expire(ExpireSessions request, ulong timeMs)
     {

@@ -64,6 +64,9 @@ public static class Capabilities
     /// <summary>The level from which several commands of a partition can share a log entry.</summary>
     public const uint SharedEntries = 6;
 
+    /// <summary>The level from which a call can commit in several entries, and grains detect deadlocks.</summary>
+    public const uint Reentrancy = 6;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

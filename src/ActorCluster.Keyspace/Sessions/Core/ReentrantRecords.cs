@@ -1,0 +1,37 @@
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Keyspace;
+
+namespace ActorCluster.Keyspace;
+
+/// <summary>
+/// Deduplicates calls that commit in several commands. A call's first change stores a provisional reply, which keeps a retry from running, and its
+/// last command replaces that reply.
+/// </summary>
+/// <remarks>
+/// The session admitted each call before it started. A caller that has stopped waiting since then needs no record, and must not fail the other calls
+/// of the command.
+/// </remarks>
+readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answered, ulong timeMs)
+{
+    /// <summary>Executes a command and stores the records of its calls, unless it begins a call that has a record already.</summary>
+    public CommandReply Apply(PartitionCommand command, Func<PartitionCommand, CommandReply> execute)
+    {
+        foreach (var call in command.Calls)
+            if (call.Record == CallRecord.First && HasRecord(call)) return new CommandReply { Failure = BatchedCalls.Conflict() };
+
+        var executed = execute(command);
+        if (executed.Failure is not null) return executed;
+        foreach (var call in command.Calls)
+        {
+            var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
+            if (call.Session.IdempotencyKey is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
+            else sessions.Replace(call.Session, reply, call.RequestHash, timeMs);
+        }
+
+        return executed;
+    }
+
+    bool HasRecord(BatchedCall call) => call.Session.IdempotencyKey is { Length: > 0 } key
+        ? answered.Find(key, call.RequestHash, call.Session.Principal) is not null
+        : sessions.Look(call.Session, call.RequestHash, out var reply) == SessionVerdict.Repeat || reply?.Failure.Code == ErrorCode.Conflict;
+}
