@@ -64,6 +64,9 @@ static class Rules
         "ACTOR009", "A renamed interface does not name its kind",
         "{0} has the alias '{1}', whose grains are stored under the kind '{2}': add [Grain(\"{2}\")] to keep their state");
 
+    public static readonly DiagnosticDescriptor OneWayOnClass = Error(
+        "ACTOR030", "[OneWay] is on the method of a class", "Callers cannot see [OneWay] on {0}: move it to the method of the grain interface");
+
     static DiagnosticDescriptor Error(string id, string title, string text) =>
         new(id, title, text, "ActorCluster", DiagnosticSeverity.Error, isEnabledByDefault: true);
 }

@@ -32,7 +32,12 @@ public sealed class TypedGrainGenerator : IIncrementalGenerator
         context.RegisterSourceOutput(contracts, static (output, contract) =>
         {
             foreach (var problem in contract!.Problems) output.ReportDiagnostic(problem.ToDiagnostic());
-            if (contract.Problems.Count == 0) output.AddSource($"{contract.FullName}.g.cs", InterfaceWriter.Write(contract));
+            if (contract.Problems.Count == 0) output.AddSource($"{contract.FullName}{contract.AritySuffix}.g.cs", InterfaceWriter.Write(contract));
         });
+
+        var misplaced = context.SyntaxProvider
+            .ForAttributeWithMetadataName("ActorCluster.OneWayAttribute", static (_, _) => true, InterfaceReader.CheckOneWay)
+            .Where(static problem => problem is not null);
+        context.RegisterSourceOutput(misplaced, static (output, problem) => output.ReportDiagnostic(problem!.ToDiagnostic()));
     }
 }

@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace ActorCluster;
 
 /// <summary>Describes the code that was generated for a grain interface.</summary>
@@ -13,6 +15,16 @@ public sealed class GrainInterfaceAttribute(Type contract, Type reference, strin
     public Type Reference { get; } = reference;
 
     public string Kind { get; } = kind;
+
+    /// <summary>Returns the description of an interface, with its type arguments applied, or null if no code was generated for it.</summary>
+    internal static GrainInterfaceAttribute? Of(Type contract)
+    {
+        var declared = contract.IsGenericType ? contract.GetGenericTypeDefinition() : contract;
+        var found = contract.Assembly.GetCustomAttributes<GrainInterfaceAttribute>().FirstOrDefault(generated => generated.Contract == declared);
+        return found is null || !contract.IsGenericType || contract.ContainsGenericParameters
+            ? found
+            : new(contract, found.Reference.MakeGenericType(contract.GenericTypeArguments), found.Kind + GenericGrains.SuffixOf(contract));
+    }
 }
 
 /// <summary>A generated reference to a grain that implements an interface. Its type also describes the interface's methods.</summary>
@@ -31,4 +43,9 @@ public interface IGrainMethods<TInterface>
     /// <param name="name">The method's name in the interface.</param>
     /// <param name="call">Invokes the method on a grain.</param>
     void Add<TMessage, TReply>(GrainMethod<TMessage, TReply> method, string name, Func<TInterface, TMessage, CancellationToken, Task<TReply>> call);
+
+    /// <inheritdoc cref="Add"/>
+    void AddStream<TMessage, TItem>(
+        GrainStreamMethod<TMessage, TItem> method, string name, Func<TInterface, TMessage, CancellationToken, IAsyncEnumerable<TItem>> call) =>
+        throw new NotSupportedException($"{GetType().Name} does not support streams");
 }

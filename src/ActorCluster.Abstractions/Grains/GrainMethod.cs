@@ -7,6 +7,9 @@ namespace ActorCluster;
 /// <param name="IsReadOnly">Whether the method never changes the state, in any implementation.</param>
 public sealed record GrainMethod<TMessage, TReply>(string Name, GrainFormat<TMessage> Message, GrainFormat<TReply> Reply, bool IsReadOnly = false)
 {
+    /// <summary>Gets a value that indicates whether callers do not wait for the method (see <see cref="OneWayAttribute"/>).</summary>
+    public bool IsOneWay { get; init; }
+
     /// <summary>Returns whether a reply has this method's type. The package is ignored, because the message can have moved.</summary>
     internal bool IsReply(string type) => type.AsSpan(type.LastIndexOf('.') + 1).SequenceEqual(Reply.Name.AsSpan(Reply.Name.LastIndexOf('.') + 1));
 }

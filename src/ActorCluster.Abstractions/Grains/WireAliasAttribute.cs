@@ -3,9 +3,12 @@ namespace ActorCluster;
 /// <summary>
 /// Makes hosts accept another name for a grain interface, a method or a parameter, such as the name that older callers and stored reminders use.
 /// Callers do not send an alias; <see cref="WireNameAttribute"/> sets the name that they send.
+/// On a class or a struct, it applies to the type of a topic event.
 /// </summary>
 /// <param name="name">The additional name.</param>
-[AttributeUsage(AttributeTargets.Interface | AttributeTargets.Method | AttributeTargets.Parameter, AllowMultiple = true, Inherited = false)]
+[AttributeUsage(
+    AttributeTargets.Interface | AttributeTargets.Method | AttributeTargets.Parameter | AttributeTargets.Class | AttributeTargets.Struct,
+    AllowMultiple = true, Inherited = false)]
 public sealed class WireAliasAttribute(string name) : Attribute
 {
     /// <summary>Gets the additional name that hosts accept.</summary>

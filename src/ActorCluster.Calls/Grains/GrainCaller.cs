@@ -24,6 +24,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>The stateless workers of this process, or null if it has none.</summary>
     public StatelessWorkers? Workers { get; set; }
 
+    /// <summary>The one-way calls that are in flight.</summary>
+    public OneWayCalls OneWay { get; } = new(partitions.Time);
+
     /// <inheritdoc cref="IGrainQueryProvider.QueryAsync"/>
     public Task<GrainQueryResult> QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) => CallScope.Current?.Transaction is null
         ? QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct)
@@ -43,9 +46,14 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     /// <summary>Calls a typed method and returns its result. A failure is thrown.</summary>
     public Task<TReply> CallAsync<TMessage, TReply>(
-        GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct) => filters is null
-            ? SendAsync(target, method, message, null, ct)
-            : filters.RunAsync(target.Kind, target.Identity, method.Name, message, add => SendAsync(target, method, message, add, ct));
+        GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct) =>
+        method.IsOneWay ? CallOneWay(target, method, message, ct)
+        : message is StreamCall step ? CallStreamAsync(target, method, message, step, ct)
+        : filters is null ? SendAsync(target, method, message, null, ct)
+        : FilterAsync(target, method, message, message, ct);
+
+    /// <summary>Waits for the one-way calls that are in flight, for at most the request timeout.</summary>
+    public Task DrainAsync() => OneWay.DrainAsync(partitions.RequestTimeout);
 
     /// <summary>Sends the bytes of a message that is already serialized. A failure is returned in the reply.</summary>
     public ValueTask<GrainReply> ExecuteAsync(GrainTarget target, string method, object? message, ByteString bytes, CancellationToken ct) =>
@@ -53,6 +61,53 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             ? SendAsync(target, method, bytes, null, profile.UntypedToken, ct)
             : new ValueTask<GrainReply>(filters.RunAsync(
                 target.Kind, target.Identity, method, message, add => SendAsync(target, method, bytes, add, profile.UntypedToken, ct).AsTask()));
+
+    Task<TReply> FilterAsync<TMessage, TReply>(
+        GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, object? arguments, CancellationToken ct) =>
+        filters!.RunAsync(target.Kind, target.Identity, method.Name, arguments, add => SendAsync(target, method, message, add, ct));
+
+    Task<TReply> CallStreamAsync<TMessage, TReply>(
+        GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, StreamCall call, CancellationToken ct)
+    {
+        if (CallScope.Current?.Transaction is not null || target.IdempotencyKey.Length > 0)
+            return Task.FromException<TReply>(Invalid(
+                $"{method.Name} returns a stream, which cannot be read in a transaction or with an idempotency key; return a list instead"));
+        // The id is generated here, because a simulation controls this source of randomness.
+        if (call.Step.Id.Length == 0) call.Step.Id = $"{partitions.DrawNumber():x16}{partitions.DrawNumber():x16}";
+        return filters is null ? SendAsync(target, method, message, null, ct) : FilterAsync(target, method, message, call.Arguments, ct);
+    }
+
+    /// <summary>An invalid call throws synchronously, because the caller of a void method has no task to observe.</summary>
+    Task<TReply> CallOneWay<TMessage, TReply>(GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct)
+    {
+        var scope = CallScope.Current;
+        if (scope?.Transaction is not null) throw Invalid($"{method.Name} is one-way, so it cannot be part of a transaction; use Send in a grain");
+        var bytes = method.Message.Write(message);
+        if (Validate(target, bytes, isWorker: false, chainLength: 0) is { } invalid) throw profile.FailureException(invalid);
+        var (grain, hold) = (profile.CurrentTurn?.Invoke()?.Grain, scope?.Hold);
+        scope?.NoteWrite();
+        // A turn never waits, because the receiver may be waiting for that turn.
+        return ReplyAsync(OneWay.Start(target, method.Name, bytes.Length, mayWait: grain is null, () => filters is null
+            ? SendDetachedAsync(null)
+            : filters.RunAsync(target.Kind, target.Identity, method.Name, message, SendDetachedAsync)));
+
+        // The call leaves the turn's chain and deadline, so a call back to the grain is a turn of its own.
+        async Task<TReply> SendDetachedAsync(Action<GrainCall>? add)
+        {
+            CallScope.Current = hold is null ? null : new CallScope(this) { Hold = hold };
+            add += call => call.Caller = grain;
+            ThrowIfFailed(await SendAsync(target, method.Name, bytes, add, TokenRole.Cancellation, ct).ConfigureAwait(false));
+            return default!;
+        }
+
+        static async Task<TReply> ReplyAsync(Task accepted)
+        {
+            await accepted.ConfigureAwait(false);
+            return default!;
+        }
+    }
+
+    RequestFailedException Invalid(string message) => profile.FailureException(Failures.NotExecuted(ErrorCode.InvalidArgument, message));
 
     async Task<TReply> SendAsync<TReply>(GrainTarget target, IMessage message, Action<GrainCall>? add, CancellationToken ct)
         where TReply : IMessage<TReply>, new()
@@ -113,6 +168,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         {
             var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, turn?.Grain, turn?.Chain, add);
             if (ct.CanBeCanceled) request = request with { CanceledBy = ct };
+            // A long poll takes no sequence number, because it would stall its session's window.
+            if (StreamCall.IsWait(bytes)) request = request with { Effect = Effect.Harmless };
             if (target.IdempotencyKey.Length > 0) request = request.Named(target.IdempotencyKey, target.Kind, target.Identity);
             var (response, failure) = needsTimeout
                 ? await partitions.CallInTimeAsync(request, ct).ConfigureAwait(false)

@@ -22,7 +22,10 @@ sealed class ContractComparer(Entry recorded, Entry current)
             .OrderBy(other => recorded.Find("interface", other.Name) is not null).FirstOrDefault();
         if (now is null)
         {
-            Report(old, $"The interface {old.Name} was removed or renamed", $"Keep it, or add [WireName(\"{old.Name}\")] to the renamed interface");
+            var fix = old.Name.Contains('-')
+                ? "Keep it, or add [WireName] with the previous name to the renamed interface or type argument"
+                : $"Keep it, or add [WireName(\"{old.Name}\")] to the renamed interface";
+            Report(old, $"The interface {old.Name} was removed or renamed", fix);
             return;
         }
 
@@ -45,6 +48,8 @@ sealed class ContractComparer(Entry recorded, Entry current)
     {
         CompareAliases(old, now, name);
         if (old.Value.Length > 0) _types.Compare(old, now, $"the result of {name}", Usage.Result);
+        else if (now.Value.StartsWith("stream<", StringComparison.Ordinal))
+            Report(now, $"{name} now returns a stream, which old callers cannot read", "Add a method for the stream");
         foreach (var removed in old.TagValues("removed").Except(now.TagValues("removed")))
             Report(now, $"{name} no longer ignores the argument '{removed}', which stored calls can have", $"Keep [WireRemoved(\"{removed}\")]");
 

@@ -43,9 +43,24 @@ static class ContractFile
         .. Sorted(root).SelectMany(entry => Format(entry, "").Prepend("")),
     ];
 
-    /// <summary>Returns a line that only one of two contracts has, or null if they are equal.</summary>
-    public static string? FirstDifference(Entry recorded, Entry current) =>
-        Paths(current).Except(Paths(recorded)).Concat(Paths(recorded).Except(Paths(current))).FirstOrDefault();
+    /// <summary>Returns the lines that were added, changed or removed. The lines that belong to an added or removed entry are left out.</summary>
+    public static IEnumerable<string> Differences(Entry recorded, Entry current)
+    {
+        foreach (var entry in current.Children)
+        {
+            var same = recorded.Children.Find(entry.HasSameLine);
+            if (same is null) yield return $"'{entry}'";
+            if ((same ?? recorded.Find(entry.Keyword, entry.Name)) is not { } old) continue;
+            // Several classes can have the same line, and the file merges their children.
+            var merged = Entry.Root().With(current.Children.Where(entry.HasSameLine).SelectMany(e => e.Children));
+            foreach (var line in Differences(old, merged)) yield return $"{line} in {entry.Name}";
+        }
+
+        foreach (var old in recorded.Children.Where(old => !current.Children.Exists(entry => Replaces(entry, old)))) yield return $"'{old}'";
+
+        bool Replaces(Entry entry, Entry old) => entry.Keyword == old.Keyword && entry.Name == old.Name
+            && (entry.HasSameLine(old) || !recorded.Children.Exists(entry.HasSameLine));
+    }
 
     static string? Add(string content, Location location, List<Entry> open)
     {
@@ -60,7 +75,7 @@ static class ContractFile
         if (depth == 0) return $"must follow a line that begins with '{rule.Parent}'. Move it, or restore the file from version control";
         open.RemoveRange(depth, open.Count - depth);
         // A merge can leave the same line twice.
-        var same = open[depth - 1].Children.Find(other => other.Name == entry.Name && other.ToString() == entry.ToString());
+        var same = open[depth - 1].Children.Find(entry.HasSameLine);
         if (same is null) open[depth - 1].Children.Add(entry);
         open.Add(same ?? entry);
         return null;
@@ -73,7 +88,4 @@ static class ContractFile
         ? parent.Children
         : parent.Children.OrderBy(entry => Grammar.FindIndex(rule => rule.Keyword == entry.Keyword))
             .ThenBy(entry => entry.Name, StringComparer.Ordinal);
-
-    static IEnumerable<string> Paths(Entry parent) =>
-        parent.Children.SelectMany(entry => Paths(entry).Select(path => $"{path} in {entry.Name}").Prepend($"'{entry}'"));
 }

@@ -29,14 +29,14 @@ public sealed class ContractGenerator : IIncrementalGenerator
             return;
         }
 
-        var difference = ContractFile.FirstDifference(recorded, current);
+        var difference = string.Join(", ", ContractFile.Differences(recorded, current).Distinct());
         if (mode.Length > 0)
         {
             // The WriteGrainContracts target removes the prefixes. An empty text leaves the file as it is.
-            var lines = difference is null ? [] : ContractFile.Format(current);
+            var lines = difference.Length == 0 ? [] : ContractFile.Format(current);
             output.AddSource("GrainContracts.g.cs", string.Concat(lines.Select(line => $"//|{line}\n")));
         }
-        else if (difference is not null)
+        else if (difference.Length > 0)
         {
             output.ReportDiagnostic(Diagnostic.Create(ContractRules.Outdated, Location.Create(file!.Path, default, default), difference));
         }

@@ -19,9 +19,10 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
         var registrations = _usage.Registrations().ToList();
         var classes = declared.Where(type => !type.IsAbstract && !type.IsGenericType)
             .Union<ISymbol?>(registrations.Select(registration => registration.Class), SymbolEqualityComparer.Default).OfType<INamedTypeSymbol>()
-            .Where(type => SymbolRules.IsAssignableTo(type, "ActorCluster.Grains.ReplicatedGrain"));
+            .Where(type => SymbolRules.IsAssignableTo(type, "ActorCluster.Grains.ReplicatedGrain")).ToList();
+        var constructed = classes.SelectMany(GenericInterfacesOf).GroupBy(NameOf, (_, same) => same.First());
         return Entry.Root()
-            .With(declared.Where(InterfaceReader.IsGrainInterface).Select(ReadInterface))
+            .With(declared.Where(InterfaceReader.IsGrainInterface).Concat(constructed).Select(ReadInterface))
             .With(classes.SelectMany(type => ReadGrain(type, registrations)))
             .With(_types.Entries);
     }
@@ -29,8 +30,9 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
     Entry ReadInterface(INamedTypeSymbol type)
     {
         var style = JsonStyle.Of(type);
-        return new Entry("interface", WireNames.QualifiedOf(type), symbol: type)
-            .With("kind", WireNames.KindOf(type)).With("alias", WireNames.Values(type, "WireAlias")).With("naming", style.Naming)
+        return new Entry("interface", NameOf(type), symbol: type)
+            .With("kind", WireNames.KindOf(type)).With("naming", style.Naming)
+            .With("alias", WireNames.Values(type, "WireAlias").Select(alias => alias + Generics.SuffixOf(type)))
             .With("key", type.AllInterfaces.Select(marker => marker.Name).Intersect(KeyMarkers))
             .With(InterfaceReader.MembersOf(type).OfType<IMethodSymbol>().Select(method => ReadMethod(method, style)));
     }
@@ -38,6 +40,7 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
     Entry ReadMethod(IMethodSymbol method, JsonStyle style)
     {
         var result = method.ReturnType is INamedTypeSymbol { Arity: 1 } task ? _types.Describe(task.TypeArguments[0], style) : "";
+        if (InterfaceReader.IsStream(method.ReturnType)) result = $"stream<{result}>";
         return new Entry("method", WireNames.Of(method), result, method)
             .With("alias", WireNames.Values(method, "WireAlias")).With("removed", WireNames.Values(method, "WireRemoved"))
             .With(method.Parameters.Where(p => !InterfaceReader.IsToken(p.Type)).Select(p => ReadParameter(p, style)));
@@ -72,12 +75,18 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
         return new Entry("collection", name, $"{call.TargetMethod.ReturnType.Name}<{arguments}>") { Location = call.Syntax.GetLocation() };
     }
 
+    static string NameOf(INamedTypeSymbol contract) => WireNames.QualifiedOf(contract) + Generics.SuffixOf(contract);
+
+    static IEnumerable<INamedTypeSymbol> GenericInterfacesOf(INamedTypeSymbol type) =>
+        type.AllInterfaces.Where(contract => contract.IsGenericType && InterfaceReader.IsGrainInterface(contract));
+
     /// <summary>Returns the kind that a host chooses for a class, or the name of the class if only its registration can give it a kind.</summary>
     static string KindOf(INamedTypeSymbol type) => SymbolRules.Hierarchy(type).SelectMany(level => WireNames.Values(level, "Grain"))
+        .Select(kind => GenericInterfacesOf(type).Any() ? kind + Generics.SuffixOf(type) : kind)
         .Concat(
             from contract in type.AllInterfaces.Where(InterfaceReader.IsGrainInterface)
             where !type.AllInterfaces.Any(other => other.AllInterfaces.Contains(contract, SymbolEqualityComparer.Default))
             orderby $"I{type.Name}" == contract.Name || $"I{type.Name}" == $"{contract.Name}Grain" descending
-            select WireNames.KindOf(contract))
+            select WireNames.KindOf(contract) + Generics.SuffixOf(contract))
         .FirstOrDefault() ?? type.Name;
 }

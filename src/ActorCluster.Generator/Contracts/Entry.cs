@@ -34,6 +34,8 @@ sealed class Entry(string keyword, string name, string value = "", ISymbol? symb
 
     public Entry? Find(string childKeyword, string childName) => Children.Find(child => child.Keyword == childKeyword && child.Name == childName);
 
+    public bool HasSameLine(Entry other) => other.Name == Name && other.ToString() == ToString();
+
     public string? Tag(string tag) => TagValues(tag).FirstOrDefault();
 
     public IEnumerable<string> TagValues(string tag) =>

@@ -51,7 +51,8 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
     string DescribeNamed(INamedTypeSymbol type, JsonStyle style)
     {
         if (SyntaxFacts.GetKeywordKind(FullName(type)) != SyntaxKind.None) return FullName(type);
-        if (InterfaceReader.IsGrainInterface(type)) return $"grain<{WireNames.KindOf(type)}>";
+        if (InterfaceReader.IsGrainInterface(type)) return $"grain<{WireNames.KindOf(type)}{Generics.SuffixOf(type)}>";
+        if (SymbolRules.IsAssignableTo(type, "ActorCluster.IGrainObserver")) return "observer";
         if (type.TypeKind == TypeKind.Error || SymbolRules.IsScalar(type)) return type.Name;
         if (!SymbolRules.IsFramework(type) && !SymbolRules.IsCustomCollection(type)) return DescribeObject(type, style);
         if (IsExpanded(type) && !SymbolRules.IsFramework(type)) return type.Name;

@@ -14,14 +14,27 @@ sealed record GrainInterface(
     string Namespace, string Name, string FullName, string WireName, string Kind, bool IsPublic, bool NamesJson,
     Items<InterfaceMethod> Methods, Items<Problem> Problems)
 {
-    public string Type => $"global::{FullName}";
+    public string Type => $"global::{FullName}{TypeArguments}";
+
+    /// <summary>The names of the type parameters, as C# source.</summary>
+    public Items<string> TypeParameters { get; init; } = Array.Empty<string>().ToItems();
+
+    /// <summary>The <c>where</c> clauses, each with a leading space.</summary>
+    public string Constraints { get; init; } = "";
+
+    public bool IsGeneric => TypeParameters.Count > 0;
+
+    public string TypeArguments => IsGeneric ? $"<{string.Join(", ", TypeParameters)}>" : "";
+
+    /// <summary>Distinguishes the generated names of interfaces that differ only in their number of type parameters.</summary>
+    public string AritySuffix => IsGeneric ? $"_{TypeParameters.Count}" : "";
 }
 
 /// <summary>Describes a method of a grain interface.</summary>
 /// <param name="Name">The method's name.</param>
 /// <param name="WireName">The name that calls use.</param>
 /// <param name="Returns">The return type, as C# source.</param>
-/// <param name="Reply">The result type of the returned task, or empty if it has none.</param>
+/// <param name="Reply">The result type of the returned task, the item type of a stream, or empty if it has none.</param>
 /// <param name="IsValueTask">Whether the method returns a <c>ValueTask</c> rather than a <c>Task</c>.</param>
 /// <param name="IsReadOnly">Whether the method is declared read-only.</param>
 /// <param name="Parameters">The parameters, excluding the cancellation token.</param>
@@ -34,6 +47,11 @@ sealed record InterfaceMethod(
 {
     /// <summary>Whether another method of the interface has the same name.</summary>
     public bool IsOverload { get; init; }
+
+    /// <summary>Whether the method returns <c>IAsyncEnumerable&lt;T&gt;</c>.</summary>
+    public bool IsStream { get; init; }
+
+    public bool IsOneWay { get; init; }
 
     /// <summary>The name by which the runtime finds the method's declaration.</summary>
     public string LookupName => IsOverload ? $"{Name}:{WireName}" : Name;

@@ -22,12 +22,9 @@ static class InterfaceReader
 
         var problems = new List<Problem>();
         var methods = new List<IMethodSymbol>();
-        var fullName = type.ToDisplayString(
-            SymbolDisplayFormat.FullyQualifiedFormat.WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Omitted));
+        var fullName = type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat
+            .WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Omitted).WithGenericsOptions(SymbolDisplayGenericsOptions.None));
         if (type.ContainingType is not null) problems.Add(ProblemAt(type, "a grain interface cannot be nested; move it to a namespace"));
-        else if (type.IsGenericType)
-            problems.Add(ProblemAt(type, "a grain interface cannot be generic; remove its grain base interface, and derive one interface for each "
-                + "type argument, as in 'interface IIntStore : IStore<int>, IGrain'"));
         foreach (var member in MembersOf(type))
         {
             // This is an accessor. Its property or event is reported separately.
@@ -45,8 +42,20 @@ static class InterfaceReader
         return new(
             scope, WireNames.WithoutPrefix(type.Name), fullName, WireNames.QualifiedOf(type), WireNames.KindOf(type),
             type.DeclaredAccessibility == Accessibility.Public, Has(type, "ActorCluster.GrainJsonAttribute"),
-            methods.Select(m => Read(m) with { IsOverload = methods.Count(other => other.Name == m.Name) > 1 }).ToItems(), problems.ToItems());
+            methods.Select(m => Read(m) with { IsOverload = methods.Count(other => other.Name == m.Name) > 1 }).ToItems(), problems.ToItems())
+        {
+            TypeParameters = type.TypeParameters.Select(parameter => Escaped(parameter.Name)).ToItems(),
+            Constraints = Generics.ConstraintsOf(type, Full),
+        };
     }
+
+    /// <summary>Reports <c>[OneWay]</c> on the method of a class, where callers cannot see it.</summary>
+    public static Problem? CheckOneWay(GeneratorAttributeSyntaxContext found, CancellationToken _) =>
+        found.TargetSymbol is IMethodSymbol { ContainingType: { TypeKind: not TypeKind.Interface } type } method
+        && !type.AllInterfaces.SelectMany(i => i.GetMembers()).OfType<IMethodSymbol>()
+            .Any(m => m.Name == method.Name.Split('.').Last() && IsOneWay(m))
+            ? Problem.At(method, Rules.OneWayOnClass, WireNames.Display(method))
+            : null;
 
     public static bool IsGrainInterface(ITypeSymbol type) => type.TypeKind == TypeKind.Interface
         && type.ContainingAssembly.Name != "ActorCluster.Abstractions" && type.AllInterfaces.Any(i => Is(i, "ActorCluster.IGrain"));
@@ -57,16 +66,32 @@ static class InterfaceReader
 
     public static bool IsToken(ITypeSymbol type) => Is(type, "System.Threading.CancellationToken");
 
+    public static bool IsStream(ITypeSymbol type) => Is(type.OriginalDefinition, "System.Collections.Generic.IAsyncEnumerable<T>");
+
+    static bool IsOneWay(IMethodSymbol method) => Has(method, "ActorCluster.OneWayAttribute");
+
     static string? ValidateMethod(IMethodSymbol method)
     {
-        if (method.IsGenericMethod) return "generic methods are not supported; declare an overload for each type, or use a base class";
+        if (method.IsGenericMethod) return "generic methods are not supported; make the interface generic, or declare an overload for each type";
         if (method.Parameters.Any(p => p.RefKind != RefKind.None)) return "ref, in and out parameters are not supported; return a record or a tuple";
-        if (method.ReturnType.Name == "IAsyncEnumerable") return "streams are not supported; return one page per call, or publish to a topic";
-        if (!IsTask(method.ReturnType)) return "it must return Task, Task<T>, ValueTask or ValueTask<T>";
+        if (method.Parameters.Any(p => IsStream(p.Type))) return "a stream cannot be an argument; pass its items in batches, with one call for each";
+        if (ValidateResult(method) is { } wrong) return wrong;
         return method.Parameters.Take(method.Parameters.Length - 1).Any(p => IsToken(p.Type))
             ? "the cancellation token must be the last parameter"
             : null;
     }
+
+    static string? ValidateResult(IMethodSymbol method) => method.ReturnType switch
+    {
+        _ when method.ReturnsVoid => IsOneWay(method) ? null : "it returns void; return Task, or add [OneWay] if callers need not wait for it",
+        var type when method.RefKind != RefKind.None || !(IsTask(type) || IsStream(type)) =>
+            "it must return Task, Task<T>, ValueTask, ValueTask<T> or IAsyncEnumerable<T>",
+        INamedTypeSymbol { Arity: 1 } when IsOneWay(method) => "a one-way method has no result; return Task, or remove [OneWay]",
+        INamedTypeSymbol { Arity: 1 } outer when IsStream(outer.TypeArguments[0]) => "a stream cannot be nested; return IAsyncEnumerable<T> directly",
+        var type when IsStream(type) && Has(method, "ActorCluster.TransactionAttribute") =>
+            "a stream cannot be part of a transaction; return a list, or remove [Transaction]",
+        _ => null,
+    };
 
     static InterfaceMethod Read(IMethodSymbol method)
     {
@@ -82,7 +107,11 @@ static class InterfaceReader
             method.Parameters.Where(p => !SymbolEqualityComparer.Default.Equals(p, token)).Select(p => Read(method, p)).ToItems(),
             token is null ? "" : Escaped(token.Name),
             token is { IsOptional: true },
-            method.ContainingType.ToDisplayString(Full));
+            method.ContainingType.ToDisplayString(Full))
+        {
+            IsStream = IsStream(returns),
+            IsOneWay = IsOneWay(method),
+        };
     }
 
     static InterfaceParameter Read(IMethodSymbol method, IParameterSymbol parameter)

@@ -12,27 +12,32 @@ static class InterfaceWriter
     public static string Write(GrainInterface contract)
     {
         var (access, reference) = (contract.IsPublic ? "public" : "internal", contract.Name + "Reference");
+        var (arguments, unbound) = (contract.TypeArguments, contract.IsGeneric ? $"<{new string(',', contract.TypeParameters.Count - 1)}>" : "");
+        var kind = contract.IsGeneric ? "string? kind = null" : $"string kind = \"{contract.Kind}\"";
         var code = new CodeWriter($"interface {contract.FullName}");
         code.Line(
-            $"[assembly: {Runtime}GrainInterface(typeof({contract.Type}), "
-                + $"typeof(global::{(contract.Namespace.Length == 0 ? "" : contract.Namespace + ".")}{reference}), \"{contract.Kind}\")]");
+            $"[assembly: {Runtime}GrainInterface(typeof(global::{contract.FullName}{unbound}), "
+                + $"typeof(global::{(contract.Namespace.Length == 0 ? "" : contract.Namespace + ".")}{reference}{unbound}), \"{contract.Kind}\")]");
         if (contract.Namespace.Length > 0) code.Open($"namespace {contract.Namespace}");
         code.Line("/// <summary>A reference to one grain, which calls it on whichever node hosts it.</summary>");
-        code.Open($"{access} sealed class {reference} : {Runtime}GrainReferenceBase, {contract.Type}, {Runtime}IGrainReference<{contract.Type}>");
-        code.Line($"public {reference}({Runtime}IGrainCaller caller, string identity, string kind = \"{contract.Kind}\") "
-            + ": base(caller, identity, kind) { }").Line();
+        code.Open($"{access} sealed class {reference}{arguments} : {Runtime}GrainReferenceBase, {contract.Type}, "
+            + $"{Runtime}IGrainReference<{contract.Type}>{contract.Constraints}");
+        if (contract.IsGeneric) code.Line($"static readonly string _defaultKind = \"{contract.Kind}\" + {Suffix(contract)};").Line();
+        code.Line($"public {reference}({Runtime}IGrainCaller caller, string identity, {kind}) "
+            + $": base(caller, identity, kind{(contract.IsGeneric ? " ?? _defaultKind" : "")}) {{ }}").Line();
         foreach (var method in contract.Methods) WriteMethod(code, contract, method);
         code.Open($"static void {Runtime}IGrainReference<{contract.Type}>.AddMethods({Runtime}IGrainMethods<{contract.Type}> methods)");
         foreach (var method in contract.Methods)
-            code.Line($"methods.Add({Field(method)}, \"{method.LookupName}\", static async (grain, message, ct) => {Call(method)});");
+            code.Line($"methods.{(method.IsStream ? "AddStream" : "Add")}({Field(method)}, \"{method.LookupName}\", {Handler(method)});");
         code.Close().Close().Line();
 
-        code.Line($"/// <summary>Creates references to grains that implement <see cref=\"{contract.Type}\"/>.</summary>");
-        code.Open($"{access} static class {contract.Name}Grains");
+        var cref = contract.Type.Replace('<', '{').Replace('>', '}');
+        code.Line($"/// <summary>Creates references to grains that implement <see cref=\"{cref}\"/>.</summary>");
+        code.Open($"{access} static class {contract.Name}Grains{contract.AritySuffix}");
         code.Line("/// <summary>Returns a reference to the grain with the given identity. The first call activates the grain.</summary>");
         code.Line(
-            $"public static {contract.Type} {contract.Name}(this {Runtime}IGrainCaller caller, string identity, "
-                + $"string kind = \"{contract.Kind}\") => new {reference}(caller, identity, kind);");
+            $"public static {contract.Type} {contract.Name}{arguments}(this {Runtime}IGrainCaller caller, string identity, "
+                + $"{kind}){contract.Constraints} => new {reference}{arguments}(caller, identity, kind);");
         code.Close();
         if (contract.Namespace.Length > 0) code.Close();
         return code.ToString();
@@ -43,10 +48,11 @@ static class InterfaceWriter
         var (message, reply) = (MessageOf(method), method.Reply.Length == 0 ? Empty : method.Reply);
         if (method.Parameters.Count > 1)
             code.Line($"internal sealed record {message}({string.Join(", ", method.Parameters.Select(p => $"{p.Type} {p.WireName}"))});").Line();
-        code.Line($"static readonly {Runtime}GrainMethod<{message}, {reply}> {Field(method)} = new(");
-        code.Line($"    \"/{contract.WireName}/{method.WireName}\",");
+        code.Line($"static readonly {Runtime}{(method.IsStream ? "GrainStreamMethod" : "GrainMethod")}<{message}, {reply}> {Field(method)} = new(");
+        code.Line($"    \"/{contract.WireName}{(contract.IsGeneric ? $"\" + {Suffix(contract)} + \"" : "")}/{method.WireName}\",");
         code.Line($"    {Runtime}GrainArguments.Format<{message}>(typeof({contract.Type}), \"{method.LookupName}\"),");
-        code.Line($"    {Format(contract, reply)}, {(method.IsReadOnly ? "true" : "false")});").Line();
+        code.Line($"    {Format(contract, reply)}, {(method.IsReadOnly ? "true" : "false")}){(method.IsOneWay ? " { IsOneWay = true }" : "")};")
+            .Line();
 
         var parameters = method.Parameters.Select(p => p.Declaration);
         if (method.Token.Length > 0)
@@ -58,8 +64,8 @@ static class InterfaceWriter
             1 => method.Parameters[0].Name,
             _ => $"new {message}({string.Join(", ", method.Parameters.Select(p => p.Name))})",
         };
-        var call =
-            $"this._caller.CallAsync({Field(method)}, this._kind, this._identity, {given}{(method.Token.Length > 0 ? ", " + method.Token : "")})";
+        var start = method.IsStream ? $"{Field(method)}.Read(this._caller" : $"this._caller.CallAsync({Field(method)}";
+        var call = $"{start}, this._kind, this._identity, {given}{(method.Token.Length > 0 ? ", " + method.Token : "")})";
         code.Line("/// <inheritdoc/>");
         if (method.IsOverload) code.Line($"[{Runtime}WireName(\"{method.WireName}\")]");
         code.Line($"public {method.Returns} {method.Name}({string.Join(", ", parameters)}) => {(method.IsValueTask ? $"new({call})" : call)};")
@@ -81,13 +87,23 @@ static class InterfaceWriter
         ? $"{Runtime}GrainFormat.Protobuf<{Empty}>()"
         : $"{Runtime}GrainFormat.Json<{type}>({(contract.NamesJson ? $"typeof({contract.Type})" : "")})";
 
-    static string Call(InterfaceMethod method)
+    static string Suffix(GrainInterface contract) => $"{Runtime}GenericGrains.SuffixOf(typeof({contract.Type}))";
+
+    /// <summary>Returns the lambda with which a host calls a method.</summary>
+    static string Handler(InterfaceMethod method)
     {
         var arguments = method.Parameters.Count == 1 ? ["message"] : method.Parameters.Select(p => $"message.{p.WireName}");
         if (method.Token.Length > 0) arguments = arguments.Append("ct");
         // Overload resolution prefers the methods of a derived interface, even to an exact match in its base.
         var grain = method.IsOverload ? $"(({method.DeclaredBy})grain)" : "grain";
-        var call = $"await {grain}.{method.Name}({string.Join(", ", arguments)})";
-        return method.Reply.Length > 0 ? call : $"{{ {call}; return new {Empty}(); }}";
+        var call = $"{grain}.{method.Name}({string.Join(", ", arguments)})";
+        return method switch
+        {
+            { IsStream: true } => $"static (grain, message, ct) => {call}",
+            { Returns: "void" } =>
+                $"static (grain, message, ct) => {{ {call}; return global::System.Threading.Tasks.Task.FromResult(new {Empty}()); }}",
+            { Reply: "" } => $"static async (grain, message, ct) => {{ await {call}; return new {Empty}(); }}",
+            _ => $"static async (grain, message, ct) => await {call}",
+        };
     }
 }

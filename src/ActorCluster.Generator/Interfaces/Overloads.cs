@@ -20,6 +20,7 @@ static class Overloads
     {
         IArrayTypeSymbol array => NameOf(array.ElementType) + "Array",
         INamedTypeSymbol named => named.Name + string.Concat(named.TypeArguments.Select(NameOf)),
+        ITypeParameterSymbol parameter => $"T{parameter.Ordinal + 1}",
         _ => type.Name,
     };
 }

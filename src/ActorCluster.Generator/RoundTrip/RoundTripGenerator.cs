@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Interfaces;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
@@ -24,11 +25,14 @@ public sealed class RoundTripGenerator : IIncrementalGenerator
 
     static bool MayBeRoot(SyntaxNode node) =>
         node is ClassDeclarationSyntax { BaseList: not null } or InterfaceDeclarationSyntax { BaseList: not null }
-        or GenericNameSyntax { Identifier.ValueText: "Table" or "TableShape" or "Of" or "CreateAsync", TypeArgumentList.Arguments.Count: 1 };
+        or GenericNameSyntax { Identifier.ValueText: "Table" or "TableShape" or "Of" or "CreateAsync", TypeArgumentList.Arguments.Count: 1 }
+        or GenericNameSyntax { Parent.Parent: GenericNameSyntax { Identifier.ValueText: "AddGrain" } };
 
     static List<Diagnostic> Check(GeneratorSyntaxContext found, CancellationToken ct)
     {
         var model = found.SemanticModel;
+        if (found.Node.Parent?.Parent is GenericNameSyntax { Identifier.ValueText: "AddGrain" })
+            return model.GetTypeInfo(found.Node, ct).Type is INamedTypeSymbol constructed ? CheckType(constructed, found.Node.GetLocation()) : [];
         if (found.Node is GenericNameSyntax name)
         {
             // The converters of an ItemMapper are unknown at compile time, so nothing about a table item is certain.
@@ -42,28 +46,34 @@ public sealed class RoundTripGenerator : IIncrementalGenerator
             return checker.Diagnostics;
         }
 
-        return model.GetDeclaredSymbol(found.Node, ct) is INamedTypeSymbol type
-            ? CheckGrain(type, new ShapeChecker(model.Compilation, type, ct))
-            : [];
+        return model.GetDeclaredSymbol(found.Node, ct) is INamedTypeSymbol type ? CheckType(type, type.Locations[0]) : [];
+
+        // The type arguments of a generic interface are known only where a class implements it.
+        List<Diagnostic> CheckType(INamedTypeSymbol root, Location location) =>
+        [
+            .. root.AllInterfaces.Where(i => root.TypeKind == TypeKind.Class && i.IsGenericType && InterfaceReader.IsGrainInterface(i)).Prepend(root)
+                .SelectMany(part => CheckGrain(part, location, new ShapeChecker(model.Compilation, part, ct))),
+        ];
     }
 
-    static List<Diagnostic> CheckGrain(INamedTypeSymbol type, ShapeChecker checker)
+    static List<Diagnostic> CheckGrain(INamedTypeSymbol type, Location location, ShapeChecker checker)
     {
         if (SymbolRules.Hierarchy(type).FirstOrDefault(
             level => SymbolRules.NameOf(level) == "ActorCluster.Grains.Grain" && level.Arity == 1) is { } grain)
         {
             // A class that derives from an abstract one can still name a context with converters.
-            checker.Check(grain.TypeArguments[0], new Place(grain.TypeArguments[0].Name, type.Locations[0], IsCertain: !type.IsAbstract));
+            checker.Check(grain.TypeArguments[0], new Place(grain.TypeArguments[0].Name, location, IsCertain: !type.IsAbstract));
         }
-        else if (type.TypeKind == TypeKind.Interface && SymbolRules.IsAssignableTo(type, "ActorCluster.IGrain"))
+        else if (type.TypeKind == TypeKind.Interface
+            && (SymbolRules.IsAssignableTo(type, "ActorCluster.IGrain") || SymbolRules.IsAssignableTo(type, "ActorCluster.IGrainObserver")))
         {
-            foreach (var method in type.AllInterfaces.Add(type).SelectMany(i => i.GetMembers()).OfType<IMethodSymbol>().Where(m => !m.IsStatic))
+            foreach (var method in InterfaceReader.MembersOf(type).OfType<IMethodSymbol>())
             {
                 var name = $"{type.Name}.{method.Name}";
                 foreach (var parameter in method.Parameters.Where(p => SymbolRules.NameOf(p.Type) != "System.Threading.CancellationToken"))
-                    checker.Check(parameter.Type, new Place($"{name}({parameter.Name})", type.Locations[0], IsCertain: true).At(parameter));
-                if (method.ReturnType is INamedTypeSymbol { Name: "Task" or "ValueTask", Arity: 1 } task)
-                    checker.Check(task.TypeArguments[0], new Place($"{name}()", type.Locations[0], IsCertain: true).At(method));
+                    checker.Check(parameter.Type, new Place($"{name}({parameter.Name})", location, IsCertain: true).At(parameter));
+                if (method.ReturnType is INamedTypeSymbol { Name: "Task" or "ValueTask" or "IAsyncEnumerable", Arity: 1 } task)
+                    checker.Check(task.TypeArguments[0], new Place($"{name}()", location, IsCertain: true).At(method));
             }
         }
 

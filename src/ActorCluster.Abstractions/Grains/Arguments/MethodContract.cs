@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using ActorCluster.Serialization;
 using Google.Protobuf.WellKnownTypes;
 using Type = System.Type;
 
@@ -15,11 +16,14 @@ sealed class MethodContract
 
     /// <param name="contract">The grain interface.</param>
     /// <param name="name">The C# name of a method that the interface declares or inherits, or <c>Name:WireName</c> for an overload.</param>
-    public MethodContract(Type contract, string name)
+    public MethodContract(Type contract, string name) : this(contract, FindMethod(contract, name)
+        ?? throw new ArgumentException($"{contract} has no method '{name}'. Rebuild the project that declares the interface.", nameof(name)))
     {
-        Interface = contract;
-        Method = FindMethod(contract, name)
-            ?? throw new ArgumentException($"{contract} has no method '{name}'. Rebuild the project that declares the interface.", nameof(name));
+    }
+
+    public MethodContract(Type contract, MethodInfo method)
+    {
+        (Interface, Method) = (contract, method);
         Options = GrainJsonAttribute.OptionsOf(contract);
         var declared = Method.GetParameters().Where(p => p.ParameterType != typeof(CancellationToken)).ToArray();
         // A single Empty travels as no bytes, exactly like no parameters.
@@ -55,7 +59,7 @@ sealed class MethodContract
         JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = Math.Clamp(Options.MaxDepth, 64, int.MaxValue - 16) + 16 });
 
     /// <summary>Returns the method as error messages show it, such as <c>ICart.Add(sku, count)</c>.</summary>
-    public override string ToString() => $"{Interface.Name}.{Method.Name}({string.Join(", ", Parameters.Select(p => p.Name))})";
+    public override string ToString() => $"{TypeNames.Display(Interface)}.{Method.Name}({string.Join(", ", Parameters.Select(p => p.Name))})";
 
     static MethodInfo? FindMethod(Type contract, string name)
     {

@@ -19,8 +19,7 @@ sealed class ReferenceFactory(GrainInterfaceAttribute generated)
 
     /// <exception cref="NotSupportedException">No reference was generated for the type.</exception>
     public static ReferenceFactory Of(Type contract) => Known.GetOrAdd(contract, static type => new(
-        type.Assembly.GetCustomAttributes<GrainInterfaceAttribute>().FirstOrDefault(found => found.Contract == type)
-        ?? throw new NotSupportedException(
+        GrainInterfaceAttribute.Of(type) ?? throw new NotSupportedException(
             $"{type} has no generated reference. Use a grain interface from a project that references the package ActorCluster.Abstractions.")));
 
     public object Create(IGrainCaller caller, string identity, string? kind) => _constructor.Invoke(caller, identity, kind ?? generated.Kind);

@@ -6,14 +6,16 @@ namespace ActorCluster.Grains;
 static class GrainKindName
 {
     /// <summary>Returns the kind that the class's attribute or its only interface names, or null if it has no interface or several.</summary>
-    public static string? Of(Type grain) =>
-        grain.GetCustomAttribute<GrainAttribute>(inherit: true)?.Kind ?? (InterfacesOf(grain).Take(2).ToList() is [var only] ? only.Kind : null);
+    public static string? Of(Type grain) => grain.GetCustomAttribute<GrainAttribute>(inherit: true) is { } named
+        // A generic class without a generic grain interface keeps the kind that it had in release 982f35f.
+        ? named.Kind + (AllInterfacesOf(grain).Any(i => i.Contract.IsGenericType) ? GenericGrains.SuffixOf(grain) : "")
+        : InterfacesOf(grain).Take(2).ToList() is [var only] ? only.Kind : null;
 
     /// <summary>
     /// Returns the kinds of a class's interfaces: first the one that the class is named after, then the others in declaration order.
     /// </summary>
     public static IEnumerable<string> KindsOf(Type grain) => InterfacesOf(grain)
-        .OrderByDescending(i => $"I{grain.Name}" == i.Contract.Name || $"I{grain.Name}" == $"{i.Contract.Name}Grain")
+        .OrderByDescending(i => $"I{NameOf(grain)}" == NameOf(i.Contract) || $"I{NameOf(grain)}" == $"{NameOf(i.Contract)}Grain")
         .Select(i => i.Kind)
         .Distinct(StringComparer.Ordinal);
 
@@ -23,11 +25,7 @@ static class GrainKindName
 
     /// <summary>Returns the generated descriptions of all grain interfaces of a class, including base interfaces.</summary>
     public static IEnumerable<GrainInterfaceAttribute> AllInterfacesOf(Type grain) =>
-        from contract in grain.GetInterfaces()
-        where ReferenceFactory.IsGrainInterface(contract)
-        from generated in contract.Assembly.GetCustomAttributes<GrainInterfaceAttribute>()
-        where generated.Contract == contract
-        select generated;
+        grain.GetInterfaces().Where(ReferenceFactory.IsGrainInterface).Select(GrainInterfaceAttribute.Of).OfType<GrainInterfaceAttribute>();
 
     /// <summary>
     /// Returns the generated descriptions of the grain interfaces that a class implements, excluding those that another of them derives from.
@@ -39,8 +37,10 @@ static class GrainKindName
         return
             from contract in contracts
             where !contracts.Exists(other => other != contract && other.IsAssignableTo(contract))
-            select contract.Assembly.GetCustomAttributes<GrainInterfaceAttribute>().FirstOrDefault(generated => generated.Contract == contract)
+            select GrainInterfaceAttribute.Of(contract)
                 ?? throw new InvalidOperationException(
                     $"no code was generated for {contract}: the project that declares it must reference the package ActorCluster.Abstractions");
     }
+
+    static string NameOf(Type type) => type.Name.Split('`')[0];
 }

@@ -188,7 +188,8 @@ public sealed class GrainKinds
     /// <summary>Returns the likely reason why a kind is unknown on this node, and how to fix that.</summary>
     internal string WhyUnknown(string kind) =>
         _notHosted.GetValueOrDefault(kind) ?? Interfaces.Explain(kind)
-        ?? "Register the grain class with AddGrain<T>(), or with AddGrains(assembly) if it is in another assembly.";
+        ?? "Register the grain class with AddGrain<T>(), or with AddGrains(assembly) if it is in another assembly."
+        + (kind.Contains('-') ? " A generic class needs one AddGrain call for each type argument, such as AddGrain<CacheGrain<Order>>()." : "");
 
     /// <summary>
     /// Returns another kind under which the class of an inferred kind has stored state for an identity, or null. The inferred kind changes when

@@ -24,7 +24,8 @@ readonly record struct MethodKey(string Namespace, string Contract, string Metho
     {
         if (Parse(key) is not { } own) return [];
         if (shape?.Arguments?.Method is not { } declared) return [own];
-        var contracts = AliasesOf(declared.Interface).Select(alias => alias[(alias.LastIndexOf('.') + 1)..]).Prepend(own.Contract);
+        var suffix = GenericGrains.SuffixOf(declared.Interface);
+        var contracts = AliasesOf(declared.Interface).Select(alias => alias[(alias.LastIndexOf('.') + 1)..] + suffix).Prepend(own.Contract);
         var methods = AliasesOf(declared.Method).Prepend(own.Method);
         return [.. contracts.SelectMany(contract => methods.Select(method => own with { Contract = contract, Method = method })).Distinct()];
     }
