@@ -70,6 +70,7 @@ public sealed class GrainMethods
             Run = atOnce is null ? null : message => run((TGrain)Turn.Current!.Work.Grain, (TMessage)message),
             RunAsync = waiting is null ? null : Waiting.For(wait),
             IsReadOnly = method.IsReadOnly || filled.IsDefined(typeof(ReadOnlyAttribute), inherit: false),
+            IsReentrant = filled.IsDefined(typeof(ReentrantAttribute)),
             Shape = new MethodShape(typeof(TMessage), typeof(TReply)),
         });
     }

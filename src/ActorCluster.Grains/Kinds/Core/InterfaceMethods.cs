@@ -22,6 +22,8 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
             IsReadOnly = method.IsReadOnly || target?.IsDefined(typeof(ReadOnlyAttribute)) == true,
             Transaction = (target?.GetCustomAttribute<TransactionAttribute>() ?? declared.GetCustomAttribute<TransactionAttribute>())?.Option,
+            IsReentrant = Array.Exists<MemberInfo?>(
+                [target, declared, declared.DeclaringType, typeof(TInterface)], member => member?.IsDefined(typeof(ReentrantAttribute)) == true),
             Shape = new MethodShape(typeof(TMessage), typeof(TReply), codec),
         });
 
