@@ -11,7 +11,7 @@ namespace ActorCluster.Grains.Actors;
 /// once, however often it is retried. A call from a grain's handler is part of that turn: it ends at the turn's deadline, and the grains that wait
 /// for it accept reentrant calls from the same call chain. This class is thread-safe.
 /// </summary>
-public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
+public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
 {
     static readonly GrainCallerProfile Profile = new(failure => new GrainCallException(failure), message => new InvalidOperationException(message))
     {

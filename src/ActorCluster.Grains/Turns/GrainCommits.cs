@@ -112,6 +112,7 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
                 Failures.NotExecuted(
                     ErrorCode.StaleEpoch,
                     $"{activation.Address} is stale: it has state version {turns.Version}, but the committed version is {version}"));
+        if (report.Turn is { ChangesSomething: false }) report.Turn.Notifications?.Release();
         return new TurnOutcome(CallResponse.Of(report.Turn!));
     }
 

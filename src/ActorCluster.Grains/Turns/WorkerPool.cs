@@ -126,6 +126,7 @@ sealed class WorkerPool(string kind, int maxWorkers, GrainHost.Shared shared) : 
         var trace = GrainTracing.Turn(kind, identity, call.Envelope.MessageType, call.Envelope);
         if (trace is not null) System.Diagnostics.Activity.Current = trace;
         var result = await RunAsync(worker, call);
+        if (!call.Overdue.IsCompleted) result.Notifications?.Release();
         if (call.Overdue.IsCompleted) GrainInstanceFactory.Discard(worker.Grain);
         else _free.Add(worker);
         var inTransaction = (call.Turn?.Requests.Transaction as TransactionScope)?.Reply(result, call.Turn!, self: null);

@@ -30,7 +30,7 @@ namespace ActorCluster.Simulation.Grains;
 /// </code>
 /// This class is not thread-safe.
 /// </summary>
-public sealed class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
+public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisposable
 {
     static readonly NodeUid Self = new(1);
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Observers;
 using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
@@ -55,6 +56,9 @@ public sealed record TurnResult(Failure? Failure, IMessage? Reply, ByteString Re
 
     /// <summary>The values of the kind's indexes, if the turn writes a state or creates the grain.</summary>
     internal ByteString? IndexValues { get; init; }
+
+    /// <summary>The calls of observers, which are sent after the commit or the confirmation, or null.</summary>
+    internal TurnNotifications? Notifications { get; init; }
 
     /// <summary>The exception that failed the turn, for the log and the trace.</summary>
     internal Exception? Error { get; init; }
@@ -250,6 +254,7 @@ public sealed class GrainTurns
             Collections = collections,
             IndexValues = indexValues,
             Effects = effects,
+            Notifications = turn.Work.Notifications,
             WroteNothing = !changesSomething && !turn.Requests.MayHaveWritten,
         };
     }
@@ -338,6 +343,7 @@ public sealed class GrainTurns
         if (turn.NewState is not null) (IsMigrated, HasNewStateVersion) = (false, false);
         Version = version;
         _grain.OnCommitted();
+        turn.Notifications?.Release();
     }
 
     /// <summary>Ends a turn that changed nothing or is abandoned. Its copy of the state is dropped.</summary>

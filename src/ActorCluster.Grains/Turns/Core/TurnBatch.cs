@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Observers;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
@@ -12,6 +13,7 @@ sealed class TurnBatch(GrainBasis committed)
     ByteString? _state;
     ByteString? _indexValues;
     TurnEffects? _effects;
+    TurnNotifications? _notifications;
     long _bytes;
 
     /// <summary>The data that the next turn begins from.</summary>
@@ -27,19 +29,32 @@ sealed class TurnBatch(GrainBasis committed)
     public IReadOnlyList<BatchedCall> Calls => _calls;
 
     /// <summary>The changes of all turns, as if they were one turn without a reply.</summary>
-    public TurnResult Combined =>
-        new(null, null, ByteString.Empty, _state) { Effects = _effects, Collections = Basis.Collections, IndexValues = _indexValues };
+    public TurnResult Combined => new(null, null, ByteString.Empty, _state)
+    {
+        Effects = _effects,
+        Collections = Basis.Collections,
+        IndexValues = _indexValues,
+        Notifications = _notifications,
+    };
 
     /// <summary>Adds a turn that began from <see cref="Basis"/>.</summary>
     public void Add(GrainRequest request, TurnResult turn)
     {
+        Add(turn);
+        if (request.Session is not { } session) return;
+        var call = new BatchedCall { Session = session, RequestHash = request.Hash };
+        if (turn.ChangesSomething) call.PartReply = new StoredGrainReply { ReplyType = turn.ReplyType, Reply = turn.ReplyBytes }.ToByteString();
+        _calls.Add(call);
+    }
+
+    /// <summary>Adds the changes of a turn that began from <see cref="Basis"/>, without a record in a session.</summary>
+    public void Add(TurnResult turn)
+    {
         Count++;
-        _bytes += turn.ReplyBytes.Length + (turn.Effects?.CalculateSize() ?? 0);
-        var call = request.Session is { } session ? new BatchedCall { Session = session, RequestHash = request.Hash } : null;
-        if (call is not null) _calls.Add(call);
+        _bytes += turn.ReplyBytes.Length + (turn.Effects?.CalculateSize() ?? 0) + (turn.Notifications?.Bytes ?? 0);
+        if (turn.Notifications is { } notifications) (_notifications ??= new()).Add(notifications);
         if (!turn.ChangesSomething) return;
 
-        call?.PartReply = new StoredGrainReply { ReplyType = turn.ReplyType, Reply = turn.ReplyBytes }.ToByteString();
         _state = turn.NewState ?? _state;
         _indexValues = turn.IndexValues ?? _indexValues;
         if (turn.Effects is { } effects) (_effects ??= new TurnEffects()).MergeFrom(effects);

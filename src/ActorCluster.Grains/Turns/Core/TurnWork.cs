@@ -1,5 +1,6 @@
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Observers;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
@@ -58,6 +59,9 @@ sealed class TurnWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly =
     /// <summary>The sends and reminders that commit with its state and its reply; null while there are none.</summary>
     public TurnEffects? Effects { get; set; }
 
+    /// <summary>The calls of observers, which are sent if the turn succeeds; null while there are none.</summary>
+    public TurnNotifications? Notifications { get; set; }
+
     /// <summary>Records further effects of the turn.</summary>
     public EffectsOfTurn EffectRecorder => field ??= new EffectsOfTurn(grain, Basis.Reminders, Effects ??= new TurnEffects());
 
@@ -100,7 +104,7 @@ sealed class TurnWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly =
     public (ByteString State, int Effects) Mark()
     {
         _collections?.Save();
-        return (Save(), (Effects?.CalculateSize() ?? 0) + (_collections?.Revision ?? 0));
+        return (Save(), (Effects?.CalculateSize() ?? 0) + (_collections?.Revision ?? 0) + (Notifications?.Bytes ?? 0));
     }
 
     /// <summary>Returns the data that a read-only call within the turn begins from.</summary>
