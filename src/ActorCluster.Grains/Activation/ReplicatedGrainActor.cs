@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.InMemory;
 using ActorCluster.Grains.Transactions;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -55,14 +56,15 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     sealed record StuckCheck(long Item);
 
     public static Props PropsOf(Activation activation, GrainTurns turns, IGrainLog log, GrainHost.Shared shared, PID host) =>
-        Props.Empty.WithProducer((_, _) => new ReplicatedGrainActor(activation, turns, log, shared, host)).WithMailbox(SmallMailbox);
+        Props.Empty.WithProducer((_, _) => new ReplicatedGrainActor(activation, turns, InMemoryLog.For(turns.Grain, log), shared, host))
+            .WithMailbox(SmallMailbox);
 
     public Task ReceiveAsync(IContext context)
     {
         switch (context.Message)
         {
             case CheckedCall call:
-                Take(context, call.Call);
+                Take(context, call.Call, isConfirmed: call.ConfirmedVersion <= turns.Version);
                 break;
             case TurnExecution when _ended:
                 break;
@@ -150,7 +152,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     /// <summary>Proto.Actor keeps an actor's last message until the next one arrives, which for an idle grain takes long.</summary>
     static void ReleaseMessage(IContext context) => context.Apply(new CapturedContext(Nothing, context));
 
-    void Take(IContext context, IMessage message)
+    void Take(IContext context, IMessage message, bool isConfirmed = false)
     {
         var asker = ReplyTarget.Of(context);
         activation.Used(shared.NowMs);
@@ -178,7 +180,9 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
         }
 
         if (_filters is not null && request.Call?.Tick is null) request = _filters.Around(request, turns.Find(request)!);
-        Admit(context, new GrainTurnCall(request, turns.Find(request)!, asker, shared.NowMs, shared.CallTimeouts.Of(request.Call)), asker);
+        var call = new GrainTurnCall(request, turns.Find(request)!, asker, shared.NowMs, shared.CallTimeouts.Of(request.Call));
+        if ((log as InMemoryLog)?.Accept(call, isConfirmed) is { } known) asker.Answer(known);
+        else Admit(context, call, asker);
     }
 
     void Tick(IContext context, GrainTimer timer)

@@ -8,7 +8,9 @@ namespace ActorCluster.Grains.Actors;
 /// A call that <see cref="GrainService"/> passes to a local activation. Its caller and its chain of waiting turns can be trusted. Any sender that
 /// knows an activation's PID can send it a plain <see cref="GrainCall"/>, so those fields are not trusted without this wrapper.
 /// </summary>
-sealed record CheckedCall(GrainCall Call) : IIgnoreDeadLetterLogging
+/// <param name="Call">The call.</param>
+/// <param name="ConfirmedVersion">The grain's version, if a majority has confirmed it since the call arrived at this node.</param>
+sealed record CheckedCall(GrainCall Call, ulong? ConfirmedVersion = null) : IIgnoreDeadLetterLogging
 {
     /// <summary>Receives the reply, or null if the reply goes to the message's sender. Its continuation runs in the mailbox.</summary>
     public TaskCompletionSource<GrainReply>? Reply { get; init; }

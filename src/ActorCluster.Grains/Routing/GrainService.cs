@@ -123,8 +123,21 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
             if (admission.IsRejected) return reply = Fail(admission.Failure);
 
+            // The continuation of a caller in this process is application code, which must not run in a mailbox.
+            var isRemote = from is not null && from.Address != system.Address;
+
             // A handler may run for longer than the request timeout, so only the caller's deadline applies.
             var deadline = _dispatcher.Deadline(RequestDispatcher.TimeLeft(question));
+            ulong? confirmed = null;
+            if (calls is { ConfirmsFirst: true })
+            {
+                (confirmed, var unconfirmed) = await ReadVersionAsync(admission.Replica, request, isRemote, deadline);
+                if (unconfirmed is not null) return reply = Fail(unconfirmed);
+                // The confirmation may belong to a later term, in which the activations of this one have ended.
+                admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
+                if (admission.IsRejected) return reply = Fail(admission.Failure);
+            }
+
             var activation = shared.Active.Find(request.Kind, request.Identity, admission.Term);
             var isReplicated = activation is not null || _finder.IsReplicated(request.Kind);
             if (activation is null)
@@ -135,11 +148,10 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 if (activation is null) return reply = Fail(failure ?? shared.State.NotLeader(admission.Partition));
             }
 
-            // The continuation of a caller in this process is application code, which must not run in the mailbox.
             var timeout = default(CancellationTokenRegistration);
-            reply = await (isReplicated && from is not null && from.Address != system.Address
-                ? AskDirectlyAsync(activation, request.Call, deadline, out timeout)
-                : AskAsync(system, activation, isReplicated ? new CheckedCall(request.Call) : request.Call, deadline));
+            reply = await (isReplicated && isRemote
+                ? AskDirectlyAsync(activation, request.Call, confirmed, deadline, out timeout)
+                : AskAsync(system, activation, isReplicated ? new CheckedCall(request.Call, confirmed) : request.Call, deadline));
             timeout.Unregister();
             if (mayMove && GrainMover.LacksCode(reply.Failure)) return reply = await MoveAsync(question, from, reply, activation, deadline);
             if (reply.Failure?.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping) await ForgetAsync(request, activation);
@@ -151,6 +163,10 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             calls?.End(request, began, reply.Failure);
         }
     }
+
+    static ValueTask<(ulong Version, Failure? Failure)> ReadVersionAsync(
+        PartitionReplica replica, CallGrain request, bool continuesInline, CancellationToken deadline) => replica.ReadSharedAsync(
+            request.Identity, m => m.Part<GrainStatePart>().Find(request.Kind, request.Identity).ConfirmedVersion, continuesInline, deadline);
 
     /// <summary>Executes a rejected call again after its grain has moved to a node that has the code, if such a node exists.</summary>
     async ValueTask<GrainReply> MoveAsync(LinkMessage question, LinkPeer? from, GrainReply rejection, PID? activation, CancellationToken deadline)
@@ -186,7 +202,8 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     }
 
     /// <summary>Sends a call to a local activation, whose mailbox then hands the reply to the link without a further thread switch.</summary>
-    ValueTask<GrainReply> AskDirectlyAsync(PID activation, GrainCall call, CancellationToken deadline, out CancellationTokenRegistration timeout)
+    ValueTask<GrainReply> AskDirectlyAsync(
+        PID activation, GrainCall call, ulong? confirmed, CancellationToken deadline, out CancellationTokenRegistration timeout)
     {
         var reply = new TaskCompletionSource<GrainReply>(activation);
         timeout = deadline.UnsafeRegister(
@@ -196,7 +213,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 reply.CompleteWithoutContext(Late((PID)reply.Task.AsyncState!));
             },
             reply);
-        system.Root.Send(activation, new CheckedCall(call) { Reply = reply });
+        system.Root.Send(activation, new CheckedCall(call, confirmed) { Reply = reply });
         return new(reply.Task);
     }
 

@@ -14,6 +14,12 @@ sealed class KindCalls(string kind, int? maxCalls, GrainHost.Shared shared)
     readonly KindStatistics _statistics = shared.Statistics.Of(kind);
     int _now;
 
+    /// <summary>
+    /// Whether a call is confirmed before it runs instead of after. An in-memory grain cannot undo a call, and its next call need not wait then.
+    /// </summary>
+    public bool ConfirmsFirst { get; } = shared.Kinds.Contains(kind) && shared.Kinds.PrototypeOf(kind) is InMemoryGrain { SkipsQuorumCheck: false }
+        && shared.Kinds.OptionsOf(kind).Placement is null;
+
     /// <summary>Admits a call, or returns the reason for rejecting it.</summary>
     public Failure? Begin(GrainCall call)
     {

@@ -55,7 +55,8 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
     {
         var (request, turn) = (call.Request, call.Result);
         if (call.Trace is not null) Activity.Current = call.Trace;
-        if (call.Phase != CallPhase.Returned || !(turn.ChangesSomething || call.IsAwaited)) execution.Finish(new TurnReport(turn));
+        var needsLog = turn.ChangesSomething || (call.IsAwaited && call.NeedsConfirmation);
+        if (call.Phase != CallPhase.Returned || !needsLog) execution.Finish(new TurnReport(turn));
         else if (!turn.ChangesSomething) execution.FinishAfter(ReadVersionAsync(request), turn, ReportOf);
         else if (call.Trace is not null) execution.FinishAfter(CommitTracedAsync(request, turn));
         else execution.FinishAfter(CommitAsync(request, turn), turn, ReportOf);

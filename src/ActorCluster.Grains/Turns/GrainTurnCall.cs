@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
+using ActorCluster.Grains.InMemory;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Actors;
@@ -46,6 +47,12 @@ sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarg
 
     /// <summary>Whether a sender waits for the reply.</summary>
     public bool IsAwaited { get; } = asker is { IsAwaited: true };
+
+    /// <summary>Whether a majority must confirm the activation before a turn without changes is answered.</summary>
+    public bool NeedsConfirmation { get; set; } = true;
+
+    /// <summary>The log that keeps the reply, if the call may change the fields of an in-memory grain.</summary>
+    public InMemoryLog? Memory { get; set; }
 
     /// <summary>Called after the reply.</summary>
     public Action? Answered { get; init; }
@@ -143,6 +150,7 @@ sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarg
         // sender relies on being redirected to the next activation.
         var mayHaveWritten = _phase == CallPhase.Abandoned || Turn is { Requests.MayHaveWritten: true };
         if (mayHaveWritten && !(Request.Session is null && answer.IsActivationGone)) answer = answer.AfterPossibleWrites();
+        if (Memory is not null && HasStarted) answer = Memory.Record(Request, answer);
         // Its first attempt was the first that the caller sent, so nothing of the call can have happened elsewhere.
         if (Request.Call is { Repeated: false } && answer.Reply.Failure is not null) answer.Reply.ForAllAttempts = true;
         _answer = answer;

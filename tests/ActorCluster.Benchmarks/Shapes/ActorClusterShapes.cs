@@ -49,6 +49,9 @@ sealed class ActorClusterShapes : IShapeSystem
 
     public Task<long> GetAsync(string identity) => Client.Tally(identity).Get();
 
+    public Task<long> AddInMemoryAsync(string identity, long amount, bool skipsQuorumCheck) =>
+        skipsQuorumCheck ? Client.UncheckedVisits(identity).Add(amount) : Client.Visits(identity).Add(amount);
+
     public CatalogCalls Catalog(Shape shape) => shape.IsCollection
         ? new(
             (identity, first, count) => Client.Inventory(identity).Fill(first, count),

@@ -43,6 +43,8 @@ static class GrainHost
                     node.DataDirectory = parsed.GetValue(data)!;
                     node.Partitions = parsed.GetValue(partitions);
                 })
+                .AddGrain<VisitsGrain>()
+                .AddGrain<UncheckedVisitsGrain>()
                 .AddGrain<RankedGrain>()
                 .AddGrain<IndexedRankedGrain>()
                 .AddGrain<TallyGrain>()

@@ -19,6 +19,9 @@ interface IShapeSystem : IAsyncDisposable
 
     Task<long> GetAsync(string identity);
 
+    /// <summary>Adds to a counter that exists only in memory. Orleans has no quorum check to skip.</summary>
+    Task<long> AddInMemoryAsync(string identity, long amount, bool skipsQuorumCheck);
+
     /// <summary>Returns the operations of the catalog grains that a row uses.</summary>
     CatalogCalls Catalog(Shape shape);
 }

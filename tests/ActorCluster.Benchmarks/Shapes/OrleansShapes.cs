@@ -22,6 +22,9 @@ sealed class OrleansShapes(string directory) : IShapeSystem
 
     public Task<long> GetAsync(string identity) => _system.Grains.GetGrain<ICounter>(identity).Get();
 
+    public Task<long> AddInMemoryAsync(string identity, long amount, bool skipsQuorumCheck) =>
+        _system.Grains.GetGrain<IOrleansVisits>(identity).Add(amount);
+
     public CatalogCalls Catalog(Shape shape) => new(
         (identity, first, count) => Reference(identity).Fill(first, count),
         (identity, sku) => Reference(identity).Restock(sku),

@@ -9,6 +9,8 @@ enum Work
     ReadCounter,
     ChangeEntry,
     ReadEntry,
+    WriteField,
+    WriteFieldUnchecked,
 }
 
 /// <summary>One row of the comparison.</summary>
@@ -30,6 +32,8 @@ sealed record Shape(string Name, Work Work, int Grains, int Callers, int Entries
         new("write-256", Work.WriteCounter, Grains: 1000, Callers: 256, Required: 4),
         new("hot", Work.WriteCounter, Grains: 1, Callers: 256, Required: 10),
         new("read", Work.ReadCounter, Grains: 1000, Callers: 256, Required: 0.55),
+        new("memory", Work.WriteField, Grains: 1000, Callers: 256),
+        new("memory-unchecked", Work.WriteFieldUnchecked, Grains: 1000, Callers: 256, Required: 0.7),
         new("change", Work.ChangeEntry, Grains: 1, Callers: 16, Entries: 1000, Required: 2),
         new("change-x16", Work.ChangeEntry, Grains: 16, Callers: 16, Entries: 1000, Required: 2),
         new("read-small", Work.ReadEntry, Grains: 1, Callers: 16, Entries: 10),
@@ -47,6 +51,8 @@ sealed record Shape(string Name, Work Work, int Grains, int Callers, int Entries
     {
         Work.WriteCounter => "Write a counter",
         Work.ReadCounter => "Read a counter",
+        Work.WriteField => "Write a field in memory",
+        Work.WriteFieldUnchecked => "The same without the quorum check",
         _ => string.Create(
             CultureInfo.InvariantCulture,
             $"{(Work == Work.ChangeEntry ? "Change" : "Read")} 1 of {Entries:N0} in a {(IsCollection ? "collection" : "state")}"),

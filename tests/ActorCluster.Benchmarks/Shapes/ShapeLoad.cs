@@ -24,6 +24,8 @@ sealed class ShapeLoad(IShapeSystem system, Shape shape)
 
     async Task<CallLoad> PrepareAsync(CancellationToken ct)
     {
+        if (shape.Work is Work.WriteField or Work.WriteFieldUnchecked) return new(shape.Name, shape.Callers, WriteFieldAsync);
+
         // Each counter starts with a different value, so that a read can detect a reply from the wrong grain.
         await CallLoad.ForEachAsync(
             shape.Grains, grain => shape.Entries == 0 ? system.AddAsync(_identities[grain], grain + 1) : FillAsync(grain), ct);
@@ -47,6 +49,9 @@ sealed class ShapeLoad(IShapeSystem system, Shape shape)
     {
         foreach (var (first, count) in Pages()) await _catalog.Fill(_identities[grain], first, count);
     }
+
+    /// <summary>The total is not verified, because both systems lose such a counter when they move its grain.</summary>
+    Task WriteFieldAsync(long call) => system.AddInMemoryAsync(IdentityOf(call), 1, shape.Work == Work.WriteFieldUnchecked);
 
     async Task ReadCounterAsync(long call) => Expect("a counter's value", (call % shape.Grains) + 1, await system.GetAsync(IdentityOf(call)));
 

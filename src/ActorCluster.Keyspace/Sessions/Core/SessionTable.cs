@@ -41,6 +41,8 @@ public enum SessionVerdict
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SessionTable
 {
+    const string UnknownSession = "is unknown here: it ended, or was never opened";
+
     /// <summary>The maximum number of sequence numbers between a session's lowest pending one and its newest.</summary>
     public const ulong Window = KeyspaceLimits.SessionWindow;
 
@@ -134,7 +136,7 @@ public sealed class SessionTable
         // The session of another caller is indistinguishable from one that does not exist.
         if (Find(reference.SessionId) is not { } session || !session.Admits(reference.Principal))
         {
-            reply = Expired($"session {reference.SessionId} is unknown here: it ended, or was never opened");
+            reply = Expired($"session {reference.SessionId} {UnknownSession}");
         }
         else if (sequence < session.LowestPending)
         {
@@ -281,6 +283,10 @@ public sealed class SessionTable
         ReplyBytes -= place.Session.StoredBytes;
         _sessions.Remove(place.Session.Id);
     }
+
+    /// <summary>Returns whether a request was rejected because its whole session is gone, and not only its sequence number.</summary>
+    internal static bool IsUnknownSession(Failure? failure) =>
+        failure?.Code == ErrorCode.SessionExpired && failure.Message.EndsWith(UnknownSession, StringComparison.Ordinal);
 
     // Once a session has ended, it is unknown whether an earlier attempt took effect.
     static CommandReply Expired(string message) => new() { Failure = Failures.Unknown(ErrorCode.SessionExpired, message) };
