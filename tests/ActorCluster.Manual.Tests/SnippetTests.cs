@@ -21,17 +21,13 @@ public partial class SnippetTests
         "Microsoft.Extensions.DependencyInjection",
     ];
 
+    /// <summary>Gets the guides that have a context. Message.cs is a part of every context.</summary>
+    public static TheoryData<string> Pages => new(
+        Directory.GetFiles(Path.Combine(Repository.Root, "tests/ActorCluster.Manual.Tests/Snippets"))
+            .Select(file => Path.GetFileNameWithoutExtension(file)).Where(page => page != "Message"));
+
     [Theory]
-    [InlineData("grains")]
-    [InlineData("grain-failures")]
-    [InlineData("client")]
-    [InlineData("queries")]
-    [InlineData("serialization")]
-    [InlineData("tables")]
-    [InlineData("transactions")]
-    [InlineData("repair")]
-    [InlineData("dead-letters")]
-    [InlineData("collections")]
+    [MemberData(nameof(Pages))]
     public void Every_snippet_compiles(string page)
     {
         var snippets = Snippet().Matches(Repository.Read($"docs/guides/{page}.md")).Select(snippet => snippet.Groups["text"].Value).ToList();

@@ -13,7 +13,7 @@ public class PackageContentsTests(Installation installed)
     static readonly string[] Libraries =
     [
         "ActorCluster.Abstractions", "ActorCluster.Aspire", "ActorCluster.Client", "ActorCluster.DynamoDb", "ActorCluster.RocksDb",
-        "ActorCluster.Server", "ActorCluster.Simulation",
+        "ActorCluster.Server", "ActorCluster.SignalR", "ActorCluster.Simulation",
     ];
 
     static readonly string[] Tools = ["actorctl", "actorcluster-node"];

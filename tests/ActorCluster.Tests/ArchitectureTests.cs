@@ -38,6 +38,7 @@ public partial class ArchitectureTests
         ["ActorCluster"] = ["ActorCluster.Server", "ActorCluster.DynamoDb", "ActorCluster.RocksDb"],
         ["ActorCluster.Analyzers"] = [],
         ["ActorCluster.Aspire"] = [],
+        ["ActorCluster.SignalR"] = ["ActorCluster.Abstractions"],
         ["ActorCluster.Node"] = ["ActorCluster"],
         ["ActorCluster.Simulation"] = ["ActorCluster", "ActorCluster.TestProvider"],
         // Membership, and Raft through it, for the commands on a data directory only (actorctl raft).

@@ -1,0 +1,11 @@
+namespace ActorCluster.SignalR;
+
+/// <summary>Describes why a connection missed a message, as a metric label and as text for the log.</summary>
+sealed record CloseReason(string Label, string Description)
+{
+    public static readonly CloseReason SlowClient = new("slow_client", "the client is more than MaxConnectionBufferBytes behind.");
+
+    public static readonly CloseReason Gap = new("gap", "the cluster no longer has the messages that this server has yet to read.");
+
+    public static readonly CloseReason Protocol = new("protocol", "a sender lacks the connection's hub protocol. Register it on all servers.");
+}
