@@ -45,11 +45,11 @@ public sealed class GrainKinds
     readonly HashSet<string> _replaceable = [];
 
     /// <summary>
-    /// Registers the built-in kinds, <c>counter</c> and <c>topic</c>. A kind of the same name that the application adds replaces them.
+    /// Registers the built-in kinds, <c>counter</c>, <c>topic</c> and <c>signalr</c>. An application's kind of the same name replaces them.
     /// </summary>
     public GrainKinds()
     {
-        Add<CounterGrain>(CounterGrain.KindName).Add<TopicGrain>(TopicGrain.KindName);
+        Add<CounterGrain>(CounterGrain.KindName).Add<TopicGrain>(TopicGrain.KindName).Add<HubLogGrain>(HubLogGrain.KindName);
         _replaceable.UnionWith(_kinds.Keys);
     }
 
