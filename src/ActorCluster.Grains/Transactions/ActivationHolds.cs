@@ -250,6 +250,7 @@ sealed class ActivationHolds(
                 commits.Conclude(new TurnReport(result) { Applied = (new CommandReply { Version = version }, version) }, Turn!.Seen),
             _ => default,
         };
+        if (holder is { Version: > 0, Result.ChangesSomething: false }) holder.Result.Notifications?.Release();
         Turn!.Turn!.Work.Seal();
         order.End(Turn);
         (_holder, Turn) = (null, null);

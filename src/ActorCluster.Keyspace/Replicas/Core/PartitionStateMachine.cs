@@ -317,6 +317,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     /// <summary>Applies a command that several calls share.</summary>
     CommandReply ApplyBatch(PartitionCommand command)
     {
+        if (command.Calls[0].Record != CallRecord.Whole) return new ReentrantRecords(_sessions, _answered, TimeMs).Apply(command, Execute);
         if (!BatchedCalls.Begin(_sessions, command.Calls, TimeMs)) return new CommandReply { Failure = BatchedCalls.Conflict() };
         var reply = Execute(command);
         if (reply.Failure is null) BatchedCalls.Store(_sessions, command.Calls, reply);
