@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Calls;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
@@ -97,17 +98,20 @@ public static class GrainTopics
         }
     }
 
-    internal static TopicPublish PublishOf(string topic, IMessage message)
+    internal static TopicPublish PublishOf(string topic, object message)
     {
-        var bytes = ProtobufRoundTrip.Write(message);
+        ArgumentNullException.ThrowIfNull(message);
+        var (name, bytes) = message is IMessage protobuf
+            ? (protobuf.Descriptor.FullName, ProtobufRoundTrip.Write(protobuf))
+            : (EventType.Of(message.GetType()).Names[0], EventType.Of(message.GetType()).Write(message));
         return bytes.Length <= MaxEventBytes
-            ? new TopicPublish { MessageType = message.Descriptor.FullName, Message = bytes }
+            ? new TopicPublish { MessageType = name, Message = bytes }
             : throw new ArgumentException(
                 $"message has {bytes.Length} bytes; the limit for an event of topic '{topic}' is {MaxEventBytes}",
                 nameof(message));
     }
 
-    static Task<TReply> CallAsync<TMessage, TReply>(IGrainCaller caller, string topic, TMessage message, CancellationToken ct)
+    internal static Task<TReply> CallAsync<TMessage, TReply>(IGrainCaller caller, string topic, TMessage message, CancellationToken ct)
         where TMessage : class, IMessage<TMessage>, new()
         where TReply : class, IMessage<TReply>, new()
     {

@@ -1,0 +1,77 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+using ActorCluster.Serialization;
+using Google.Protobuf;
+
+namespace ActorCluster.Calls;
+
+/// <summary>The names and the format of one type of topic event. An event is always written as its runtime type.</summary>
+sealed class EventType
+{
+    /// <summary>Marks an event in JSON. No protobuf message and no method has such a name.</summary>
+    const string Prefix = "event:";
+
+    static readonly ConcurrentDictionary<Type, EventType> Known = new();
+    static readonly ConcurrentDictionary<Type, Dictionary<string, EventType>> Accepted = new();
+
+    readonly MessageParser? _parser;
+    readonly GraphSerializer _serializer;
+
+    EventType(Type type)
+    {
+        if (type == typeof(object) || type.Name.StartsWith('<') || (type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable))))
+            throw new NotSupportedException($"{TypeNames.Display(type)} cannot be the type of an event. Declare a record that holds the data.");
+        var descriptor = type.IsAssignableTo(typeof(IMessage)) ? ((IMessage)Activator.CreateInstance(type)!).Descriptor : null;
+        (Type, _parser, _serializer) = (type, descriptor?.Parser, GrainJsonAttribute.SerializerOf(type));
+        Names = descriptor is null ? [.. NamesOf(type).Distinct().Select(name => Prefix + name)] : [descriptor.FullName];
+    }
+
+    public Type Type { get; }
+
+    /// <summary>Gets the name that publishers send, followed by its aliases.</summary>
+    public string[] Names { get; }
+
+    /// <exception cref="NotSupportedException">The type has no name that identifies it to subscribers.</exception>
+    public static EventType Of(Type type) => Known.GetOrAdd(type, static type => new EventType(type));
+
+    /// <summary>Returns by name what a receiver of a type accepts: the type, and those in its assembly that derive from it.</summary>
+    /// <exception cref="NotSupportedException">There is no such type, or two of them have the same name.</exception>
+    public static IReadOnlyDictionary<string, EventType> AcceptedAs(Type declared) => Accepted.GetOrAdd(declared, static declared =>
+    {
+        var found = new Dictionary<string, EventType>(StringComparer.Ordinal);
+        var candidates = declared.IsSealed || TypeRules.IsFramework(declared) ? [declared] : declared.Assembly.GetTypes().Union([declared]);
+        foreach (var type in candidates.Where(type => type.IsAssignableTo(declared) && !type.IsAbstract && !type.ContainsGenericParameters))
+        {
+            foreach (var name in Of(type).Names)
+            {
+                if (!found.TryAdd(name, Of(type)))
+                    throw new NotSupportedException($"{type} and {found[name].Type} both have the name '{name}'. Give one of them a [WireName].");
+            }
+        }
+
+        return found.Count > 0 ? found : throw new NotSupportedException($"No event type in the assembly of {declared} derives from it.");
+    });
+
+    /// <exception cref="NotSupportedException">The event cannot be read back unchanged.</exception>
+    public ByteString Write(object value) =>
+        value is IMessage message ? ProtobufRoundTrip.Write(message) : UnsafeByteOperations.UnsafeWrap(_serializer.Write(Type, value));
+
+    /// <exception cref="InvalidDataException">The bytes are not an event of this type.</exception>
+    /// <exception cref="NotDeployedException">A property was renamed, so its value would be lost.</exception>
+    public object Read(ByteString bytes) => _parser?.ParseFrom(bytes) ?? GrainFormat.Decode(_serializer, Type, bytes) switch
+    {
+        { Renamed: { } renamed } => throw new NotDeployedException(
+            $"Cannot read {Names[0]}: {renamed}. Deploy the publisher's version here, or keep the property's name with [JsonPropertyName]."),
+        var read => read.Value ?? throw new InvalidDataException($"Cannot read {Names[0]}: an event cannot be null."),
+    };
+
+    /// <summary>Names omit the namespace and the enclosing class, so that a type can move.</summary>
+    static IEnumerable<string> NamesOf(Type type)
+    {
+        var arguments = type.IsGenericType ? $"<{string.Join(',', type.GenericTypeArguments.Select(argument => NamesOf(argument).First()))}>" : "";
+        return type.GetCustomAttributes<WireAliasAttribute>().Select(alias => alias.Name)
+            .Prepend(type.GetCustomAttribute<WireNameAttribute>()?.Name ?? type.Name.Split('`')[0])
+            .Select(name => name[(name.LastIndexOf('.') + 1)..] + arguments);
+    }
+}

@@ -1,0 +1,68 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using ActorCluster.Calls;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Serialization;
+
+namespace ActorCluster;
+
+/// <summary>An event that was read from a topic.</summary>
+/// <param name="Position">The event's position. To resume after it, read from this position plus one.</param>
+/// <param name="Time">The time at which the topic accepted the event.</param>
+/// <param name="Value">The event.</param>
+public sealed record TopicEvent<T>(ulong Position, DateTimeOffset Time, T Value);
+
+/// <summary>
+/// Provides topic operations for events that are C# records. An event is named by its type without the namespace, or by its
+/// <see cref="WireNameAttribute"/>.
+/// </summary>
+public static class TypedTopics
+{
+    /// <summary>Publishes an event. Every grain that has subscribed to the topic receives it once and in order.</summary>
+    /// <returns>The event's position and the number of grains that receive it.</returns>
+    /// <exception cref="ArgumentException">The event is null, or larger than <see cref="GrainTopics.MaxEventBytes"/>.</exception>
+    /// <exception cref="NotSupportedException">The event cannot be read back unchanged. The message names the member.</exception>
+    public static Task<TopicPublished> PublishAsync(this IGrainCaller caller, string topic, object message, CancellationToken ct = default) =>
+        GrainTopics.CallAsync<TopicPublish, TopicPublished>(caller, topic, GrainTopics.PublishOf(topic, message), ct);
+
+    /// <summary>Subscribes a grain to a topic. Pass a reference of the grain's own kind, not one that was created for a base interface.</summary>
+    public static Task<TopicSubscribers> SubscribeAsync(this IGrainCaller caller, string topic, IGrain grain, CancellationToken ct = default) =>
+        caller.SubscribeAsync(topic, IAddressable.Of(grain).Kind, grain.GetPrimaryKeyString(), ct);
+
+    /// <summary>Unsubscribes a grain from a topic. The grain receives no events that are published afterward.</summary>
+    public static Task<TopicSubscribers> UnsubscribeAsync(this IGrainCaller caller, string topic, IGrain grain, CancellationToken ct = default) =>
+        caller.UnsubscribeAsync(topic, IAddressable.Of(grain).Kind, grain.GetPrimaryKeyString(), ct);
+
+    /// <summary>Reads a topic's events in order, each as soon as it is committed, until <paramref name="ct"/> is canceled.</summary>
+    /// <typeparam name="T">The type of the events, or a base type in the same assembly.</typeparam>
+    /// <param name="caller">The grain caller.</param>
+    /// <param name="topic">The topic's name.</param>
+    /// <param name="from">The position of the first event, or 0 for the next event that is published.</param>
+    /// <param name="ct">Stops the reading.</param>
+    /// <exception cref="TopicPositionException">The topic no longer retains the requested event, or the reader is too slow.</exception>
+    /// <exception cref="InvalidDataException">An event has another type. To skip such events, use <see cref="TryRead"/>.</exception>
+    public static async IAsyncEnumerable<TopicEvent<T>> ReadTopicAsync<T>(
+        this IGrainCaller caller, string topic, ulong from = 0, [EnumeratorCancellation] CancellationToken ct = default)
+    {
+        await foreach (var found in caller.ReadTopicAsync(topic, from, ct).ConfigureAwait(false))
+        {
+            yield return found.TryRead<T>(out var value, caller)
+                ? new(found.Position, DateTimeOffset.FromUnixTimeMilliseconds((long)found.TimeMs), value)
+                : throw new InvalidDataException(
+                    $"Event {found.Position} of topic '{topic}' is '{GraphPath.Printable(found.MessageType, 200)}'; expected "
+                    + $"{TypeNames.Display(typeof(T))}. Add [WireAlias] to a renamed type, or read a topic with several types through TryRead.");
+        }
+    }
+
+    /// <summary>Deserializes an event, and returns false if it has another type.</summary>
+    /// <param name="found">The event.</param>
+    /// <param name="value">The deserialized event.</param>
+    /// <param name="caller">The caller of the grain references in the event.</param>
+    public static bool TryRead<T>(this TopicEvent found, [MaybeNullWhen(false)] out T value, IGrainCaller? caller = null)
+    {
+        value = default;
+        if (!EventType.AcceptedAs(typeof(T)).TryGetValue(found.MessageType, out var type)) return false;
+        value = (T)ReferenceCodec.ReadReply(new GrainFormat<object>(found.MessageType, type.Write, type.Read), found.Message, caller);
+        return true;
+    }
+}
