@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Calls.Observers;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -6,7 +7,7 @@ using Google.Protobuf;
 namespace ActorCluster.Client;
 
 /// <summary>Calls replicated grains. Each call takes effect exactly once.</summary>
-public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
+public sealed class GrainClient : IGrainCaller, IGrainQueryProvider, IObserverHost
 {
     static readonly GrainCallerProfile Profile = new(ClusterRequestException.From, message => new InvalidCastException(message));
 
@@ -19,6 +20,13 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider
     }
 
     GrainClient(GrainCaller caller, string idempotencyKey) => (_caller, _idempotencyKey) = (caller, idempotencyKey);
+
+    /// <summary>The pipeline that executes the calls.</summary>
+    internal GrainCaller Caller => _caller;
+
+    internal ObserverRegistry? Observers { get; init; }
+
+    ObserverRegistry? IObserverHost.Observers => Observers;
 
     /// <inheritdoc cref="IGrainCaller.Once"/>
     public GrainClient Once(string idempotencyKey)

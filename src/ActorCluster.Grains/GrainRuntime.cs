@@ -1,6 +1,8 @@
 using ActorCluster.Calls;
+using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Observers;
 using ActorCluster.Grains.Queries;
 using ActorCluster.Grains.Statistics;
 using ActorCluster.Grains.Transactions;
@@ -20,6 +22,7 @@ using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
 using Proto;
 using Proto.Cluster;
+using MemberState = ActorCluster.Protocol.Membership.MemberState;
 
 namespace ActorCluster.Grains.Actors;
 
@@ -48,6 +51,7 @@ public sealed class GrainRuntime
     GrainStateReader? _states;
     CutService? _cuts;
     DeadLetterService? _letters;
+    ObserverPolls? _polls;
 
     /// <param name="self">This node's uid.</param>
     /// <param name="nodeName">The human-readable name of this node.</param>
@@ -70,6 +74,9 @@ public sealed class GrainRuntime
 
     /// <summary>Gets the name and the version that this node advertises.</summary>
     internal ApplicationLabel Application { get; init; } = ApplicationLabel.None;
+
+    /// <summary>Gets the observers of this node's application, which may create them before the node starts.</summary>
+    internal ObserverRegistry Observers { get => field ??= new(Log.GetLoggerFactory(), _time); init; }
 
     /// <summary>Gets the nodes that have each kind. It is available after <see cref="Start"/>.</summary>
     internal KindHosts Hosts { get; private set; } = null!;
@@ -153,6 +160,8 @@ public sealed class GrainRuntime
             new PartitionCaller(links, State, CallSettings() with { RequestTimeout = KeyOperations.WaitingTimeout }, _time, NextRandomDouble),
             service);
         Grains = new GrainClient(caller, OutgoingFilters.Of(_kinds.OutgoingFilters));
+        (Grains.Observers = new ObserverHub(Observers)).Serve(links.Handlers);
+        (_polls = new ObserverPolls(Observers, links)).Start();
         DeadLetters = DeadLetterService.ClientOf(caller);
         var shared = new GrainHost.Shared(State, links, _kinds, _grains, _time, _nodeName) { Grains = Grains, Application = Application };
         Hosts = shared.Hosts;
@@ -222,6 +231,7 @@ public sealed class GrainRuntime
     {
         Lookup.Update(members);
         _lives?.Update(members);
+        _polls?.Update(members.Members.Values.Where(m => m.Uid != State.Self && m.State != MemberState.Removed).Select(m => m.Address));
         Hosts?.Exchange.Update(members);
         if (_partitionHost is { } host) _system!.Root.Send(host, members);
     }
@@ -240,6 +250,7 @@ public sealed class GrainRuntime
         await Deployment.StopAsync();
         await system.Root.StopAsync(_partitionHost!);
         await _service!.DisposeAsync();
+        await Task.WhenAll(Grains.Observers!.StopAsync(), _polls!.DisposeAsync().AsTask());
     }
 
     static Props NeverSpawned(string kind) => Props.FromProducer(

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Access;
 using ActorCluster.Admin;
+using ActorCluster.Calls.Observers;
 using ActorCluster.Features;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
@@ -61,6 +62,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _logger = setup.Loggers.CreateLogger<ClusterNode>();
         _tls = new(() => NodeTls.Open(options, setup.Time, setup.Loggers));
         _access = new(() => new AccessHost(options, _tls.Value, setup.Time, setup.Loggers));
+        Observers = new ObserverRegistry(setup.Loggers, setup.Time);
         _stages = new Stages(Name, setup.Time, _logger);
         _engine = new EngineHost(options, setup);
         _features = new FeatureContext(this, options, setup, _cancelStart.Token);
@@ -90,6 +92,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
 
     /// <summary>Gets the client that calls replicated grains with retries and sessions. Available after <see cref="StartAsync"/>.</summary>
     public GrainClient Grains => _keyspace.Grains;
+
+    /// <summary>Gets the observers of the application. They are available before the node starts.</summary>
+    internal ObserverRegistry Observers { get; }
 
     /// <summary>Gets the client that inspects and repairs single grains. It is available after <see cref="StartAsync"/>.</summary>
     public GrainRepairClient Repair => _keyspace.Repair;
@@ -345,7 +350,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part]);
         var cacheBytes = _options.CacheMegabytes == 0 ? Memory.Cache : _options.CacheMegabytes * 1024L * 1024;
         _rows = new NodeRowStores(_options, _setup, cacheBytes, _member, Fail);
-        _keyspace = new KeyspaceHost(Name, _setup, _options.Keyspace with { Memory = Memory }, _options.Grains, _rows, _member, Fail);
+        _keyspace = new KeyspaceHost(Name, Observers, _setup, _options.Keyspace with { Memory = Memory }, _options.Grains, _rows, _member, Fail);
         Cluster = _keyspace.MakeCluster(System);
         _keyspace.AuditRepairsWith(Access.Audit);
     }

@@ -1,3 +1,4 @@
+using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
@@ -28,6 +29,7 @@ namespace ActorCluster;
 /// known, because Proto.Cluster uses it to locate virtual actors.
 /// </summary>
 /// <param name="name">The name of the node.</param>
+/// <param name="observers">The observers of the node's application.</param>
 /// <param name="setup">The kinds of virtual actors.</param>
 /// <param name="options">The keyspace options, including the node's memory budget.</param>
 /// <param name="grains">The options for virtual actors.</param>
@@ -35,12 +37,13 @@ namespace ActorCluster;
 /// <param name="member">The underlying membership and Raft layer.</param>
 /// <param name="fail">Called when the node must stop.</param>
 sealed class KeyspaceHost(
-    string name,
+    string name, ObserverRegistry observers,
     ClusterNodeSetup setup, KeyspaceOptions options, GrainOptions grains, NodeRowStores rows, MembershipHost member, Action<Exception> fail)
 {
     readonly GrainRuntime _runtime = new(member.Identity.Uid, name, setup.Kinds, options, grains, setup.Time, MembershipHost.Chance())
     {
         Application = setup.Application,
+        Observers = observers,
         OtherParts = partition => rows.Parts(partition.Group),
         KeyRows = partition => rows.Keys(partition.Group),
         GrainRows = partition => rows.Grains(partition.Group),

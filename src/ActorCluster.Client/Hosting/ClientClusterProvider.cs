@@ -1,3 +1,4 @@
+using ActorCluster.Calls.Observers;
 using ActorCluster.Client.Routing;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
@@ -13,7 +14,8 @@ namespace ActorCluster.Client.Hosting;
 /// Provides a client's view of the cluster's membership, which it reads from any member every few seconds. A client is not a member, so it neither
 /// gossips nor votes.
 /// </summary>
-sealed partial class ClientClusterProvider(MemberCalls calls, TimeSpan timeout, TimeProvider time, ILogger log) : IClusterProvider
+sealed partial class ClientClusterProvider(MemberCalls calls, ObserverPolls polls, TimeSpan timeout, TimeProvider time, ILogger log)
+    : IClusterProvider
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -67,6 +69,7 @@ sealed partial class ClientClusterProvider(MemberCalls calls, TimeSpan timeout, 
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
         var members = await calls.AskAsync<Members>(AdminClient.Actor, new GetMembers(), either.Token);
         calls.Directory.Learn(members);
+        polls.Update(members.Members_.Where(m => m.State != MemberState.Removed).Select(m => m.Address));
         var topology = new List<Member>();
         foreach (var m in members.Members_)
         {

@@ -1,3 +1,4 @@
+using ActorCluster.Calls.Observers;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Protocol.Grains;
 using Microsoft.Extensions.Hosting;
@@ -10,11 +11,13 @@ namespace ActorCluster.Client.Hosting;
 /// starts, and the next call retries. This class is thread-safe.
 /// </summary>
 sealed partial class ClientConnection(IReadOnlyList<string> seeds, ActorClusterClientOptions options, ILogger logger)
-    : IGrainCaller, IGrainQueryProvider, IHostedService, IAsyncDisposable
+    : IGrainCaller, IGrainQueryProvider, IObserverHost, IHostedService, IAsyncDisposable
 {
     readonly Lock _gate = new();
     readonly CancellationTokenSource _disposed = new();
     Task<ActorClusterClient>? _client;
+
+    public ObserverRegistry Observers { get; } = new(options.Logs, options.Time);
 
     /// <summary>The connected client, or the connection attempt in progress.</summary>
     public Task<ActorClusterClient> Client
@@ -24,7 +27,7 @@ sealed partial class ClientConnection(IReadOnlyList<string> seeds, ActorClusterC
             lock (_gate)
             {
                 if (_client is null or { IsFaulted: true } or { IsCanceled: true })
-                    _client = ActorClusterClient.ConnectAsync(seeds, options, _disposed.Token);
+                    _client = ActorClusterClient.ConnectAsync(seeds, options, Observers, _disposed.Token);
                 return _client;
             }
         }

@@ -30,10 +30,11 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
         QuestionRights.RestrictToRole(admission.Caller!.Role, question);
         CallerBinding.Apply(question, BindsCallers() ? admission.Caller.Principal : Principals.None);
         var deed = QuestionRights.Deed(question);
-        var isWatch = question.KvRequest is { OpCase: KvRequest.OpOneofCase.Watch };
+        var isWatch = question.KvRequest is { OpCase: KvRequest.OpOneofCase.Watch } || question.ObserverPoll is not null;
         var isAuditedByHandler = question.AccessRequest is not null || question.RepairRequest is not null;
         var reply = await answer(isAuditedByHandler ? peer with { Name = admission.Caller.Name } : peer, question).ConfigureAwait(false);
         if (reply.DeadLetterReply?.Summary is { } summary) reply.DeadLetterReply.Summary = admission.Caller.Filter(summary);
+        if (reply.ObserverBatch is { } batch) admission.Caller.Filter(batch);
         deed ??= QuestionRights.ExportDeed(question, reply);
         if (deed is not null) audit(new AuditEntry { By = admission.Caller.Name, From = peer.Caller?.ToString() ?? "", What = deed, Once = true });
         // A watch may have waited for a long time, and its changes may postdate the end of the token's validity.

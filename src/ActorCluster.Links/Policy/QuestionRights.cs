@@ -17,6 +17,8 @@ public static class QuestionRights
     public static AccessRight Of(LinkMessage question) => question.ContentCase switch
     {
         Content.GetRoutes => AccessRight.Look,
+        // Each notification in the response is authorized by the kind of its grain.
+        Content.ObserverPoll => AccessRight.Look,
         Content.KvRequest => Of(question.KvRequest),
         Content.BlockRequest => Of(question.BlockRequest),
         // Only the grain's host knows which methods are read-only: see OnlyReads.

@@ -1,11 +1,14 @@
+using ActorCluster.Calls.Observers;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Hosting;
 
 /// <summary>Calls grains through the application's node.</summary>
-sealed class NodeGrains(NodeWhenJoined node, string idempotencyKey = "") : IGrainCaller, IGrainQueryProvider
+sealed class NodeGrains(NodeWhenJoined node, string idempotencyKey = "") : IGrainCaller, IGrainQueryProvider, IObserverHost
 {
+    public ObserverRegistry Observers => node.Node.Observers;
+
     public IGrainCaller Once(string idempotencyKey) => new NodeGrains(node, idempotencyKey);
 
     async Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>

@@ -9,9 +9,12 @@ namespace ActorCluster.Hosting;
 /// </summary>
 sealed class NodeWhenJoined(IServiceProvider services)
 {
+    /// <summary>Gets the node, which may not have started yet.</summary>
+    public ClusterNode Node => services.GetRequiredService<ClusterNode>();
+
     public ValueTask<ClusterNode> GetAsync(CancellationToken ct)
     {
-        var node = services.GetRequiredService<ClusterNode>();
+        var node = Node;
         return node.Joined is { IsCompleted: false } joined ? new(WaitAsync()) : ValueTask.FromResult(node);
 
         async Task<ClusterNode> WaitAsync()

@@ -14,7 +14,7 @@ sealed record SkippedClass(Type Type, string Reason)
         var isNamed = type.IsDefined(typeof(GrainAttribute), inherit: true) || type.IsAssignableTo(typeof(IGrain));
         if ((!isReplicated && !isNamed) || IsGeneratedReference(type)) return null;
         var reason = !isReplicated && !type.IsAssignableTo(typeof(Proto.IActor)) ? "it does not derive from Grain<TState>"
-            : type.IsGenericTypeDefinition ? "it is generic. Register each constructed type with AddGrain<T>(kind)"
+            : type.IsGenericTypeDefinition ? "it is generic. Register each constructed type with AddGrain<T>()"
             : "it has no kind. Implement an interface that derives from IGrain, or add [Grain(\"kind\")]";
         return new SkippedClass(type, $"{type} is not hosted as a grain, because {reason}.");
     }

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ActorCluster.Observers;
 
 namespace ActorCluster.Serialization;
 
@@ -84,6 +85,7 @@ sealed class CodecCatalog
         if (hasConverter) return ScalarCodec.Create(this, type, Options.GetConverter(type), null);
         if (Nullable.GetUnderlyingType(type) is { } underlying) return new NullableCodec(type, For(underlying, numbers));
         if (ReferenceFactory.IsGrainInterface(type)) return new ReferenceCodec(type, For(typeof(string)));
+        if (ObserverInterfaces.Contains(type)) return new ObserverCodec(type, For(typeof(string)));
         if (TypeRules.WhyUnsupported(type) is { } reason) return new UnsupportedCodec(type, reason);
         if (SurrogateCodec.TryCreate(this, type) is { } surrogate) return surrogate;
         if (type == typeof(object) || type == typeof(ValueType) || type == typeof(Enum)) return new UntypedCodec(this, type);

@@ -3,24 +3,30 @@ namespace ActorCluster.Grains.Observers;
 /// <summary>The notifications that a turn has made. They are not part of its log entry, and are dropped unless it succeeds.</summary>
 sealed class TurnNotifications
 {
-    readonly List<Action> _sends = [];
+    readonly List<Action<bool>> _sends = [];
 
     /// <summary>Gets the total size of the notifications.</summary>
     public int Bytes { get; private set; }
 
-    public void Add(Action send, int bytes)
+    /// <summary>Adds a function that sends a notification if its argument is true, and otherwise reports its loss.</summary>
+    public void Add(Action<bool> send, int bytes)
     {
         _sends.Add(send);
         Bytes += bytes;
     }
 
     /// <summary>Adds the notifications of a later turn that commits in the same entry.</summary>
-    public void Add(TurnNotifications later) => Add(later.Release, later.Bytes);
+    public void Add(TurnNotifications later) => Add(later.End, later.Bytes);
 
     /// <summary>Sends the notifications after the turn has been committed or confirmed. It never blocks and runs no application code.</summary>
-    public void Release()
+    public void Release() => End(isCommitted: true);
+
+    /// <summary>Reports a gap to the observers instead, because it is unknown whether the turn has committed.</summary>
+    public void ReportLoss() => End(isCommitted: false);
+
+    void End(bool isCommitted)
     {
-        foreach (var send in _sends) send();
+        foreach (var send in _sends) send(isCommitted);
         _sends.Clear();
     }
 }

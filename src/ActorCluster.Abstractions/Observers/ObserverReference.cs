@@ -1,0 +1,31 @@
+using ActorCluster.Observers;
+
+namespace ActorCluster;
+
+/// <summary>The base class of generated observer references. Two references are equal if they refer to the same object.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public abstract class ObserverReference
+{
+    internal ObserverId Id { get; set; }
+
+    /// <summary>Returns the methods of the observer interface.</summary>
+    protected internal abstract ObserverMethod[] GetMethods();
+
+    public override bool Equals(object? obj) => obj is ObserverReference other && Id == other.Id;
+
+    public override int GetHashCode() => Id.GetHashCode();
+
+    public override string ToString() => Id.ToString();
+}
+
+/// <summary>Names the reference class that was generated for an observer interface.</summary>
+/// <param name="contract">The observer interface, which can be a generic type definition.</param>
+/// <param name="reference">The generated <see cref="ObserverReference"/> type.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+[AttributeUsage(AttributeTargets.Assembly, AllowMultiple = true)]
+public sealed class ObserverInterfaceAttribute(Type contract, Type reference) : Attribute
+{
+    public Type Contract { get; } = contract;
+
+    public Type Reference { get; } = reference;
+}

@@ -1,0 +1,118 @@
+using System.Security.Cryptography;
+using ActorCluster.Observers;
+using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Calls.Observers;
+
+/// <summary>A grain caller whose process can have observers.</summary>
+interface IObserverHost
+{
+    ObserverRegistry? Observers { get; }
+}
+
+/// <summary>
+/// The observers of one client or node. It needs no connection, so an application can create references while it starts. This class is thread-safe.
+/// </summary>
+sealed class ObserverRegistry
+{
+    readonly Dictionary<ulong, LocalObserver> _observers = [];
+    readonly Dictionary<object, List<ObserverReference>> _references = new(ReferenceEqualityComparer.Instance);
+    volatile bool _isUsed;
+    bool _isClosed;
+
+    public ObserverRegistry(ILoggerFactory loggers, TimeProvider time)
+    {
+        (Log, Time) = (new ObserverLog(loggers.CreateLogger(ObserverLog.Category), time), time);
+        Process = ObserverId.ProcessOf(Secret.Span);
+    }
+
+    /// <summary>Occurs when <see cref="IsUsed"/> has become true.</summary>
+    public event Action? Used;
+
+    /// <summary>Gets whether the process has ever had an observer.</summary>
+    public bool IsUsed => _isUsed;
+
+    public ByteString Secret { get; } = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(ObserverLimits.SecretBytes));
+
+    public UInt128 Process { get; }
+
+    public ObserverLog Log { get; }
+
+    public TimeProvider Time { get; }
+
+    public Lock Gate { get; } = new();
+
+    public NotificationBudget Budget { get; } = new();
+
+    /// <summary>Gets the function that runs an action later, outside the current turn and its execution context.</summary>
+    public Action<Action> Schedule { get; init; } = static action => ThreadPool.UnsafeQueueUserWorkItem(static run => run(), action, false);
+
+    /// <summary>Registers an object, or returns the reference that it already has for the interface.</summary>
+    public ObserverReference Add(Type contract, object target, IGrainCaller caller, Func<Task>? onGap)
+    {
+        var reference = ObserverInterfaces.Create(contract, new(Process, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))));
+        var observer = new LocalObserver(this, target, reference.GetMethods(), caller, onGap);
+        lock (Gate)
+        {
+            if (_isClosed) throw new ObjectDisposedException(null, "Cannot create an observer reference, because its client or node has stopped.");
+            if (!_references.TryGetValue(target, out var references)) _references[target] = references = [];
+            if (references.Find(contract.IsInstanceOfType) is { } known) return known;
+            references.Add(reference);
+            _observers.Add(reference.Id.Number, observer);
+            if (_isUsed) return reference;
+            _isUsed = true;
+        }
+
+        Used?.Invoke();
+        return reference;
+    }
+
+    public void Remove(ulong number)
+    {
+        lock (Gate)
+        {
+            if (!_observers.Remove(number, out var observer)) return;
+            observer.Delete();
+            var references = _references[observer.Target];
+            references.RemoveAll(reference => reference.Id.Number == number);
+            if (references.Count == 0) _references.Remove(observer.Target);
+        }
+    }
+
+    public bool Contains(ulong number)
+    {
+        lock (Gate) return _observers.ContainsKey(number);
+    }
+
+    /// <summary>Queues a notification for its observer, and returns false if that was deleted.</summary>
+    public bool Deliver(ObserverNotification notification)
+    {
+        lock (Gate)
+        {
+            if (!_observers.TryGetValue(notification.Observer, out var observer)) Log.Dropped(DropReason.Gone, 1);
+            else if (notification.Method.Length == 0) observer.ReportGap();
+            else observer.Enqueue(notification);
+            return observer is not null;
+        }
+    }
+
+    public void ReportGap()
+    {
+        lock (Gate)
+        {
+            foreach (var observer in _observers.Values) observer.ReportGap();
+        }
+    }
+
+    /// <summary>Deletes all observers, and rejects new ones.</summary>
+    public void Close()
+    {
+        lock (Gate)
+        {
+            _isClosed = true;
+            foreach (var number in _observers.Keys.ToArray()) Remove(number);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+using ActorCluster.Calls.Observers;
+using ActorCluster.Links;
+using ActorCluster.Observers;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Links;
+
+namespace ActorCluster.Grains.Observers;
+
+/// <summary>
+/// Holds the notifications of this node's grains until their processes poll for them, and detects the processes that have stopped polling. It has
+/// no timer while it has no queue. This class is thread-safe.
+/// </summary>
+/// <param name="local">The observers of this node, which need no poll.</param>
+sealed class ObserverHub(ObserverRegistry local)
+{
+    static readonly TimeSpan DrainPause = TimeSpan.FromMilliseconds(10);
+
+    readonly Lock _gate = new();
+    readonly NotificationBudget _budget = new();
+    readonly Dictionary<UInt128, ProcessQueue> _queues = [];
+    readonly RecentSet<UInt128> _gone = new(ObserverLimits.Remembered);
+    readonly RecentSet<ObserverId> _deleted = new(ObserverLimits.Remembered);
+    ITimer? _timer;
+    bool _isStopped;
+
+    static ObserverHub() => ObserverMethod.TryRecord = ObserverTurns.TryRecord;
+
+    public ObserverRegistry Local => local;
+
+    /// <summary>Gets the size of the notifications that have not been acknowledged.</summary>
+    public long QueuedBytes
+    {
+        get
+        {
+            lock (_gate) return _budget.Bytes;
+        }
+    }
+
+    public void Serve(LinkHandlers handlers) =>
+        handlers.Answer(LinkMessage.ContentOneofCase.ObserverPoll, (_, request) => PollAsync(request.ObserverPoll), forClients: true);
+
+    public bool IsGone(ObserverId observer)
+    {
+        if (observer.Process == local.Process) return !local.Contains(observer.Number);
+        lock (_gate) return _gone.Contains(observer.Process) || _deleted.Contains(observer);
+    }
+
+    /// <summary>Queues a notification. An unknown process gets a queue too, because its first poll may still be in flight.</summary>
+    /// <remarks>If the turn is not known to have committed, the observer learns only that it may have missed something.</remarks>
+    public void Send(UInt128 process, ObserverNotification notification, bool isCommitted = true)
+    {
+        if (isCommitted)
+        {
+            ObserverLog.CountSent(notification.Kind);
+        }
+        else
+        {
+            local.Log.Dropped(DropReason.Unconfirmed, 1);
+            notification = new ObserverNotification { Observer = notification.Observer, Kind = notification.Kind };
+        }
+
+        if (process == local.Process) local.Deliver(notification);
+        else if (Enqueue(process, notification) is (var reason, > 0 and var count)) local.Log.Dropped(reason, count);
+    }
+
+    public async ValueTask<LinkMessage> PollAsync(ObserverPoll poll)
+    {
+        if (poll.Secret.Length != ObserverLimits.SecretBytes)
+            return Reject(ErrorCode.InvalidArgument, $"secret has {poll.Secret.Length} bytes; expected {ObserverLimits.SecretBytes}");
+        if (poll.Deleted.Count > ObserverLimits.BatchCount)
+            return Reject(ErrorCode.InvalidArgument, $"deleted has {poll.Deleted.Count} observers; the limit is {ObserverLimits.BatchCount}");
+        var process = ObserverId.ProcessOf(poll.Secret.Span);
+        ProcessQueue? queue;
+        Task ready;
+        lock (_gate)
+        {
+            if (_isStopped) return Reject(ErrorCode.NodeStopping, "the node is stopping");
+            if ((queue = QueueOf(process)) is null)
+                return Reject(ErrorCode.Overloaded, $"the limit of {ObserverLimits.Processes} processes with observers is reached; retry later");
+            foreach (var number in poll.Deleted) _deleted.Add(new ObserverId(process, number));
+            ready = queue.Accept(poll);
+            if (poll.Close) Discard(process, DropReason.Gone);
+        }
+
+        await ready.ConfigureAwait(false);
+        lock (_gate) return new LinkMessage { ObserverBatch = queue.BatchFor(poll) };
+    }
+
+    /// <summary>Gives the processes a moment to fetch the last notifications, and then ends all polls.</summary>
+    public async Task StopAsync()
+    {
+        for (var waited = TimeSpan.Zero; waited < ObserverLimits.Shutdown && QueuedBytes > 0; waited += DrainPause)
+            await Task.Delay(DrainPause, local.Time).ConfigureAwait(false);
+        lock (_gate)
+        {
+            _isStopped = true;
+            foreach (var process in _queues.Keys) Discard(process, DropReason.Shutdown);
+        }
+    }
+
+    (DropReason Reason, int Dropped) Enqueue(UInt128 process, ObserverNotification notification)
+    {
+        lock (_gate)
+        {
+            if (_isStopped) return (DropReason.Shutdown, 1);
+            if (IsGone(new ObserverId(process, notification.Observer))) return (DropReason.Gone, 1);
+            if (QueueOf(process) is not { } queue) return (DropReason.Overflow, 1);
+            queue.Wake();
+            return (DropReason.Overflow, queue.Notifications.Enqueue(notification));
+        }
+    }
+
+    /// <returns>The queue, or null if the node cannot have another one.</returns>
+    ProcessQueue? QueueOf(UInt128 process)
+    {
+        if (_queues.TryGetValue(process, out var queue) || _queues.Count >= ObserverLimits.Processes) return queue;
+        using (ExecutionContext.SuppressFlow()) _timer ??= local.Time.CreateTimer(_ => Tick(), null, ObserverLimits.Tick, ObserverLimits.Tick);
+        return _queues[process] = new ProcessQueue(_budget) { WasGone = _gone.Remove(process) };
+    }
+
+    void Tick()
+    {
+        lock (_gate)
+        {
+            foreach (var (process, queue) in _queues)
+            {
+                if (++queue.SilentTicks > ObserverLimits.SilentTicks) Discard(process, DropReason.Gone);
+                else queue.Wake();
+            }
+        }
+    }
+
+    void Discard(UInt128 process, DropReason reason)
+    {
+        _queues.Remove(process, out var queue);
+        // The process outlives a stopping node, whose last turns must not remove its subscriptions.
+        if (!_isStopped) _gone.Add(process);
+        local.Log.Dropped(reason, queue!.Notifications.TrimTo(0));
+        queue.Wake();
+        if (_queues.Count == 0) Interlocked.Exchange(ref _timer, null)?.Dispose();
+    }
+
+    static LinkMessage Reject(ErrorCode code, string message) => new() { Failure = Failures.NotExecuted(code, message) };
+}

@@ -1,0 +1,46 @@
+using ActorCluster.Calls.Observers;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Observers;
+
+/// <summary>The notifications that one process has not acknowledged yet. Its hub's lock guards it.</summary>
+sealed class ProcessQueue(NotificationBudget budget)
+{
+    readonly ulong _id = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+    TaskCompletionSource? _waiting;
+
+    public NotificationQueue Notifications { get; } = new(budget);
+
+    /// <summary>Gets whether the node had declared the process gone before it created this queue.</summary>
+    public bool WasGone { get; init; }
+
+    /// <summary>Gets or sets the number of ticks since the last poll.</summary>
+    public int SilentTicks { get; set; }
+
+    /// <summary>Removes what a poll acknowledges, and returns a task that completes when the poll should get its response.</summary>
+    public Task Accept(ObserverPoll poll)
+    {
+        Wake();
+        SilentTicks = 0;
+        if (poll.Queue != _id) return Task.CompletedTask;
+        while (Notifications.First < poll.Next && Notifications.Items.Count > 0) Notifications.Dequeue();
+        return Notifications.Items.Count > 0 ? Task.CompletedTask : (_waiting = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    }
+
+    public void Wake() => Interlocked.Exchange(ref _waiting, null)?.SetResult();
+
+    /// <summary>Returns the oldest notifications. They stay queued, in case the response is lost.</summary>
+    public ObserverBatch BatchFor(ObserverPoll poll)
+    {
+        var followsGap = poll.Queue == _id ? poll.Next < Notifications.First : poll.Queue != 0 || WasGone || Notifications.First > 0;
+        var (batch, bytes) = (new ObserverBatch { Queue = _id, Next = Notifications.First, FollowsGap = followsGap }, 0);
+        foreach (var notification in Notifications.Items)
+        {
+            batch.Notifications.Add(notification);
+            batch.Next++;
+            if ((bytes += NotificationQueue.SizeOf(notification)) >= ObserverLimits.BatchBytes) break;
+        }
+
+        return batch;
+    }
+}
