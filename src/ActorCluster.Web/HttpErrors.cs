@@ -23,6 +23,7 @@ public static class HttpErrors
         ErrorCode.PositionTooOld => StatusCodes.Status410Gone,
         ErrorCode.DeadlineExceeded => StatusCodes.Status504GatewayTimeout,
         ErrorCode.Internal or ErrorCode.GrainFailed or ErrorCode.ActivationFailed => StatusCodes.Status500InternalServerError,
+        ErrorCode.Interrupted or ErrorCode.Deadlock => StatusCodes.Status500InternalServerError,
         _ => failure.Outcome == OutcomeKind.Unknown ? StatusCodes.Status504GatewayTimeout : StatusCodes.Status503ServiceUnavailable,
     };
 

@@ -16,6 +16,9 @@ sealed class GrainTimer(IMessage message, TimeSpan due, TimeSpan period, bool ke
     /// <summary>Whether the timer is still running and keeps the grain from becoming idle.</summary>
     public bool KeepsLoaded => keepsLoaded && !IsOver;
 
+    /// <summary>Is called when the timer is disposed, which the end of its activation also does.</summary>
+    public Action? Disposed { get; init; }
+
     public bool IsOver
     {
         get
@@ -50,5 +53,7 @@ sealed class GrainTimer(IMessage message, TimeSpan due, TimeSpan period, bool ke
             _isOver = true;
             _timer?.Dispose();
         }
+
+        Disposed?.Invoke();
     }
 }

@@ -8,11 +8,8 @@ namespace ActorCluster.Grains.Actors;
 // How an activation begins and ends.
 sealed partial class ReplicatedGrainActor
 {
-    /// <summary>The turn whose log entry was in flight when the activation ended. Only its report can say whether it took effect.</summary>
-    GrainTurnCall? _lastCommit;
-
-    /// <summary>The batch whose log entry was in flight when the activation ended.</summary>
-    GrainBatch? _lastBatch;
+    /// <summary>The call or batch whose log entry was in flight when the activation ended. Only its report says whether it took effect.</summary>
+    object? _lastCommit;
 
     /// <summary>The handlers that still ran when the activation ended.</summary>
     List<Task>? _outliving;
@@ -41,10 +38,10 @@ sealed partial class ReplicatedGrainActor
             context.Send(host, new GrainHost.Ended(activation, GrainEventKind.Deactivated, "it stopped"));
         }
 
-        if (_lastCommit is { } call) Reply(call, await call.Execution!.WaitAsync());
-        if (_lastBatch is { } batch)
+        if (_lastCommit is GrainTurnCall call) Reply(call, await call.Execution!.WaitAsync());
+        if (_lastCommit is GrainBatch batch)
         {
-            _lastBatch = null;
+            _lastCommit = null;
             await batch.Execution!.WaitAsync();
             foreach (var (member, result) in batch.End(Commits.Conclude(batch).Answer.Reply.Failure)) Reply(member, CallResponse.Of(result), result);
         }
@@ -120,7 +117,8 @@ sealed partial class ReplicatedGrainActor
             activationFailure is null ? ErrorCode.StaleEpoch : ErrorCode.ActivationFailed, $"{activation.Address} has ended: {reason}");
         (failure.Exception, failure.AwaitsDeployment) = (activationFailure?.Exception, activationFailure?.AwaitsDeployment ?? false);
         // Without this wait, the call would find the activation gone, and each of its retries could meet the same fate until its deadline.
-        var awaitsCall = activationFailure is not null && _order.Waiting == 0 && !shared.Kinds.OptionsOf(activation.Kind).IsSingleton;
+        var awaitsCall = activationFailure is not null && _order.Waiting == 0 && _reentrant is not { Calls.Count: > 0 }
+            && !shared.Kinds.OptionsOf(activation.Kind).IsSingleton;
         AbortCalls(failure);
         if (awaitsCall)
         {
@@ -160,12 +158,14 @@ sealed partial class ReplicatedGrainActor
         turns.Grain.Timers.Stop();
         _holds?.EndAll(failure);
         _holds = null;
+        _outliving = _reentrant?.EndAll(failure);
+        _reentrant = null;
         var batch = _groupCommit?.Current;
         var writer = batch is null ? _order.Writer : null;
-        if (batch?.TryDiscard() == false && !batch.Execution!.IsFaulted) _lastBatch = batch;
+        if (batch?.TryDiscard() == false && !batch.Execution!.IsFaulted) _lastCommit = batch;
         foreach (var call in _order.EndAll().Cast<GrainTurnCall>())
         {
-            if (_lastBatch is not null && call.Tentative is not null) continue;
+            if (_lastCommit is GrainBatch && call.Tentative is not null) continue;
             if (!call.TryDrop(failure) && call.TryMove(CallPhase.Running, CallPhase.Abandoned)) (_outliving ??= []).Add(call.WaitForResultAsync());
             if (call == writer && call.Phase == CallPhase.Returned && !call.Execution!.IsFaulted) _lastCommit = call;
             // A call that ran within the last turn takes effect if that turn commits.

@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.InMemory;
+using ActorCluster.Grains.Reentrancy;
 using ActorCluster.Grains.Transactions;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -71,7 +72,15 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
             case TurnExecution reported:
                 ReleaseMessage(context);
                 if (reported.Subject is GrainBatch batch) Conclude(context, batch);
-                else Conclude(context, (GrainTurnCall)reported.Subject);
+                else if (reported.Subject is GrainTurnCall executed) Conclude(context, executed);
+                else ConcludeReentrant(context, reported);
+                break;
+            case ReentrantCalls.Ready:
+                BeginSegments(context);
+                break;
+            case DeadlockCheck deadlock:
+                ReleaseMessage(context);
+                CheckForDeadlock(context, deadlock);
                 break;
             case Started when activation.HasFailed:
                 _ended = true;
@@ -107,12 +116,12 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
                 break;
             case Passivate passivate:
                 if (turns.Grain.Timers.HasKeepAliveTimer) activation.Used(shared.NowMs);
-                else if (_order.IsIdle && shared.NowMs - activation.LastUsedMs >= passivate.IdleMs)
+                else if (_order.IsIdle && _reentrant is null && shared.NowMs - activation.LastUsedMs >= passivate.IdleMs)
                     End(context, DeactivationReason.Idle, passivate.Reason);
                 break;
             case MoveGrain:
                 _isMoving = true;
-                if (_order is { Writer: null, MayBeCommitting: false }) End(context, DeactivationReason.Moved, MoveGrain.Reason);
+                if (_order is { Writer: null, MayBeCommitting: false }) Continue(context);
                 break;
             case GrainTimer timer:
                 Tick(context, timer);
@@ -164,6 +173,12 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
             return;
         }
 
+        if (message is GrainCall { ListsWaiters: true, Chain: [var waitedFor] })
+        {
+            asker.Answer(new CallResponse(Deadlocks.ListWaiters(waitedFor), null));
+            return;
+        }
+
         if (message is GrainCall { Transaction: { Abort: true } aborted })
         {
             shared.Transactions!.Attempts.Abort(aborted.Attempt);
@@ -179,8 +194,10 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
             return;
         }
 
+        var interleaves = ReentrancyRules.Interleaves(turns.Grain, request, turns.Find(request)!);
         if (_filters is not null && request.Call?.Tick is null) request = _filters.Around(request, turns.Find(request)!);
         var call = new GrainTurnCall(request, turns.Find(request)!, asker, shared.NowMs, shared.CallTimeouts.Of(request.Call));
+        call.Interleaves = interleaves;
         if ((log as InMemoryLog)?.Accept(call, isConfirmed) is { } known) asker.Answer(known);
         else Admit(context, call, asker);
     }
@@ -196,6 +213,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
         }
 
         var call = new GrainTurnCall(request, turns.Find(request)!, null, shared.NowMs, shared.Options.RequestTimeout) { Answered = timer.Again };
+        call.Interleaves = ReentrancyRules.Interleaves(turns.Grain, request, call.Handler);
         Admit(context, call, default);
     }
 
@@ -209,10 +227,16 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
 
         if (_holds?.TryDefer(call, asker) == true) return;
         while (_order.OldestWhenFull is GrainTurnCall oldest && oldest.HasExpired(shared.NowMs) && _order.Remove(oldest)) Expire(oldest);
-        switch (_order.Admit(call, out var other))
+        var admission = _order.Admit(call, out var other);
+        if (admission is Admission.Wait or Admission.Displace or Admission.Interleave && call.Request.Call is { Chain.Count: > 0 })
+            WatchForDeadlock(context);
+        switch (admission)
         {
             case Admission.Start or Admission.Read:
                 Begin(context, call);
+                break;
+            case Admission.Interleave:
+                Interleave(context, call);
                 break;
             case Admission.Join:
                 Join(context, call, (GrainTurnCall)other!);
@@ -311,6 +335,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
         });
         var turn = turns.Begin(call.Request, shared.Time.GetUtcNow(), deadline.Signal, outermost?.Turn);
         turn.Expired = deadline.Expired;
+        if (_reentrant is not null && !turn.Work.IsReadOnly) turn.Work.Pinned = _reentrant.State;
         call.Seen = turns.Version;
         call.Trace ??= GrainTracing.Turn(activation.Kind, activation.Identity, call.Request.MessageType, call.Request.Call);
         return turn;
@@ -346,18 +371,21 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
         Continue(context);
     }
 
-    /// <summary>Concludes the reads that waited for the writing turn, and starts the next one.</summary>
-    void Continue(IContext context)
+    /// <summary>Concludes the reads that waited for the writing turn, and starts the next one. Segments and queued calls alternate.</summary>
+    void Continue(IContext context, bool segmentsFirst = true)
     {
         var reads = _unconfirmed;
         _unconfirmed = null;
         for (var i = 0; i < reads?.Count && !_ended; i++) Conclude(context, reads[i]);
-        if (_isMoving) End(context, DeactivationReason.Moved, MoveGrain.Reason);
+        if (_isMoving && _reentrant is not { Calls.Count: > 0 }) End(context, DeactivationReason.Moved, MoveGrain.Reason);
+        if (segmentsFirst) BeginSegments(context);
         while (!TryBeginBatch(context) && _order.Next() is GrainTurnCall next)
         {
             if (next.HasExpired(shared.NowMs)) Expire(next);
             else Begin(context, next);
         }
+
+        BeginSegments(context);
     }
 
     TurnOutcome Reply(GrainTurnCall call, TurnReport report)
@@ -390,7 +418,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
         if (_ended) return;
         if (lateness == Lateness.Overdue && call.Phase == CallPhase.Running)
         {
-            EndStuck(context, call);
+            if (!TryInterruptOverdue(context, call)) EndStuck(context, call);
         }
         else if (call.TryDrop(TurnRunner.NotStarted(turns, "it was busy until the deadline")) && _context.RunningItem is > 0 and var item)
         {

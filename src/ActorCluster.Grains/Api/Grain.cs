@@ -82,6 +82,11 @@ public abstract partial class Grain<TState> : ReplicatedGrain where TState : cla
         return (bytes, new Unverified(this, copy, bytes));
     }
 
+    internal override object Rebase(object copy, ByteString bytes) =>
+        new Copy(new Decoded(((Copy)copy).Value, ((Copy)copy).Unknown), bytes, isSpare: false);
+
+    internal override IEnumerable<object> PartsOf(object copy) => ((Copy)copy).Written!.Findings.Seen;
+
     internal override bool IsAsRead(object state)
     {
         var copy = (Copy)state;

@@ -18,7 +18,7 @@ public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
         UntypedToken = TokenRole.Deadline,
         TopicReaderToken = TokenRole.Deadline,
         MaxChain = Turn.MaxChain,
-        CurrentTurn = () => Turn.Current is { HasEnded: false } turn
+        CurrentTurn = () => Turn.Current is { IsRunning: true } turn
             ? new CallingTurn(turn.Self, [.. turn.Chain], turn.Deadline, turn.Expired)
             : null,
     };
@@ -49,6 +49,9 @@ public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
 
     /// <summary>Executes the calls of stateless workers on this node from now on.</summary>
     internal void UseWorkers(GrainService service) => _caller.Workers = new StatelessWorkers(service.HasWorkers, service.CallWorkerAsync);
+
+    /// <inheritdoc cref="GrainCaller.DrainAsync"/>
+    internal Task DrainAsync() => _caller.DrainAsync();
 
     /// <inheritdoc cref="IGrainCaller.Once"/>
     public GrainClient Once(string idempotencyKey) => new(_caller, idempotencyKey);

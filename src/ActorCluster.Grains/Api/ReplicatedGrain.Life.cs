@@ -99,15 +99,18 @@ public abstract partial class ReplicatedGrain
     /// </summary>
     object StateOutsideTurn()
     {
+        Turn.Current?.ThrowIfInterrupted();
         var error = new InvalidOperationException(
             $"{Kind}/{Identity} used its State outside of a turn, where a change would be lost. Await the task in the handler, copy the "
-            + "values that it needs before the handler returns, or have the task call the grain.");
+            + "values that it needs before the handler returns, or have the task call the grain. A reentrant method must not use it "
+            + "after ConfigureAwait(false) or in Task.Run.");
         FaultLog?.UsedOutsideTurn(Kind, Identity, "State", error);
         return ExceptionObservers.WouldCatch() ? throw error : ReadState(Applied);
     }
 
     InvalidOperationException EffectOutsideTurn()
     {
+        Turn.Current?.ThrowIfInterrupted();
         var error = new InvalidOperationException("messages can be sent and reminders set only by a handler of the grain, before its turn has ended");
         // The turn of a handler that its activation abandoned has failed visibly.
         if (Turn.Current is not { Work.IsSealed: false }) FaultLog?.UsedOutsideTurn(Kind, Identity, "Send, Remind or DeleteState", error);

@@ -80,6 +80,12 @@ public abstract partial class ReplicatedGrain : IAddressable
     /// <summary>Serializes a state. A grain that can verify the result later returns the means to do so, and any other verifies it now.</summary>
     internal virtual (ByteString Bytes, IUnverifiedState? Unverified) WriteStateInBatch(object state) => (WriteState(state), null);
 
+    /// <summary>Returns a turn's copy that consists of the same objects as an earlier turn's, which was written as the specified bytes.</summary>
+    internal virtual object Rebase(object copy, ByteString bytes) => copy;
+
+    /// <summary>Returns the mutable objects of a copy that has been written. A protobuf message stands for all objects in it.</summary>
+    internal virtual IEnumerable<object> PartsOf(object copy) => [SavedValueOf(copy)];
+
     /// <summary>Returns true if a copy certainly serializes to the bytes that it was read from. This costs less than writing it.</summary>
     internal virtual bool IsAsRead(object state) => false;
 

@@ -21,6 +21,18 @@ static class GrainLimits
     /// <summary>How long a kind runs no batches in a partition after the log has rejected one, in milliseconds.</summary>
     public const int BatchPauseMs = 2_000;
 
+    /// <summary>The size of the arguments of a grain's reentrant calls in progress, in bytes, at which it accepts no further one.</summary>
+    public const int ReentrantBytes = 64 * 1024 * 1024;
+
+    /// <summary>How long a turn blocks the call of another grain before a search for a deadlock starts, in milliseconds.</summary>
+    public const int DeadlockCheckMs = 500;
+
+    /// <summary>The maximum number of turns that one search for a deadlock examines.</summary>
+    public const int DeadlockTurns = 256;
+
+    /// <summary>The size of the call chains, in bytes, at which a grain lists no further blocked call for that search.</summary>
+    public const int DeadlockChainBytes = 32 * 1024;
+
     /// <summary>The size of a state, in bytes, from which it stays deserialized between turns and its changes are logged as deltas.</summary>
     public const int LargeStateBytes = 1024;
 

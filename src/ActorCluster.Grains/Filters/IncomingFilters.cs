@@ -14,12 +14,31 @@ sealed class IncomingFilters(string kind, IReadOnlyList<IIncomingGrainFilter> fi
         },
     };
 
+    /// <summary>A segment that throws must be undone even if a filter awaits before it passes the exception on.</summary>
+    static GrainHandler NotingExceptions(GrainHandler handler, Turn turn) => handler with
+    {
+        RunAsync = async (argument, deadline) =>
+        {
+            try
+            {
+                turn.Work.HasThrown = false;
+                return await handler.RunAsync!(argument, deadline);
+            }
+            catch
+            {
+                turn.Work.HasThrown = true;
+                throw;
+            }
+        },
+    };
+
     async ValueTask<object?> InvokeAsync(GrainRequest request, GrainHandler handler, object argument, CancellationToken deadline)
     {
         var call = new IncomingGrainCall(Turn.Current!, request);
         object? reply = null;
         var ended = false;
-        var activation = SynchronizationContext.Current as ActivationContext;
+        var activation = SynchronizationContext.Current as GrainContext;
+        if (call.Turn.RunsInSegments) handler = NotingExceptions(handler, call.Turn);
         await NextAsync(0);
         return ended
             ? reply

@@ -6,7 +6,7 @@ namespace ActorCluster.Grains.Actors;
 /// Runs the application code of one activation: its handlers and their continuations, one work item at a time. That code never runs in the
 /// mailbox, so the actor keeps admitting, expiring and canceling calls while a handler blocks, and can end the activation.
 /// </summary>
-sealed class ActivationContext(Activation activation, GrainHost.Shared shared) : SynchronizationContext
+sealed class ActivationContext(Activation activation, GrainHost.Shared shared) : GrainContext
 {
     // These change under the lock of this object. An idle activation has no queue.
     Queue<(SendOrPostCallback Run, object? State)>? _queue;
@@ -29,11 +29,6 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
         shared.Background(RunNext);
     }
 
-    public override void Send(SendOrPostCallback d, object? state) =>
-        throw new NotSupportedException("A grain's code cannot be invoked synchronously from another thread.");
-
-    public override SynchronizationContext CreateCopy() => this;
-
     /// <summary>Starts a handler from within this context. The task also carries what the handler throws synchronously.</summary>
     public static async ValueTask<object?> Run(GrainHandler handler, object argument, Turn turn, Activity? trace = null)
     {
@@ -41,14 +36,6 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
         Turn.Enter(turn);
         if (trace is not null) Activity.Current = trace;
         return handler.Run is { } run ? run(argument) : await handler.RunAsync!(argument, turn.Deadline);
-    }
-
-    /// <summary>Starts a handler after the work items that are queued.</summary>
-    public Task<object?> RunLater(GrainHandler handler, object argument, Turn turn)
-    {
-        var begun = new TaskCompletionSource<Task<object?>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(_ => begun.SetResult(Run(handler, argument, turn).AsTask()), null);
-        return begun.Task.Unwrap();
     }
 
     /// <summary>

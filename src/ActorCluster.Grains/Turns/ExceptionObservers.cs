@@ -8,7 +8,7 @@ namespace ActorCluster.Grains.Actors;
 static class ExceptionObservers
 {
     /// <summary>Whether a task or an activation would catch an exception that is thrown here. This walks the stack, so it is slow.</summary>
-    public static bool WouldCatch() => SynchronizationContext.Current is ActivationContext || Task.CurrentId is not null
+    public static bool WouldCatch() => SynchronizationContext.Current is GrainContext || Task.CurrentId is not null
         || IsWithinAsyncTasks();
 
     /// <summary>An <c>async void</c> method rethrows on the thread pool, so there must be none.</summary>

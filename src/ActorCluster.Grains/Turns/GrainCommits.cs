@@ -96,6 +96,18 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
         return ReportOf(combined, await local.CommitAsync(EntryOf(combined), batch, Deadline));
     }
 
+    /// <summary>Reads the record that an earlier attempt of a call has left in its session.</summary>
+    public async Task<TurnReport?> ReadRecordAsync(GrainRequest request) => ReportOf(null, await ReadVersionAsync(request));
+
+    /// <summary>Commits the combined segments of reentrant calls with the records of those calls, or confirms them if they changed nothing.</summary>
+    public async Task<TurnReport> CommitOrConfirmAsync(TurnResult segments, IEnumerable<BatchedCall> records)
+    {
+        if (!segments.ChangesSomething) return ReportOf(segments, await log.ReadVersionAsync(null, 0, Deadline));
+        var entry = EntryOf(segments);
+        entry.Records = new CallRecords { Calls = { records } };
+        return ReportOf(segments, await log.CommitAsync(entry, null, 0, Deadline));
+    }
+
     /// <summary>
     /// Applies a report to the activation. Only the actor calls this method. A turn without changes saw the newest state when it began, even if turns
     /// of this activation have committed since: the applied version is then one of theirs, and each was computed from the previous one. Any other
@@ -105,6 +117,7 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
     /// <param name="seen">The version of the state that the turn began from.</param>
     public TurnOutcome Conclude(TurnReport report, ulong seen)
     {
+        if (report.Failure is { Outcome: OutcomeKind.Unknown }) report.Turn?.Notifications?.ReportLoss();
         if (report.Failure is { } failure) return Failed(failure);
         if (report.Applied is var (reply, index)) return Applied(report.Turn!, reply, index);
         if (report.GrainVersionRead is { Stored: { } stored }) return new TurnOutcome(CallResponse.Of(stored));

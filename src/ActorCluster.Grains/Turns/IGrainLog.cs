@@ -31,8 +31,13 @@ interface IGrainLog
 sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IGrainLog
 {
     public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
-        GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline) =>
-        ProposeAsync(turn, Commands.Of(GrainStatePart.PartName, turn.Serialize(), session, hash, replica.NowMs), deadline);
+        GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline)
+    {
+        if (turn.Records is not { Calls: var calls })
+            return ProposeAsync(turn, Commands.Of(GrainStatePart.PartName, turn.Serialize(), session, hash, replica.NowMs), deadline);
+        turn.Records = null;
+        return ProposeAsync(turn, Commands.OfBatch(GrainStatePart.PartName, turn.Serialize(), calls, replica.NowMs), deadline);
+    }
 
     /// <summary>Commits the combined turns of a batch.</summary>
     public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(

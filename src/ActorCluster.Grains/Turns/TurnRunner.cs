@@ -81,7 +81,8 @@ static class TurnRunner
         call.Complete(result);
     }
 
-    static TurnResult EndTurn(GrainTurns turns, GrainTurnCall call)
+    /// <summary>Computes the result of a turn whose handler has returned or thrown.</summary>
+    public static TurnResult EndTurn(GrainTurns turns, GrainTurnCall call)
     {
         if (call.Returned.Error is not { } error) return turns.End(call.Request, call.Turn!, call.Returned.Reply);
         call.Turn!.Work.Seal();
@@ -104,7 +105,8 @@ static class TurnRunner
         return result;
     }
 
-    static bool HasChanged(TurnWork work, (ByteString, int) before)
+    /// <summary>Returns whether a turn has changed anything since a <see cref="TurnWork.Mark"/>.</summary>
+    public static bool HasChanged(TurnWork work, (ByteString, int) before)
     {
         try
         {

@@ -38,7 +38,10 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
         // A retry gets the reply of the entry that took effect.
         if (command.Part?.Part != GrainStatePart.PartName || reply.Version != entry.Index) return true;
         var turn = GrainCommand.Parser.ParseFrom(command.Part.Payload);
-        SessionRef[] sessions = command.Session is { } own ? [own] : [.. command.Calls.Where(call => call.HasPartReply).Select(call => call.Session)];
+        // A reentrant call takes effect with its first record.
+        var begun = command.Calls.Where(call => call is { HasPartReply: true, Record: not CallRecord.Final, Session.IdempotencyKey: "" });
+        if (command.Calls.Any(call => call.Record == CallRecord.Final)) coverage.Count("reentrant call committed in several entries");
+        SessionRef[] sessions = command.Session is { } own ? [own] : [.. begun.Select(call => call.Session)];
         if (turn.Transaction is not { } transaction) return Applied(group, entry, command, turn, sessions, reply, state);
         foreach (var written in Transactions.Applied(transaction, reply)) Applied(group, entry, command, written, [], reply, state);
         foreach (var session in sessions)

@@ -45,6 +45,7 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisp
     readonly GrainNode _node;
     LinkMessage? _last;
     bool _isInTransaction;
+    bool _isStarting;
 
     /// <summary>Creates a test for a grain that needs constructor arguments.</summary>
     /// <param name="make">Creates the grain for each activation. A grain that needs a <see cref="TimeProvider"/> can use <see cref="Time"/>.</param>
@@ -171,11 +172,41 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisp
         return new GrainTestCall<TReply>(_loop, call);
     }
 
+    /// <summary>
+    /// Starts a typed call, such as <c>test.Start(() => cart.Checkout())</c>, and returns as soon as its method waits. Further calls can then
+    /// overlap with it, which is how reentrant methods are tested.
+    /// </summary>
+    public GrainTestCall<TReply> Start<TReply>(Func<Task<TReply>> call)
+    {
+        Task<TReply> started = null!;
+        _loop.Run(() =>
+        {
+            _isStarting = true;
+            try
+            {
+                started = call();
+            }
+            finally
+            {
+                _isStarting = false;
+            }
+        });
+        return new GrainTestCall<TReply>(_loop, started);
+    }
+
+    /// <summary>Starts a typed call that returns no value, and returns as soon as its method waits. Its result is null.</summary>
+    public GrainTestCall<object?> Start(Func<Task> call) => Start<object?>(async () =>
+    {
+        await call().ConfigureAwait(false);
+        return null;
+    });
+
     /// <summary>Calls a method of this grain or of another hosted grain. Typed references are built on this method.</summary>
     public Task<TReply> CallAsync<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default)
     {
-        if (_isInTransaction) return _node.Grains.CallAsync(method, kind, identity, message, ct);
+        CountStreamWaits(message);
+        if (_isInTransaction || _isStarting) return _node.Grains.CallAsync(method, kind, identity, message, ct);
         Task<TReply> call = null!;
         _loop.Run(() => call = _node.Grains.CallAsync(method, kind, identity, message, ct));
         _loop.RunTo(call);
@@ -295,6 +326,8 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisp
     Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
         Task.FromResult(Run(() => ((IGrainQueryProvider)_node.Grains).QueryAsync(query, after, ct)));
 
+    partial void CountStreamWaits(object? message);
+
     bool IsHosted(string kind, string method) => _kinds.Contains(_kinds.HostedKind(kind, new GrainCall { MessageType = method }));
 
     ValueTask<LinkAnswer> Carry(string to, LinkMessage question, TimeSpan timeout, CancellationToken ct)
@@ -312,7 +345,8 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisp
             var call = request.Call;
             if (call is { Caller: null, Chain.Count: 0, Transaction: null }) _last = question.Clone();
             // A handler's call names the turns that wait for it. A sent message has a caller but no such turn.
-            if (call is { Caller: not null, Chain.Count: 0 } && !_released.Contains(call.Session.Sequence))
+            if (call is { Caller: not null, Chain.Count: 0, UsesNumber: true, Session.IdempotencyKey: "" }
+                && !_released.Contains(call.Session.Sequence))
             {
                 _held[call.Session.Sequence] = () => Take(question, answer);
                 return;

@@ -22,7 +22,7 @@ static class GrpcErrors
         ErrorCode.UnknownCaller => StatusCode.Unauthenticated,
         ErrorCode.Refused => StatusCode.PermissionDenied,
         ErrorCode.PreconditionFailed or ErrorCode.NotANumber or ErrorCode.NumberTooLarge => StatusCode.FailedPrecondition,
-        ErrorCode.Conflict or ErrorCode.SessionExpired => StatusCode.Aborted,
+        ErrorCode.Conflict or ErrorCode.SessionExpired or ErrorCode.Interrupted or ErrorCode.Deadlock => StatusCode.Aborted,
         ErrorCode.PositionTooOld => StatusCode.OutOfRange,
         ErrorCode.DeadlineExceeded => StatusCode.DeadlineExceeded,
         ErrorCode.Internal or ErrorCode.GrainFailed or ErrorCode.ActivationFailed => StatusCode.Internal,

@@ -112,6 +112,8 @@ public abstract class EventSourcedGrain<TState> : ReplicatedGrain<TState> where 
         return new Copy(known, known.State.Clone());
     }
 
+    internal override object Rebase(object copy, ByteString bytes) => new Copy(Know(bytes), StateOf(copy));
+
     internal override ByteString WriteState(object state)
     {
         var copy = (Copy)state;

@@ -50,6 +50,9 @@ sealed class CollectionsOfTurn
 
     public bool IsReadOnly => _work.IsReadOnly;
 
+    /// <summary>Gets the values that application code may hold and change in place.</summary>
+    public IEnumerable<TrackedValue> Tracked => _open.Values.SelectMany(collection => collection.Tracked);
+
     /// <summary>Gets the number of changes so far. Call <see cref="Save"/> first to include values that were changed in place.</summary>
     public int Revision { get; private set; }
 
@@ -169,7 +172,7 @@ sealed class CollectionsOfTurn
     {
         Save();
         var next = _changes is null && _dropped is null ? null : Record(_work.Effects ??= new TurnEffects());
-        (next ?? _basis).Kept?.Check(_work.Grain, _open.Values.SelectMany(collection => collection.Tracked), IsReadOnly);
+        (next ?? _basis).Kept?.Check(_work.Grain, Tracked, IsReadOnly);
         return next;
     }
 

@@ -21,6 +21,9 @@ class AcceptedCall(GrainRequest request, GrainHandler handler)
     /// <summary>Whether even read-only calls wait for it, as they do for <c>OnActivateAsync</c>.</summary>
     public bool IsExclusive { get; init; }
 
+    /// <summary>Whether it runs in segments, unless it joins a turn or a transaction.</summary>
+    public bool Interleaves { get; set; }
+
     /// <summary>The turn that it is or belongs to; null while it waits.</summary>
     public Turn? Turn { get; private set; }
 

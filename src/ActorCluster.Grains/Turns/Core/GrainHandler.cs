@@ -27,6 +27,9 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     /// <summary>Whether the method or its interface has the <see cref="ReentrantAttribute"/>.</summary>
     public bool IsReentrant { get; init; }
 
+    /// <summary>Selects another handler for a deserialized message, or null to use this one.</summary>
+    public Func<object, GrainHandler?>? Select { get; init; }
+
     /// <summary>The option of the handler's <see cref="TransactionAttribute"/>, or null if it has none.</summary>
     public TransactionOption? Transaction { get; init; }
 

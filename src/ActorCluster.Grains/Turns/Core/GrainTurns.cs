@@ -138,6 +138,7 @@ public sealed class GrainTurns
         try
         {
             var argument = handler.Read(CallSignature.MessageOf(call));
+            handler = handler.Select?.Invoke(argument) ?? handler;
             var message = argument as IMessage ?? new BytesValue { Value = call.Message };
             return (new(message, call.MessageType, call.Session, HashOf(call)) { Argument = argument, Handler = handler, Call = call }, null);
         }

@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Reentrancy;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains;
@@ -9,15 +10,20 @@ public sealed class Turn
     /// <summary>The maximum length of a call chain, that is, the number of nested turns that can wait for a call.</summary>
     public const int MaxChain = GrainLimits.CallChain;
 
+    /// <summary>Numbers reentrant calls above all turns, so that <see cref="EndedParts"/> never takes one for a turn that it has forgotten.</summary>
+    const ulong ReentrantNumbers = 1UL << 62;
+
     static readonly IReadOnlyDictionary<string, string> NoHeaders = new Dictionary<string, string>(StringComparer.Ordinal);
 
     readonly GrainRequest _request;
     readonly GrainTurns _turns;
+    readonly TurnWork _work;
+    ISegmentedCall? _segments;
     string? _id;
 
     internal Turn(TurnWork work, ulong number, GrainRequest request, GrainTurns turns, DateTimeOffset now, CancellationToken deadline)
     {
-        (Work, Number, _request, _turns, Now, Deadline) = (work, number, request, turns, now, deadline);
+        (_work, Number, _request, _turns, Now, Deadline) = (work, number, request, turns, now, deadline);
         Expired = deadline;
         Requests = new CallScope(this);
     }
@@ -30,8 +36,8 @@ public sealed class Turn
     /// </summary>
     public string Id => _id ??= _turns.IdOf(this, _request);
 
-    /// <summary>Gets the time at which the turn began, by the leader's clock.</summary>
-    public DateTimeOffset Now { get; }
+    /// <summary>Gets the time at which the turn, or the current segment of a reentrant method, began, by the leader's clock.</summary>
+    public DateTimeOffset Now { get; internal set; }
 
     /// <summary>Gets a token that is canceled when the caller cancels the call, when its deadline passes, or when the activation ends.</summary>
     public CancellationToken Deadline { get; }
@@ -54,26 +60,43 @@ public sealed class Turn
     /// <summary>How long the caller waits for this attempt before it sends the next one, or zero if it does not specify that.</summary>
     internal TimeSpan AttemptTime => TimeSpan.FromMilliseconds(_request.Call?.TimeLeftMs ?? 0);
 
-    /// <summary>Whether the turn has ended. Code that outlives its turn makes calls like code outside any turn.</summary>
+    /// <summary>Whether the current code can no longer change anything as a part of the turn.</summary>
     internal bool HasEnded => Work.HasEnded;
+
+    /// <summary>Whether the handler runs or is suspended. Code that outlives it makes calls like code outside any turn.</summary>
+    internal bool IsRunning => !(_segments?.HasEnded ?? _work.HasEnded);
+
+    internal bool RunsInSegments => _segments is not null;
 
     /// <summary>The grain that runs the turn.</summary>
     internal GrainRef Self => new() { Kind = Work.Grain.Kind, Identity = Work.Grain.Identity };
 
     /// <summary>The number of the turn within its activation. Reentrant calls from the turn's own chain have the same number.</summary>
-    internal ulong Number { get; }
+    internal ulong Number { get; private set; }
 
-    /// <summary>The changes of the turn, including those of all reentrant calls from its own chain.</summary>
-    internal TurnWork Work { get; }
+    /// <summary>The changes of the turn, including those of all reentrant calls from its own chain, or those of the current segment.</summary>
+    internal TurnWork Work => _segments?.CurrentWork ?? _work;
 
     /// <summary>The turns that wait for a call that this turn makes, outermost first.</summary>
-    internal IEnumerable<TurnRef> Chain => (_request.Call?.Chain ?? []).Append(new TurnRef
+    internal IEnumerable<TurnRef> Chain => (_request.Call?.Chain ?? []).Append(Reference);
+
+    /// <summary>The turn as call chains name it.</summary>
+    internal TurnRef Reference =>
+        new() { Kind = _work.Grain.Kind, Identity = _work.Grain.Identity, Epoch = _work.Grain.Epoch.ToMessage(), Turn = Number };
+
+    /// <summary>Makes this the turn of a reentrant call, whose code can use the grain only from within a segment.</summary>
+    internal void RunInSegments(ISegmentedCall call)
     {
-        Kind = Work.Grain.Kind,
-        Identity = Work.Grain.Identity,
-        Epoch = Work.Grain.Epoch.ToMessage(),
-        Turn = Number,
-    });
+        (_segments, Number, _work.Basis) = (call, Number | ReentrantNumbers, GrainBasis.Empty);
+        _work.Seal();
+    }
+
+    /// <exception cref="OperationCanceledException">The turn belongs to a reentrant call that was stopped at an await.</exception>
+    internal void ThrowIfInterrupted()
+    {
+        if (_segments is { IsInterrupted: true } && Actors.ExceptionObservers.WouldCatch())
+            throw new OperationCanceledException($"The reentrant call of {_work.Method} was interrupted, so it can no longer use the grain.");
+    }
 
     /// <summary>Makes a turn the current one until the scope is disposed.</summary>
     internal static Scope Enter(Turn? turn)

@@ -15,6 +15,9 @@ enum Admission
     /// <summary>The message is read-only, so it runs immediately on the committed state.</summary>
     Read,
 
+    /// <summary>The message calls a reentrant method, whose segments run between the turns of other messages.</summary>
+    Interleave,
+
     /// <summary>The message was queued and runs when its turn comes.</summary>
     Wait,
 
@@ -59,6 +62,9 @@ sealed class TurnOrder(string kind, string identity, Epoch epoch, int capacity, 
     /// <summary>How many messages wait for their turn.</summary>
     public int Waiting => _waiting?.Count ?? 0;
 
+    /// <summary>The messages that wait for their turn, oldest first.</summary>
+    public IEnumerable<AcceptedCall> Queued => _waiting ?? [];
+
     /// <summary>Whether nothing runs and nothing waits.</summary>
     public bool IsIdle => _turns.Count == 0 && _waiting is null && _batch is null;
 
@@ -74,6 +80,9 @@ sealed class TurnOrder(string kind, string identity, Epoch epoch, int capacity, 
     /// <summary>Returns whether a running turn waits for a call, directly or through other grains.</summary>
     public bool IsWaitingFor(AcceptedCall running, AcceptedCall call) => running.Turn is { HasEnded: false } turn
         && call.Request.Call!.Chain.LastOrDefault(IsMine) is { } waits && waits.Turn == turn.Number && Epoch.From(waits.Epoch) == epoch;
+
+    /// <summary>Returns whether a call results from a call that this grain has made.</summary>
+    public bool IsInChainOf(AcceptedCall call) => call.Request.Call?.Chain.Any(IsMine) == true;
 
     /// <summary>Returns the accepted call with a key, or null.</summary>
     public AcceptedCall? Find(CallKey key) => _known.Find(key);
@@ -99,6 +108,7 @@ sealed class TurnOrder(string kind, string identity, Epoch epoch, int capacity, 
             if (_endedParts?.MayContain(waits.Turn, call.Key) == true) return Admission.TurnEnded;
         }
 
+        if (call.Interleaves) return Admission.Interleave;
         if (call.Handler.IsReadOnly && !HoldsBack(call))
             return _turns.Count - (Writer is null || _batch is not null ? 0 : 1) >= capacity ? Admission.Full : Admission.Read;
 
@@ -234,12 +244,13 @@ sealed class TurnOrder(string kind, string identity, Epoch epoch, int capacity, 
         }
     }
 
-    void Remember(AcceptedCall call)
+    /// <summary>Lets retries and cancellations find a call.</summary>
+    public void Remember(AcceptedCall call)
     {
         if (call.Key is not null) _known.Set(call);
     }
 
-    void Forget(AcceptedCall call)
+    public void Forget(AcceptedCall call)
     {
         if (call.Key is not null) _known.Remove(call);
     }

@@ -1,6 +1,7 @@
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Reentrancy;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
@@ -31,9 +32,18 @@ sealed class TurnWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly =
 
     /// <summary>
     /// The deserialized state, which is loaded when a handler first accesses it. Read-only turns share one copy of a large committed state. Any other
-    /// turn has its own copy.
+    /// turn has its own copy, unless the state is pinned.
     /// </summary>
-    public object State => _state ??= (_shared = isReadOnly ? SharedState.Of(grain, Applied) : null)?.Copy ?? grain.ReadState(Applied);
+    public object State => _state ??= (_shared = isReadOnly ? SharedState.Of(grain, Applied) : null)?.Copy ?? Load();
+
+    /// <summary>The state that a writing turn shares with suspended reentrant calls, or null. It is set before the handler starts.</summary>
+    public PinnedState? Pinned { get; set; }
+
+    /// <summary>Whether a reentrant method has thrown in this segment, although its filters may still be running.</summary>
+    public bool HasThrown { get; set; }
+
+    /// <inheritdoc cref="CollectionsOfTurn.Tracked"/>
+    public IEnumerable<TrackedValue> TrackedValues => _collections?.Tracked ?? [];
 
     /// <summary>The key of its handler.</summary>
     public string Method { get; init; } = "";
@@ -83,7 +93,7 @@ sealed class TurnWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly =
     /// <summary>Gives the turn its own copy of the state, because its handler is about to replace the state.</summary>
     public void StopSharing()
     {
-        if (_state is null || _shared is not null) (_state, _shared) = (grain.ReadState(Applied), null);
+        if (_state is null || _shared is not null) (_state, _shared) = (Load(), null);
     }
 
     /// <summary>Notes that its handlers have returned.</summary>
@@ -126,9 +136,14 @@ sealed class TurnWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly =
         ByteString bytes;
         if (_state is null) bytes = Applied;
         else if (isReadOnly) bytes = _shared?.Save(grain, Method) ?? (grain.IsAsRead(_state) ? Applied : grain.WriteState(_state));
-        else if (DefersVerification) (bytes, Unverified) = grain.WriteStateInBatch(_state);
+        else if (DefersVerification && Pinned is null) (bytes, Unverified) = grain.WriteStateInBatch(_state);
         else bytes = grain.WriteState(_state);
-        if (_isSealed) grain.CheckKeptReferences(_state);
+        if (!_isSealed) return bytes;
+        grain.CheckKeptReferences(_state);
+        if (_state is not null) Pinned?.Saved(bytes);
         return bytes;
     }
+
+    /// <summary>Code that outlives its turn must not take the pinned state away from a later turn.</summary>
+    object Load() => Pinned is { } pinned && !_isSealed ? pinned.Take(Applied) : grain.ReadState(Applied);
 }
