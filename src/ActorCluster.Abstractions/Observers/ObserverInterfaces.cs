@@ -32,6 +32,6 @@ static class ObserverInterfaces
     /// <summary>A reference that was stored as <see cref="IGrainObserver"/>, which can only be compared.</summary>
     sealed class UntypedReference : ObserverReference, IGrainObserver
     {
-        protected internal override ObserverMethod[] GetMethods() => [];
+        protected override ObserverMethod[] GetMethods() => [];
     }
 }

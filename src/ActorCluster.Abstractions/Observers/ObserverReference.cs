@@ -8,8 +8,10 @@ public abstract class ObserverReference
 {
     internal ObserverId Id { get; set; }
 
+    internal ObserverMethod[] Methods => GetMethods();
+
     /// <summary>Returns the methods of the observer interface.</summary>
-    protected internal abstract ObserverMethod[] GetMethods();
+    protected abstract ObserverMethod[] GetMethods();
 
     public override bool Equals(object? obj) => obj is ObserverReference other && Id == other.Id;
 

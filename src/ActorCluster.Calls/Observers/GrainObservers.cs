@@ -16,7 +16,7 @@ public static class GrainObservers
     /// <param name="onGap">
     /// Runs between notifications when some may have been lost, or when grains may have removed the subscription. Subscribe again and reload there.
     /// </param>
-    /// <exception cref="ArgumentException"><typeparamref name="T"/> is not an observer interface, or the object is a reference or a grain.</exception>
+    /// <exception cref="ArgumentException">The type is not an observer interface, or the object is a reference or a grain.</exception>
     public static T CreateObjectReference<T>(this IGrainCaller caller, T observer, Func<Task>? onGap = null) where T : IGrainObserver
     {
         ArgumentNullException.ThrowIfNull(observer);
@@ -24,7 +24,7 @@ public static class GrainObservers
             throw new ArgumentException(
                 $"{typeof(T).Name} is not an observer interface. Name one, as in CreateObjectReference<IViewer>(viewer).", nameof(observer));
         if (observer is ObserverReference or IAddressable)
-            throw new ArgumentException("The observer is a reference or a grain. Pass it to the grain directly, or use AsReference.", nameof(observer));
+            throw new ArgumentException("The observer is a reference or a grain. Pass it directly, or use AsReference.", nameof(observer));
         return (T)(object)RegistryOf(caller).Add(typeof(T), observer, caller, onGap);
     }
 

@@ -28,7 +28,7 @@ sealed class ObserverRegistry
         Process = ObserverId.ProcessOf(Secret.Span);
     }
 
-    /// <summary>Occurs when <see cref="IsUsed"/> has become true.</summary>
+    /// <summary>Occurs when the first observer has been registered.</summary>
     public event Action? Used;
 
     /// <summary>Gets whether the process has ever had an observer.</summary>
@@ -53,7 +53,7 @@ sealed class ObserverRegistry
     public ObserverReference Add(Type contract, object target, IGrainCaller caller, Func<Task>? onGap)
     {
         var reference = ObserverInterfaces.Create(contract, new(Process, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))));
-        var observer = new LocalObserver(this, target, reference.GetMethods(), caller, onGap);
+        var observer = new LocalObserver(this, target, reference.Methods, caller, onGap);
         lock (Gate)
         {
             if (_isClosed) throw new ObjectDisposedException(null, "Cannot create an observer reference, because its client or node has stopped.");

@@ -9,6 +9,4 @@ public sealed partial class GrainClient : IObserverHost
     internal ObserverHub? Observers { get; set; }
 
     ObserverRegistry? IObserverHost.Observers => Observers?.Local;
-
-    internal bool HasWorkers(string kind) => _caller.Workers?.HasKind(kind) == true;
 }

@@ -20,10 +20,10 @@ public static class ObserverTurns
     /// <inheritdoc cref="ObserverMethod.TryRecord"/>
     internal static bool TryRecord(ObserverId observer, string method, ByteString arguments)
     {
-        if (Turn.Current is not { HasEnded: false, Work: { Grain.Client: { Observers: { } hub } client } work } turn) return false;
+        if (Turn.Current is not { HasEnded: false, Work: { Grain.Client.Observers: { } hub } work } turn) return false;
         if (work.IsReadOnly) throw new InvalidOperationException($"A read-only method cannot call the observer method {method}. Remove [ReadOnly].");
-        // A worker's turn ends before its transaction is decided.
-        if (turn.Requests.Transaction is not null && client.HasWorkers(work.Grain.Kind))
+        // A worker has no activation, and its turn ends before its transaction is decided.
+        if (turn.Requests.Transaction is not null && !work.Grain.IsActive)
             throw new InvalidOperationException($"A stateless worker cannot call the observer method {method} in a transaction. Use another grain.");
         if (arguments.Length > Limits.MaxValueBytes)
             throw new ArgumentException($"The arguments of {method} have {arguments.Length} bytes; the limit is {Limits.MaxValueBytes}.");
@@ -36,7 +36,7 @@ public static class ObserverTurns
 
         var notification = new ObserverNotification { Observer = observer.Number, Method = method, Arguments = arguments, Kind = work.Grain.Kind };
         var bytes = NotificationQueue.SizeOf(notification);
-        // A handler may notify from several tasks at once.
+        // A handler may notify from several tasks concurrently.
         lock (work)
         {
             var pending = work.Notifications ??= new TurnNotifications();
