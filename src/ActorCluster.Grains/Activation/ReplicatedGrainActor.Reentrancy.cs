@@ -15,6 +15,8 @@ sealed partial class ReplicatedGrainActor
     /// <summary>Whether a <see cref="DeadlockCheck"/> is scheduled.</summary>
     bool _watchesForDeadlock;
 
+    public bool HasReadySegments => _reentrant is { HasReadySegments: true };
+
     DeadlockDetector Deadlocks => new(_order, _reentrant, shared);
 
     void Interleave(IContext context, GrainTurnCall call)
@@ -76,7 +78,7 @@ sealed partial class ReplicatedGrainActor
         if (call.Turn is not { RunsInSegments: true } || _reentrant?.Running == call) return false;
         var why = $"it still awaited {shared.Options.HandlerGrace.TotalSeconds:0.#} s after the caller's deadline";
         var failure = ReentrancyRules.Interrupted(turns.Grain, call.Request.MessageType, why);
-        shared.FaultLog.FailedUnobserved(activation.Kind, activation.Identity, call.Request.MessageType, failure);
+        shared.FaultLog.Stopped(activation.Kind, activation.Identity, call.Request.MessageType, failure);
         _reentrant?.Interrupt(call, failure);
         if (_order.Writer is null) Continue(context);
         return true;
@@ -97,6 +99,7 @@ sealed partial class ReplicatedGrainActor
         var writer = _order.Writer?.Turn is { IsRunning: true } turn && turn.Number == check.Writer ? turn : null;
         if (writer is not null && check.Victim is var (victim, failure))
         {
+            shared.FaultLog.Stopped(activation.Kind, activation.Identity, victim.Request.MessageType, failure);
             if (_order.Remove(victim)) Reject(victim, failure);
             else _reentrant?.Interrupt(victim, failure);
         }

@@ -221,7 +221,8 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
     {
         if (call.Request.Call?.Transaction is not null)
         {
-            (_holds ??= NewHolds(context.System.Root, context.Self)).Take(context, call, asker);
+            if (_reentrant?.WhyNotHold(call.Request.Call) is { } ownBlock) Reject(call, ownBlock);
+            else (_holds ??= NewHolds(context.System.Root, context.Self)).Take(context, call, asker);
             return;
         }
 

@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
+using ActorCluster.Grains.Reentrancy;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
@@ -63,7 +64,7 @@ public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
 
     /// <inheritdoc/>
     public Task<T> RunTransactionAsync<T>(Func<Task<T>> block, CancellationToken ct = default) =>
-        _caller.RunTransactionAsync(block, _idempotencyKey, ct);
+        _caller.RunTransactionAsync(SynchronizationContext.Current is ReentrantCall call ? call.TrackBlock(block) : block, _idempotencyKey, ct);
 
     /// <summary>Calls a grain.</summary>
     /// <typeparam name="TReply">The type of the reply.</typeparam>

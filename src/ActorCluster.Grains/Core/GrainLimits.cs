@@ -25,7 +25,7 @@ static class GrainLimits
     public const int ReentrantBytes = 64 * 1024 * 1024;
 
     /// <summary>How long a turn blocks the call of another grain before a search for a deadlock starts, in milliseconds.</summary>
-    public const int DeadlockCheckMs = 500;
+    public const int DeadlockCheckMs = 400;
 
     /// <summary>The maximum number of turns that one search for a deadlock examines.</summary>
     public const int DeadlockTurns = 256;

@@ -16,6 +16,7 @@ sealed class ReentrantCall(GrainTurnCall call, SegmentQueue queue) : GrainContex
     TurnWork? _work;
     volatile TurnResult? _result;
     volatile bool _isInterrupted;
+    int _blocks;
 
     public GrainTurnCall Call => call;
 
@@ -47,6 +48,23 @@ sealed class ReentrantCall(GrainTurnCall call, SegmentQueue queue) : GrainContex
     public int? Generation { get; set; }
 
     public CarriedValues? Values { get; set; }
+
+    /// <summary>Gets whether the method is running a transaction block. Any thread may read it.</summary>
+    public bool RunsBlock => Volatile.Read(ref _blocks) > 0;
+
+    /// <summary>Returns a transaction block that sets <see cref="RunsBlock"/> while it runs.</summary>
+    public Func<Task<T>> TrackBlock<T>(Func<Task<T>> block) => async () =>
+    {
+        Interlocked.Increment(ref _blocks);
+        try
+        {
+            return await block();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _blocks);
+        }
+    };
 
     public override void Post(SendOrPostCallback d, object? state) => queue.Add(new Segment(this, d, state));
 

@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -47,7 +48,17 @@ sealed class ReentrantCalls(
     /// <summary>Gets the call whose code runs now, or null.</summary>
     public GrainTurnCall? Running => _batch?.Running?.Call;
 
+    public bool HasReadySegments => !_queue.IsEmpty;
+
     public bool IsFull => _calls.Count >= order.Capacity || _bytes >= GrainLimits.ReentrantBytes;
+
+    /// <summary>Rejects the call of a transaction whose block runs in this grain, because holding the grain would keep it from resuming.</summary>
+    public Failure? WhyNotHold(GrainCall call) =>
+        _calls.Values.FirstOrDefault(own => own.RunsBlock && call.Chain.Contains(own.Call.Turn!.Reference)) is { } owner
+            ? TransactionFailures.Invalid(
+                $"{turns.Grain.Kind}/{turns.Grain.Identity} cannot join the transaction block that it runs in {owner.Call.Handler.Key}; "
+                + "move the block to a method with [Transaction]")
+            : null;
 
     /// <summary>Accepts a call. It starts when its session is known to have no record of an earlier attempt.</summary>
     /// <param name="call">The call.</param>

@@ -50,8 +50,7 @@ sealed class SegmentRunner(GrainTurns turns, GrainHost.Shared shared)
     TurnWork Begin(Segment segment, GrainBasis basis)
     {
         var work = new TurnWork(Grain, basis) { Method = segment.Owner.Call.Handler.Key, Pinned = State };
-        // The segment can change the state through a reference, without using the property.
-        if (State.IsLoaded) _ = work.State;
+        work.TakePinned();
         return work;
     }
 

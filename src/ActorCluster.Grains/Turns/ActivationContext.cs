@@ -34,6 +34,7 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
     {
         // Async-local changes stay inside an async method, so the turn is current in the handler but not in the caller.
         Turn.Enter(turn);
+        turn.Work.TakePinned();
         if (trace is not null) Activity.Current = trace;
         return handler.Run is { } run ? run(argument) : await handler.RunAsync!(argument, turn.Deadline);
     }

@@ -55,6 +55,14 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         if (IsDue(kind, method, nameof(Stuck), out var suppressed)) LogStuck(logger, kind, Printable.Of(identity), method, suppressed);
     }
 
+    /// <summary>Logs a call that the runtime has failed because it was in a deadlock, or was reentrant and overdue.</summary>
+    public void Stopped(string kind, string identity, string method, Failure failure)
+    {
+        Recent.Add(kind, identity, method, new ExceptionDetail { Type = failure.Code.ToString(), Message = failure.Message });
+        if (IsDue(kind, method, failure.Code.ToString(), out var suppressed))
+            LogStopped(logger, kind, Printable.Of(identity), method, Printable.Of(failure.Message), suppressed);
+    }
+
     public void UsedOutsideTurn(string kind, string identity, string member, Exception error)
     {
         if (!IsDue(kind, member, nameof(UsedOutsideTurn), out var suppressed)) return;
@@ -96,6 +104,11 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     [LoggerMessage(Message = "Grain {GrainKind}/{GrainIdentity} threw an exception in {Method} ({Suppressed} similar entries were suppressed)")]
     static partial void LogThrew(
         ILogger logger, LogLevel level, Exception error, string grainKind, string grainIdentity, string method, int suppressed);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "A call of {Method} on grain {GrainKind}/{GrainIdentity} was stopped: {Reason} ({Suppressed} similar entries were suppressed)")]
+    static partial void LogStopped(ILogger logger, string grainKind, string grainIdentity, string method, string reason, int suppressed);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -96,6 +96,12 @@ sealed class TurnWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly =
         if (_state is null || _shared is not null) (_state, _shared) = (Load(), null);
     }
 
+    /// <summary>Takes a pinned state before the code runs, because it can change the state through a reference that it already holds.</summary>
+    public void TakePinned()
+    {
+        if (Pinned is { IsLoaded: true }) _ = State;
+    }
+
     /// <summary>Notes that its handlers have returned.</summary>
     public void Seal() => (_hasEnded, _isSealed) = (true, true);
 
