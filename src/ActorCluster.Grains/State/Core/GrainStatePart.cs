@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.DeadLetters;
 using ActorCluster.Grains.Effects;
@@ -28,21 +27,9 @@ namespace ActorCluster.Grains;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GrainStatePart : IPartitionPart
 {
-    /// <summary>
-    /// The size that a grain counts for in a snapshot chunk, in addition to its state and reminders. Replicas of all versions must write the same
-    /// chunks.
-    /// </summary>
-    const int OverheadBytes = 160;
-
     readonly CommittedCollections _published = new();
-    IRowStore _rows;
-    DueReminders _due;
-    Outbox _outbox;
-    volatile DeadLetterQueue _letters;
-    volatile CollectionStore _collections;
-    volatile IndexStore _indexes;
+    volatile GrainStore _store;
     volatile DelayReport _delays = DelayReport.Empty;
-    volatile GrainLocks _locks;
     ITransactionTables? _tables;
     Action<EffectsApplied>? _watch;
     HashRange _range = HashRange.All;
@@ -57,32 +44,32 @@ public sealed class GrainStatePart : IPartitionPart
     }
 
     /// <param name="rows">An empty store for the state.</param>
-    public GrainStatePart(IRowStore rows) => Use(rows);
+    public GrainStatePart(IRowStore rows) => _store = new GrainStore(rows);
 
     public const string PartName = "grains";
 
     public string Name => PartName;
 
-    public long Bytes => _rows.Bytes;
+    public long Bytes => _store.Rows.Bytes;
 
     /// <summary>Gets the number of grains. This scans all of them.</summary>
-    public int Count => _rows.Read(GrainRows.AllGrains.From, GrainRows.AllGrains.To).Count();
+    public int Count => _store.Rows.Read(GrainRows.AllGrains.From, GrainRows.AllGrains.To).Count();
 
-    IRowStore IPartitionPart.Rows => _rows;
+    IRowStore IPartitionPart.Rows => _store.Rows;
 
-    uint IPartitionPart.ImportLevel => _locks.HasAny ? Capabilities.GrainTransactions
-        : _collections.HasRows ? Capabilities.Collections : _letters.Totals.Count > 0 ? Capabilities.DeadLetters : 0;
+    uint IPartitionPart.ImportLevel => _store.Locks.HasAny ? Capabilities.GrainTransactions
+        : _store.Collections.HasRows ? Capabilities.Collections : _store.Letters.Totals.Count > 0 ? Capabilities.DeadLetters : 0;
 
-    bool IPartitionPart.HasGarbage => _collections.HasGarbage;
+    bool IPartitionPart.HasGarbage => _store.Collections.HasGarbage;
 
     /// <summary>Gets the dead letters. Other threads may read only their totals.</summary>
-    internal DeadLetterQueue DeadLetters => _letters;
+    internal DeadLetterQueue DeadLetters => _store.Letters;
 
     /// <summary>Gets the indexes. Other threads may only list and watch them.</summary>
-    internal IndexStore Indexes => _indexes;
+    internal IndexStore Indexes => _store.Indexes;
 
     /// <summary>Gets the grains that transactions have locked. Other threads may read only whether there are any.</summary>
-    internal GrainLocks Locks => _locks;
+    internal GrainLocks Locks => _store.Locks;
 
     /// <summary>Gets the rules for transactions, whose decisions the partition's tables store.</summary>
     internal TransactionApplier Transactions => new(this, _tables!, _range);
@@ -96,14 +83,14 @@ public sealed class GrainStatePart : IPartitionPart
 
     /// <summary>Gets the dead letters and the delays of this partition. Any thread may read it.</summary>
     internal DeliverySummary Summary =>
-        new(_delays.Summary) { DeadLetters = (ulong)_letters.Totals.Count, DeadLetterBytes = (ulong)_letters.Totals.Bytes };
+        new(_delays.Summary) { DeadLetters = (ulong)_store.Letters.Totals.Count, DeadLetterBytes = (ulong)_store.Letters.Totals.Bytes };
 
     /// <summary>Returns a grain's applied state, or <see cref="StoredGrain.New"/> if it has none.</summary>
-    public StoredGrain Find(string kind, string identity) => TryGet(KeyOf(kind, identity), out var grain) ? grain : StoredGrain.New;
+    public StoredGrain Find(string kind, string identity) => _store.TryGet(KeyOf(kind, identity), out var grain) ? grain : StoredGrain.New;
 
     /// <summary>Returns a grain's applied state together with its collections, for an activation on this node.</summary>
-    internal StoredGrain Open(string kind, string identity) => TryGet(KeyOf(kind, identity), out var grain)
-        ? grain with { Collections = _collections.HasRows ? _published.Open(_rows, _range, kind, identity) : _published.Empty }
+    internal StoredGrain Open(string kind, string identity) => _store.TryGet(KeyOf(kind, identity), out var grain)
+        ? grain with { Collections = _store.Collections.HasRows ? _published.Open(_store.Rows, _range, kind, identity) : _published.Empty }
         : StoredGrain.New with { Collections = _published.Empty };
 
     public CommandReply Apply(ByteString payload, in ApplyContext context) => Apply(GrainCommand.Parser.ParseFrom(payload.Span), context);
@@ -114,9 +101,9 @@ public sealed class GrainStatePart : IPartitionPart
     /// </summary>
     public CommandReply Apply(GrainCommand command, in ApplyContext context)
     {
-        if (command.Index is { } step) return _indexes.Apply(step);
+        if (command.Index is { } step) return _store.Indexes.Apply(step);
         if (command.Expiry is { } expiry) return ExpiryRules.Apply(this, command.Kind, expiry, context);
-        if (command.Progress is { } progress) return Apply(progress, context);
+        if (command.Progress is { } progress) return new ProgressApplier(_store, _range, _watch).Apply(progress, context);
         if (!command.Imported.IsEmpty) return ApplyImport(command, context.Index);
         if (command.DeadLetter is { } decision) return Apply(decision, context);
         if (command.Transaction is { } transaction) return Transactions.Apply(transaction, context);
@@ -126,7 +113,7 @@ public sealed class GrainStatePart : IPartitionPart
             return new CommandReply { Failure = rejected };
         var key = KeyOf(command.Kind, command.Identity);
         var row = GrainRows.Of(key);
-        var known = TryGet(row, out var grain);
+        var known = _store.TryGet(row, out var grain);
         if (Check(command, key, grain, context) is { } failure) return new CommandReply { Failure = failure };
         var version = Write(command, key, row, grain, context);
         return new CommandReply
@@ -144,7 +131,7 @@ public sealed class GrainStatePart : IPartitionPart
     {
         var key = KeyOf(turn.Kind, turn.Identity);
         if (!_range.Contains(turn.Identity)) return Failures.NotExecuted(ErrorCode.WrongPartition, $"a split has moved {key} to another partition");
-        TryGet(key, out var grain);
+        _store.TryGet(key, out var grain);
         return Check(turn, key, grain with { Version = grain.ConfirmedVersion }, context);
     }
 
@@ -153,7 +140,7 @@ public sealed class GrainStatePart : IPartitionPart
     {
         var key = KeyOf(turn.Kind, turn.Identity);
         var row = GrainRows.Of(key);
-        TryGet(row, out var grain);
+        _store.TryGet(row, out var grain);
         Write(turn, key, row, grain, context);
     }
 
@@ -174,7 +161,7 @@ public sealed class GrainStatePart : IPartitionPart
                 $"{key}: the turn was computed from version {command.BaseVersion}, the applied one is {grain.Version}");
         if (command.Effects?.Tick is { } tick && !grain.Reminders.IsDue(tick))
             return Failures.NotExecuted(ErrorCode.Conflict, $"{key}: reminder '{tick.Name}' is not due at {tick.DueMs} any more");
-        return _locks.Check(key);
+        return _store.Locks.Check(key);
     }
 
     /// <returns>The grain's version after the turn.</returns>
@@ -187,7 +174,7 @@ public sealed class GrainStatePart : IPartitionPart
         else if (command.HasState)
         {
             var written = grain with { State = state, StateVersion = command.StateVersion, Epoch = epoch, Version = version };
-            _rows.Set(row, GrainRows.ValueOf(_indexes.Write(key, grain, written, command.IndexValues)));
+            _store.Rows.Set(row, GrainRows.ValueOf(_store.Indexes.Write(key, grain, written, command.IndexValues)));
         }
 
         return version;
@@ -200,110 +187,72 @@ public sealed class GrainStatePart : IPartitionPart
     internal void Watch(Action<EffectsApplied>? watch) => _watch = watch;
 
     /// <summary>Captures the messages that currently await delivery. Another thread may read the view.</summary>
-    internal OutboxView Outbox => new(_rows.Capture());
+    internal OutboxView Outbox => new(_store.Rows.Capture());
 
     /// <summary>Captures the current rows, which another thread may then read.</summary>
-    internal IRowView CaptureRows() => _rows.Capture();
+    internal IRowView CaptureRows() => _store.Rows.Capture();
 
     /// <summary>Returns all dead letters, ordered by id.</summary>
-    internal IReadOnlyList<DeadLetter> AllDeadLetters() => [.. DeadLetterQueue.Read(_rows, HashRange.All)];
+    internal IReadOnlyList<DeadLetter> AllDeadLetters() => [.. DeadLetterQueue.Read(_store.Rows, HashRange.All)];
 
     /// <summary>Sets or removes the mark from which a grain's time to live counts. The grain's version stays.</summary>
     internal void SetIdleSince(string kind, string identity, ulong timeMs)
     {
         var key = KeyOf(kind, identity);
-        if (_range.Contains(identity) && TryGet(key, out var grain)) Set(key, grain, grain with { IdleSinceMs = timeMs });
+        if (_range.Contains(identity) && _store.TryGet(key, out var grain)) _store.Set(key, grain, grain with { IdleSinceMs = timeMs });
     }
 
     /// <summary>Returns whether a tick has not been settled, moved or canceled.</summary>
-    internal bool IsDue(TickId tick) => _rows.TryGet(GrainRows.Of(tick), out _);
+    internal bool IsDue(TickId tick) => _store.Rows.TryGet(GrainRows.Of(tick), out _);
 
     /// <summary>Returns the reminders that are due (see <see cref="DueReminders.Find"/>).</summary>
     internal IReadOnlyList<DueReminder> FindDue(ulong nowMs, int atMost, IReadOnlySet<TickId> known, out ulong nextMs) =>
-        [.. _due.Find(nowMs, atMost, known, out nextMs, _range.IsAll ? null : tick => _range.Contains(IdentityOf(tick.Grain))).Select(DueOf)];
+        [.. _store.Due.Find(nowMs, atMost, known, out nextMs, _range.IsAll ? null : tick => _range.Contains(IdentityOf(tick.Grain))).Select(DueOf)];
 
-    DueReminder DueOf(TickId tick) => new(tick, KindOf(tick.Grain), IdentityOf(tick.Grain), TryGet(tick.Grain, out var grain)
+    DueReminder DueOf(TickId tick) => new(tick, KindOf(tick.Grain), IdentityOf(tick.Grain), _store.TryGet(tick.Grain, out var grain)
         ? grain.Reminders.Find(tick.Name)!
         : throw new InvalidOperationException($"the reminder index refers to grain {tick.Grain}, which does not exist"));
 
     void Apply(GrainCommand command, TurnEffects effects, string key, in StoredGrain grain, ByteString state, in ApplyContext context)
     {
         var earliest = ulong.MaxValue;
-        if (effects.DeleteState) Delete(key, grain);
+        if (effects.DeleteState) _store.Delete(key, grain);
         else
         {
             // A turn with effects gives the grain a new version, so that no other turn can commit from the same base version.
-            earliest = Set(key, grain, new StoredGrain(state, Epoch.From(command.Epoch), context.Index)
+            earliest = _store.Set(key, grain, new StoredGrain(state, Epoch.From(command.Epoch), context.Index)
             {
                 StateVersion = command.HasState ? command.StateVersion : grain.StateVersion,
                 Reminders = grain.Reminders.After(effects),
             }, command.IndexValues);
         }
 
-        if (!effects.DeleteState && effects.Rows.Count > 0) _collections.Apply(key, effects);
-        if (effects.DeleteState ? _collections.Delete(key) : effects.Rows.Count > 0) Publish();
+        if (!effects.DeleteState && effects.Rows.Count > 0) _store.Collections.Apply(key, effects);
+        if (effects.DeleteState ? _store.Collections.Delete(key) : effects.Rows.Count > 0) Publish();
 
         var sent = new PendingMessage[effects.Messages.Count];
         var sender = sent.Length == 0 ? null : new GrainRef { Kind = command.Kind, Identity = command.Identity };
-        for (var i = 0; i < sent.Length; i++) sent[i] = _outbox.Add(sender!, effects.Messages[i], context.VersionFloor);
+        for (var i = 0; i < sent.Length; i++) sent[i] = _store.Outbox.Add(sender!, effects.Messages[i], context.VersionFloor);
         NotifyWatcher(sent, earliest);
-    }
-
-    /// <summary>
-    /// Applies the leader's delivery progress. Any of it may have been applied before, because a leader that did not learn the outcome proposes it
-    /// again.
-    /// </summary>
-    CommandReply Apply(EffectsProgress progress, in ApplyContext context)
-    {
-        var applied = OutboxProgress.Apply(progress, _outbox, _letters, context);
-        // The version stays, so that the activation survives: its turns do not depend on the attempts.
-        foreach (var failed in progress.FailedTicks)
-            if (TryGetDue(failed.Grain, failed.Tick, out var key, out var grain))
-                Set(key, grain, grain with { Reminders = grain.Reminders.With(failed.Tick, failed.Attempts) });
-
-        var (earliest, version) = (ulong.MaxValue, context.Index);
-        foreach (var moved in progress.Moved)
-            if (TryGetDue(moved.Grain, moved.Tick, out var key, out var grain)) Pass(key, grain, moved.Tick);
-
-        var letters = applied.DeadLetters.ToList();
-        foreach (var dead in progress.DeadTicks)
-        {
-            if (!TryGetDue(dead.Grain, dead.Tick, out var key, out var grain)) continue;
-            var letter = DeadLetterQueue.LetterOf(dead.Grain, grain.Reminders.Find(dead.Tick.Name)!, dead.Attempts, dead.Failure);
-            if (!_letters.TryAdd(letter, progress.MaxDeadLetterBytes, context.TimeMs)) continue;
-            letters.Add((letter, false));
-            Pass(key, grain, dead.Tick);
-        }
-
-        if ((applied with { EarliestDueMs = earliest, DeadLetters = letters }) is { IsEmpty: false } work) _watch?.Invoke(work);
-        return new CommandReply { Version = version };
-
-        // An activation knows its grain's reminders. The new version shows it that they have changed.
-        void Pass(string key, StoredGrain grain, ReminderTick tick) =>
-            earliest = Math.Min(earliest, Set(key, grain, grain with { Reminders = grain.Reminders.After(tick), Version = version }));
     }
 
     CommandReply Apply(DeadLetterCommand command, in ApplyContext context)
     {
-        var found = DeadLetterCommands.Apply(command, _letters, _outbox, context.VersionFloor, out var sent);
+        var found = DeadLetterCommands.Apply(command, _store.Letters, _store.Outbox, context.VersionFloor, out var sent);
         if (sent is not null) NotifyWatcher([sent], ulong.MaxValue);
         return new CommandReply { Found = found, Version = context.Index };
     }
 
     CommandReply ApplyImport(GrainCommand command, ulong version)
     {
-        foreach (var grain in _locks.HasAny ? ImportBatch.Parser.ParseFrom(command.Imported).Grains : [])
-            if (_locks.Check(KeyOf(command.Kind, grain.Identity)) is { } locked) return new CommandReply { Failure = locked };
-        var import = new ImportApplier(_rows, _collections, _range, Set);
+        foreach (var grain in _store.Locks.HasAny ? ImportBatch.Parser.ParseFrom(command.Imported).Grains : [])
+            if (_store.Locks.Check(KeyOf(command.Kind, grain.Identity)) is { } locked) return new CommandReply { Failure = locked };
+        var import = new ImportApplier(_store.Rows, _store.Collections, _range, _store.Set);
         var reply = import.Apply(command, version);
         Publish();
         NotifyWatcher([], import.EarliestDueMs);
         return reply;
     }
-
-    bool TryGetDue(GrainRef reference, ReminderTick tick, out string key, out StoredGrain grain) =>
-        TryGet(key = KeyOf(reference.Kind, reference.Identity), out grain) && _range.Contains(reference.Identity) && grain.Reminders.IsDue(tick)
-        && _locks.Find(key) is null;
 
     static ByteString Joined(ByteString first, ByteString second)
     {
@@ -313,48 +262,17 @@ public sealed class GrainStatePart : IPartitionPart
         return UnsafeByteOperations.UnsafeWrap(both);
     }
 
-    [MemberNotNull(nameof(_rows), nameof(_due), nameof(_outbox), nameof(_letters), nameof(_collections), nameof(_indexes), nameof(_locks))]
-    void Use(IRowStore rows)
-    {
-        (_rows, _due, _outbox, _letters) = (rows, new DueReminders(rows), new Outbox(rows), new DeadLetterQueue(rows));
-        (_collections, _indexes) = (new CollectionStore(rows), new IndexStore(rows));
-        _locks = new GrainLocks(rows);
-    }
-
     /// <summary>Shows the current rows to the turns on this node. It also releases the rows that only the previous view kept in memory.</summary>
-    void Publish() => _published.Publish(_rows, _range);
+    void Publish() => _published.Publish(_store.Rows, _range);
 
     void NotifyWatcher(IReadOnlyList<PendingMessage> sent, ulong earliest)
     {
         if (sent.Count > 0 || earliest != ulong.MaxValue) _watch?.Invoke(new EffectsApplied(sent, earliest));
     }
 
-    bool TryGet(string key, out StoredGrain grain) => TryGet(GrainRows.Of(key), out grain);
+    public IEnumerable<ByteString> Capture() => Capture(_store.Rows.Capture());
 
-    bool TryGet(byte[] rowKey, out StoredGrain grain)
-    {
-        var isThere = _rows.TryGet(rowKey, out var row);
-        grain = isThere ? GrainRows.GrainOf(row!) : StoredGrain.New;
-        return isThere;
-    }
-
-    /// <returns>The earliest due time of a new reminder.</returns>
-    ulong Set(string key, in StoredGrain before, in StoredGrain after, ByteString? indexValues = null)
-    {
-        _rows.Set(GrainRows.Of(key), GrainRows.ValueOf(_indexes.Write(key, before, after, indexValues)));
-        return _due.Replace(key, before.Reminders, after.Reminders);
-    }
-
-    void Delete(string key, in StoredGrain grain)
-    {
-        _indexes.Delete(key, grain);
-        _rows.Remove(GrainRows.Of(key));
-        _due.Replace(key, grain.Reminders, ReminderSet.Empty);
-    }
-
-    public IEnumerable<ByteString> Capture() => Capture(_rows.Capture());
-
-    public IEnumerable<ByteString> Capture(IRowView rows) => Chunks(rows, _range, new OutboxView(rows));
+    public IEnumerable<ByteString> Capture(IRowView rows) => GrainChunks.Of(rows, _range, new OutboxView(rows));
 
     /// <summary>
     /// Imports a chunk from a backup. Epochs from another cluster have no meaning here and are reset. Pending messages are delivered from this
@@ -363,76 +281,40 @@ public sealed class GrainStatePart : IPartitionPart
     public void Import(ByteString chunk, HashRange range, in ApplyContext context)
     {
         var states = GrainStates.Parser.ParseFrom(chunk);
-        var grains = new List<(string Key, StoredGrain Grain, ByteString IndexValues)>();
-        foreach (var state in states.Grains)
-        {
-            if (!range.Contains(state.Identity)) continue;
-            var grain = new StoredGrain(state.State, Epoch.None, context.Index)
-            {
-                StateVersion = state.StateVersion,
-                Reminders = ReminderSet.Of(state.Reminders),
-            };
-            grains.Add((KeyOf(state.Kind, state.Identity), grain, state.IndexValues));
-        }
-
-        var messages = states.Channels.SelectMany(c => c.Pending).ToArray();
-        if (messages.Any(m => m.Sender is null || m.Message is null))
-            throw new InvalidDataException("a message on its way has no sender or no content");
-        var letters = states.DeadLetters.Where(letter => range.Contains(DeadLetterQueue.IdOf(letter).Hash)).ToArray();
-        foreach (var owner in states.Collections) CollectionChunks.Check(owner);
-
-        foreach (var letter in letters) _letters.Put(letter);
+        var backup = new BackupChunk(states, range, context.Index);
         if (states.HasEffectsHeld) HoldEffects(states.EffectsHeld);
-        var earliest = ulong.MaxValue;
-        foreach (var (key, grain, indexValues) in grains)
-        {
-            _locks.Remove(key);
-            if (TryGet(key, out var before)) _collections.Delete(key);
-            earliest = Math.Min(earliest, Set(key, before, grain, indexValues));
-        }
-
-        foreach (var owner in states.Collections.Where(owner => range.Contains(owner.Identity)))
-        {
-            var key = KeyOf(owner.Kind, owner.Identity);
-            _collections.Import(key, owner.Rows);
-            // The new version ends an activation that began before all rows had arrived.
-            if (TryGet(key, out var grain)) Set(key, grain, grain with { Version = context.Index });
-        }
-
+        var earliest = backup.WriteGrains(_store);
         Transactions.Import(states.Locks, range, context);
         Publish();
-        var sent = new List<PendingMessage>();
-        foreach (var message in messages)
-            if (range.Contains(message.Sender.Identity)) sent.Add(_outbox.Add(message.Sender, message.Message, context.VersionFloor));
-        NotifyWatcher(sent, earliest);
+        NotifyWatcher(backup.WriteMessages(_store.Outbox, context.VersionFloor), earliest);
     }
 
     /// <summary>
     /// Whether deliveries are held during a restore. A message or a reminder could otherwise change a grain that the restore has yet to write, and
     /// that change would be overwritten.
     /// </summary>
-    internal bool AreEffectsHeld => _rows.TryGet(GrainRows.Held, out _);
+    internal bool AreEffectsHeld => _store.Rows.TryGet(GrainRows.Held, out _);
 
     void HoldEffects(bool areHeld)
     {
         if (areHeld == AreEffectsHeld) return;
-        if (areHeld) _rows.Set(GrainRows.Held, ByteString.Empty);
-        else _rows.Remove(GrainRows.Held);
+        if (areHeld) _store.Rows.Set(GrainRows.Held, ByteString.Empty);
+        else _store.Rows.Remove(GrainRows.Held);
         _watch?.Invoke(new EffectsApplied([], ulong.MaxValue, areHeld));
     }
 
     void IPartitionPart.Attach(IReadOnlyList<IPartitionPart> parts) => _tables = parts.OfType<ITransactionTables>().FirstOrDefault();
 
-    public IPartRestore BeginRestore() => new GrainRestore(_rows.BeginLoad(), rows =>
+    public IPartRestore BeginRestore() => new GrainRestore(_store.Rows.BeginLoad(), rows =>
     {
-        _rows.Dispose();
-        Use(rows);
+        _store.Rows.Dispose();
+        _store = new GrainStore(rows);
         Publish();
     });
 
     void IPartitionPart.EndKeeping()
     {
-        _rows.EndKeeping();
+        _store.Rows.EndKeeping();
         Publish();
     }
 
@@ -440,56 +322,17 @@ public sealed class GrainStatePart : IPartitionPart
     public IEnumerable<ByteString> Divide(Division division)
     {
         _tidied = GrainRows.AllGrains.From;
-        var gone = Chunks(_rows.Capture(), division.Gone, _outbox.Divide(division));
-        _letters.Remove(division.Gone);
-        _locks.Remove(division.Gone);
+        var gone = GrainChunks.Of(_store.Rows.Capture(), division.Gone, _store.Outbox.Divide(division));
+        _store.Letters.Remove(division.Gone);
+        _store.Locks.Remove(division.Gone);
         return gone;
     }
 
-    public IEnumerable<(ulong Hash, long Bytes)> Weigh() => Weigh(_rows.Capture());
-
-    static IEnumerable<(ulong Hash, long Bytes)> Weigh(IRowView rows)
-    {
-        using (rows)
-        {
-            foreach (var row in rows.Read(GrainRows.AllGrains.From, GrainRows.AllGrains.To))
-                yield return (StableHash.Of(IdentityOf(GrainRows.KeyOf(row.Key))), row.Key.Length + row.Value.Length);
-            foreach (var weight in CollectionChunks.Weigh(rows)) yield return weight;
-        }
-    }
+    public IEnumerable<(ulong Hash, long Bytes)> Weigh() => GrainChunks.Weigh(_store.Rows.Capture());
 
     /// <summary>Merges two partitions. No grain is in both, and the grains' epochs are lower than those of the new partition.</summary>
-    public IEnumerable<ByteString> Unite(IEnumerable<ByteString> lower, IEnumerable<ByteString> upper, Union union)
-    {
-        var both = new MemoryRowStore();
-        var (outbox, letters) = (new Outbox(both), new DeadLetterQueue(both));
-        var indexes = new List<StoredGrainIndex>();
-        outbox.Begin(union.Channel);
-        foreach (var (chunks, partition) in new[] { (lower, union.Lower), (upper, union.Upper) })
-        {
-            using var rows = RowsOf(chunks).Capture();
-            foreach (var row in rows.Read(GrainRows.AllGrains.From, GrainRows.AllGrains.To)) both.Set(row.Key, row.Value);
-            foreach (var row in rows.Read(CollectionKeys.All.From, CollectionKeys.All.To)) both.Set(row.Key, row.Value);
-            if (rows.TryGet(GrainRows.Held, out _)) both.Set(GrainRows.Held, ByteString.Empty);
-            indexes.AddRange(IndexRows.ReadIndexes(rows));
-            outbox.TakeIn(new OutboxView(rows), partition);
-            letters.TakeIn(rows);
-            foreach (var locked in GrainLocks.Read(rows)) both.Set(GrainLocks.RowOf(locked), locked.ToByteString());
-        }
-
-        IndexSnapshots.Unite(indexes, both);
-        var united = both.Capture();
-        return Chunks(united, HashRange.All, new OutboxView(united));
-    }
-
-    static IRowStore RowsOf(IEnumerable<ByteString> chunks)
-    {
-        IRowStore rows = new MemoryRowStore();
-        var restore = new GrainRestore(rows.BeginLoad(), restored => rows = restored);
-        foreach (var chunk in chunks) restore.Add(chunk);
-        restore.Complete();
-        return rows;
-    }
+    public IEnumerable<ByteString> Unite(IEnumerable<ByteString> lower, IEnumerable<ByteString> upper, Union union) =>
+        GrainChunks.Unite(lower, upper, union);
 
     public void Hold(HashRange range)
     {
@@ -500,7 +343,7 @@ public sealed class GrainStatePart : IPartitionPart
     public bool Tidy(int atMost)
     {
         if (BytesOrder.Compare(_tidied, CollectionKeys.All.From) < 0 && TidyGrains(atMost)) return true;
-        var next = _collections.Tidy(_tidied, _range, atMost);
+        var next = _store.Collections.Tidy(_tidied, _range, atMost);
         _tidied = next ?? GrainRows.AllGrains.From;
         Publish();
         return next is not null;
@@ -508,65 +351,24 @@ public sealed class GrainStatePart : IPartitionPart
 
     bool IPartitionPart.Sweep(int atMost)
     {
-        if (!_collections.HasGarbage) return false;
-        var hasMore = _collections.Sweep(atMost);
+        if (!_store.Collections.HasGarbage) return false;
+        var hasMore = _store.Collections.Sweep(atMost);
         Publish();
         return hasMore;
     }
 
     bool TidyGrains(int atMost)
     {
-        var rows = _rows.Read(_tidied, GrainRows.AllGrains.To).Take(atMost).ToArray();
+        var rows = _store.Rows.Read(_tidied, GrainRows.AllGrains.To).Take(atMost).ToArray();
         foreach (var row in rows)
         {
             var key = GrainRows.KeyOf(row.Key);
-            if (!_range.Contains(IdentityOf(key))) Delete(key, GrainRows.GrainOf(row.Value));
+            if (!_range.Contains(IdentityOf(key))) _store.Delete(key, GrainRows.GrainOf(row.Value));
         }
 
         var hasMore = rows.Length == atMost;
         _tidied = hasMore ? [.. rows[^1].Key, 0] : CollectionKeys.All.From;
         return hasMore;
-    }
-
-    /// <remarks>
-    /// The result may be enumerated more than once, so the view is not disposed. It is released with the last reference to the result.
-    /// </remarks>
-    static IEnumerable<ByteString> Chunks(IRowView rows, HashRange range, OutboxView outbox)
-    {
-        const int chunkBytes = 256 * 1024;
-        if (rows.TryGet(GrainRows.Held, out _)) yield return new GrainStates { EffectsHeld = true }.ToByteString();
-        foreach (var index in IndexSnapshots.Chunks(rows)) yield return index;
-        var chunk = new GrainStates();
-        var bytes = 0;
-        foreach (var row in rows.Read(GrainRows.AllGrains.From, GrainRows.AllGrains.To))
-        {
-            var key = GrainRows.KeyOf(row.Key);
-            if (!range.Contains(IdentityOf(key))) continue;
-            var grain = GrainRows.GrainOf(row.Value);
-            chunk.Grains.Add(new GrainState
-            {
-                Kind = KindOf(key),
-                Identity = IdentityOf(key),
-                State = grain.State,
-                IndexValues = grain.IndexValues,
-                Epoch = grain.Epoch.ToMessage(),
-                Version = grain.Version,
-                IdleSinceMs = grain.IdleSinceMs,
-                StateVersion = grain.StateVersion,
-                Reminders = { grain.Reminders.All },
-            });
-            bytes += OverheadBytes + grain.State.Length + grain.IndexValues.Length + (int)grain.Reminders.Bytes;
-            if (bytes < chunkBytes) continue;
-            yield return chunk.ToByteString();
-            chunk = new GrainStates();
-            bytes = 0;
-        }
-
-        if (chunk.Grains.Count > 0) yield return chunk.ToByteString();
-        foreach (var collections in CollectionChunks.Of(rows, range)) yield return collections.ToByteString();
-        foreach (var channels in outbox.Chunks()) yield return channels.ToByteString();
-        foreach (var letters in DeadLetterQueue.Chunks(rows, range)) yield return letters.ToByteString();
-        foreach (var locked in GrainLocks.Chunks(rows, range)) yield return locked;
     }
 
     /// <summary>Returns the key of a grain. Kinds contain no '/', so the key is unique, and the grains of a kind are adjacent.</summary>

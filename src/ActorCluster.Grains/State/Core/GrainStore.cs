@@ -1,0 +1,50 @@
+using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.DeadLetters;
+using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Transactions;
+using ActorCluster.Keyspace.Rows;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains;
+
+/// <summary>The structures that share the rows of a partition's grains. It keeps indexes and due reminders consistent with each grain.</summary>
+sealed class GrainStore(IRowStore rows)
+{
+    public IRowStore Rows => rows;
+
+    public DueReminders Due { get; } = new(rows);
+
+    public Outbox Outbox { get; } = new(rows);
+
+    public DeadLetterQueue Letters { get; } = new(rows);
+
+    public CollectionStore Collections { get; } = new(rows);
+
+    public IndexStore Indexes { get; } = new(rows);
+
+    public GrainLocks Locks { get; } = new(rows);
+
+    public bool TryGet(string key, out StoredGrain grain) => TryGet(GrainRows.Of(key), out grain);
+
+    public bool TryGet(byte[] rowKey, out StoredGrain grain)
+    {
+        var exists = Rows.TryGet(rowKey, out var row);
+        grain = exists ? GrainRows.GrainOf(row!) : StoredGrain.New;
+        return exists;
+    }
+
+    /// <returns>The earliest due time of a new reminder.</returns>
+    public ulong Set(string key, in StoredGrain before, in StoredGrain after, ByteString? indexValues = null)
+    {
+        Rows.Set(GrainRows.Of(key), GrainRows.ValueOf(Indexes.Write(key, before, after, indexValues)));
+        return Due.Replace(key, before.Reminders, after.Reminders);
+    }
+
+    public void Delete(string key, in StoredGrain grain)
+    {
+        Indexes.Delete(key, grain);
+        Rows.Remove(GrainRows.Of(key));
+        Due.Replace(key, grain.Reminders, ReminderSet.Empty);
+    }
+}
