@@ -300,6 +300,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _stopping, 1) != 0) return;
         var (began, longest) = (_setup.Time.GetTimestamp(), _departure?.Left ?? _options.ShutdownTimeout);
+        // One-way calls that are in flight may need this node's partitions.
+        if (_started && !Failed.IsCompleted)
+            await Grains.DrainAsync().WaitAsync(longest / 4, _setup.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_departure is not null) await _departure.HandOverUnpreparedAsync().ConfigureAwait(false);
         await _stages.StopAsync(longest - _setup.Time.GetElapsedTime(began)).ConfigureAwait(false);
         if (_tls.IsValueCreated) _tls.Value?.Dispose();
