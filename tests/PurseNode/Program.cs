@@ -1,6 +1,17 @@
 using ActorCluster;
+using ActorCluster.Client;
+using ActorCluster.Testing.Observers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
+
+// Is the client that ObserverKillTests starts as `PurseNode watch BULLETIN SEED…` and then kills.
+if (args is ["watch", var bulletin, .. var seeds])
+{
+    await using var client = await ActorClusterClient.ConnectAsync(seeds, new() { RequestTimeout = TimeSpan.FromMinutes(1) });
+    await client.Bulletin(bulletin).Watch(new BulletinReader().On(client));
+    await Task.Delay(TimeSpan.FromMinutes(5));
+    return;
+}
 
 // Hosts the purses of GrainTransactionTests, which starts it as `PurseNode node --name n1 --listen …`.
 var builder = Host.CreateApplicationBuilder();

@@ -24,6 +24,9 @@ sealed class ObserverHub(ObserverRegistry local)
     ITimer? _timer;
     bool _isStopped;
 
+    /// <summary>The last queue ID. It starts at a random value, so that the IDs differ after a restart.</summary>
+    ulong _lastQueue = (ulong)local.Process >> 1;
+
     static ObserverHub() => ObserverMethod.TryRecord = ObserverTurns.TryRecord;
 
     public ObserverRegistry Local => local;
@@ -116,7 +119,7 @@ sealed class ObserverHub(ObserverRegistry local)
     {
         if (_queues.TryGetValue(process, out var queue) || _queues.Count >= ObserverLimits.Processes) return queue;
         using (ExecutionContext.SuppressFlow()) _timer ??= local.Time.CreateTimer(_ => Tick(), null, ObserverLimits.Tick, ObserverLimits.Tick);
-        return _queues[process] = new ProcessQueue(_budget) { WasGone = _gone.Remove(process) };
+        return _queues[process] = new ProcessQueue(++_lastQueue, _budget) { WasGone = _gone.Remove(process) };
     }
 
     void Tick()

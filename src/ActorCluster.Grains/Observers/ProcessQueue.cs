@@ -4,9 +4,8 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Grains.Observers;
 
 /// <summary>The notifications that one process has not acknowledged yet. Its hub's lock guards it.</summary>
-sealed class ProcessQueue(NotificationBudget budget)
+sealed class ProcessQueue(ulong id, NotificationBudget budget)
 {
-    readonly ulong _id = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
     TaskCompletionSource? _waiting;
 
     public NotificationQueue Notifications { get; } = new(budget);
@@ -22,7 +21,7 @@ sealed class ProcessQueue(NotificationBudget budget)
     {
         Wake();
         SilentTicks = 0;
-        if (poll.Queue != _id) return Task.CompletedTask;
+        if (poll.Queue != id) return Task.CompletedTask;
         while (Notifications.First < poll.Next && Notifications.Items.Count > 0) Notifications.Dequeue();
         return Notifications.Items.Count > 0 ? Task.CompletedTask : (_waiting = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
@@ -32,8 +31,8 @@ sealed class ProcessQueue(NotificationBudget budget)
     /// <summary>Returns the oldest notifications. They stay queued, in case the response is lost.</summary>
     public ObserverBatch BatchFor(ObserverPoll poll)
     {
-        var followsGap = poll.Queue == _id ? poll.Next < Notifications.First : poll.Queue != 0 || WasGone || Notifications.First > 0;
-        var (batch, bytes) = (new ObserverBatch { Queue = _id, Next = Notifications.First, FollowsGap = followsGap }, 0);
+        var followsGap = poll.Queue == id ? poll.Next < Notifications.First : poll.Queue != 0 || WasGone || Notifications.First > 0;
+        var (batch, bytes) = (new ObserverBatch { Queue = id, Next = Notifications.First, FollowsGap = followsGap }, 0);
         foreach (var notification in Notifications.Items)
         {
             batch.Notifications.Add(notification);

@@ -138,7 +138,7 @@ public sealed class ObserverTurnTests : IDisposable
         await _test.Herald("h").Twice(_reader.On(_test), 1, 2);
         await FailsAsync("failed", () => _test.Herald("h").Twice(_reader.On(_test), 3, -4));
         await _test.Herald("h").Relay(_reader.On(_test), 5);
-        Assert.Equal([1, 2, 5], _reader.Numbers.Where(number => number != 3));
+        Assert.Equal([1, 2, 3, 5], _reader.Numbers);
     }
 
     static async Task FailsAsync(string text, Func<Task> call) =>

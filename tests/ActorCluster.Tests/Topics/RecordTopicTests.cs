@@ -1,5 +1,8 @@
+using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Grains;
+using ActorCluster.Hosting;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Tests.Observers;
 using Google.Protobuf;
@@ -67,6 +70,19 @@ public sealed class RecordTopicTests(PushCluster cluster) : IClassFixture<PushCl
         await Assert.ThrowsAsync<NotSupportedException>(() => Client.PublishAsync("bad", new { Id = 1 }));
         await Assert.ThrowsAsync<ArgumentException>(() => Client.PublishAsync("bad", new ParcelSent(new string('x', GrainTopics.MaxEventBytes), 1)));
         Assert.Equal(1UL, (await Client.GetSubscribersAsync("bad")).NextPosition);
+    }
+
+    [Fact]
+    public async Task The_handler_of_an_event_is_described_and_takes_json_like_a_method()
+    {
+        var api = new NodeOperations(cluster.Node).Grains!;
+        Assert.Contains("event:ParcelSent", Encoding.UTF8.GetString(api.Description.Span));
+        Assert.Equal(ErrorCode.InvalidArgument, (await SendAsync("null")).Failure?.Code);
+        Assert.Null((await SendAsync("""{"Id":"p","Weight":2}""")).Failure);
+        Assert.Equal([new ParcelSent("p", 2)], await Client.Postman("json").Events());
+
+        ValueTask<(ByteString Reply, Failure? Failure)> SendAsync(string json) =>
+            api.CallAsync("postman", "json", "event:ParcelSent", ByteString.CopyFromUtf8(json), false, "", false, Soon);
     }
 
     [Theory]
