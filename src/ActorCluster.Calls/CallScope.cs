@@ -15,11 +15,14 @@ sealed class CallScope(object owner)
     /// <summary>The scope of the code that runs now; null outside of handlers.</summary>
     public static CallScope? Current
     {
-        get => Ambient.Value;
+        get => Ambient.Value is { } scope ? scope.Forward ?? scope : null;
         set => Ambient.Value = value;
     }
 
     public object Owner => owner;
+
+    /// <summary>The scope that stands in for this one. An iterator captures its scope once, but continues in later turns.</summary>
+    public CallScope? Forward { get; set; }
 
     /// <summary>The transaction that the code belongs to, or null. It is set before the code starts.</summary>
     public ITransactionScope? Transaction { get; set; }

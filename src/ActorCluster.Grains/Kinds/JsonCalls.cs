@@ -38,6 +38,10 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system)
     {
         if (Find(kind, method, out var unknown) is not { } called) return (ByteString.Empty, unknown);
         if (onlyReads && !called.Method.IsReadOnly) return (ByteString.Empty, GrainTurns.ReadOnlyViolation(called.Method.Key));
+        if (called.Method.Shape.IsStream)
+            return (ByteString.Empty, Failures.NotExecuted(
+                ErrorCode.InvalidArgument,
+                $"{called.Method.Name} returns a stream, which only a .NET grain reference can read; add a method that returns a page"));
         object? message;
         ByteString bytes;
         try

@@ -28,7 +28,7 @@ public sealed class TokensCluster : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await File.WriteAllTextAsync(_secret, new string('s', 40));
-        _cluster = await InProcessCluster.StartAsync(2, kinds => kinds.Add<BoardGrain>("board"), o =>
+        _cluster = await InProcessCluster.StartAsync(2, kinds => kinds.Add<BoardGrain>("board").Add<Typed.PipeGrain<int>>("pipe-int32"), o =>
         {
             (o.DataDirectory, o.DynamoDb) = (ActorClusterOptions.InMemory, "127.0.0.1:0");
             (o.Tokens, o.ClusterSecret) = (true, _secret);

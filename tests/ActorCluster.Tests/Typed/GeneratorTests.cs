@@ -82,7 +82,6 @@ public class GeneratorTests
     [InlineData("int Count();", "IShop.Count()", "must return Task")]
     [InlineData("Task Add<T>(T item);", "IShop.Add<T>(T)", "generic methods")]
     [InlineData("Task Add(ref int item);", "IShop.Add(ref int)", "ref, in and out")]
-    [InlineData("System.Collections.Generic.IAsyncEnumerable<int> All();", "IShop.All()", "one page per call")]
     [InlineData("int Count { get; }", "IShop.Count", "only methods")]
     [InlineData("Task Add(CancellationToken ct, int item);", "IShop.Add(CancellationToken, int)", "must be the last parameter")]
     public void A_member_that_cannot_be_called_from_elsewhere_is_an_error_at_its_place(string member, string named, string why)

@@ -84,6 +84,10 @@ public sealed class GrainKinds
     {
         if (!Contains(kind)) throw new ArgumentException($"kind '{kind}' is not registered", nameof(kind));
         if (options.Check() is { } wrong) throw new ArgumentException($"kind '{kind}': {wrong}", nameof(options));
+        if (options.Workers > 0 && MethodsOf(kind).FirstOrDefault(method => method.Shape.IsStream) is { } stream)
+            throw new ArgumentException(
+                $"kind '{kind}': {stream.Name} returns a stream, which stateless workers cannot keep; return pages, or remove Workers",
+                nameof(options));
         _options[kind] = options;
         return this;
     }

@@ -100,7 +100,14 @@ public sealed class GrainMethods
     void RegisterInherited(GrainHandler inherited)
     {
         if (All.FirstOrDefault(h => h.Shape?.Arguments?.Method.Method == inherited.Shape!.Arguments!.Method.Method) is not { } own) return;
-        var handler = own with { Read = inherited.Read, Write = inherited.Write, RunAsync = inherited.RunAsync, Shape = inherited.Shape };
+        var handler = own with
+        {
+            Read = inherited.Read,
+            Write = inherited.Write,
+            RunAsync = inherited.RunAsync,
+            Select = inherited.Select,
+            Shape = inherited.Shape,
+        };
         foreach (var key in MethodKey.AllOf(inherited.Key, inherited.Shape))
             if (!_keys.Exists(known => known.Key.Matches(key) && known.Handler.Key == own.Key)) _keys.Add((key, handler));
     }

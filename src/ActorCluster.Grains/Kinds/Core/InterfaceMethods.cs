@@ -1,5 +1,6 @@
 using System.Reflection;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Streams;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Type = System.Type;
@@ -37,6 +38,17 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         WrittenReply Write(object reply) => reply is Box<TReply> { DiscardsReply: false } box
             ? new(method.Reply.Name, method.Reply.Write(box.Value))
             : new(Empty.Descriptor.FullName, ByteString.Empty);
+    }
+
+    public void AddStream<TMessage, TItem>(
+        GrainStreamMethod<TMessage, TItem> method, string name, Func<TInterface, TMessage, CancellationToken, IAsyncEnumerable<TItem>> call)
+    {
+        var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
+        var target = TargetOf(codec.Method.Method);
+        if (target?.IsDefined(typeof(TransactionAttribute)) == true)
+            throw new InvalidOperationException($"{codec.Method} returns a stream, so it cannot have [Transaction]. Return a list instead.");
+        var isReadOnly = method.Step.IsReadOnly || target?.IsDefined(typeof(ReadOnlyAttribute)) == true;
+        add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(isReadOnly));
     }
 
     /// <summary>Returns the implementation of a method, which a base interface may declare.</summary>

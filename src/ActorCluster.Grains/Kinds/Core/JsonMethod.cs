@@ -96,6 +96,7 @@ sealed class JsonMethod(NamedMethod method, TypeRegistry types)
             takes["required"] = new JsonArray([.. parameters.Where(p => p.IsRequired).Select(p => JsonValue.Create(p.Name))]);
         var description = new JsonObject { ["name"] = name, ["readOnly"] = method.IsReadOnly, ["takes"] = takes };
         if (method.Shape.Reply is not null) description["returns"] = SchemaOf(method.Shape.Reply);
+        if (method.Shape.IsStream) description["stream"] = true;
         return description;
     }
 

@@ -11,6 +11,9 @@ sealed record MethodShape(Type Message, Type? Reply = null, IHandWrittenArgument
     /// <summary>The grain interface that the method belongs to. Null for protobuf messages.</summary>
     public Type? Contract => Arguments?.Method.Interface;
 
+    /// <summary>Whether the method returns a stream, whose items have the type <see cref="Reply"/>.</summary>
+    public bool IsStream { get; init; }
+
     /// <summary>The protobuf files that must be registered with the remote's serializer.</summary>
     public IReadOnlyList<FileDescriptor> Files { get; init; } = [];
 }
