@@ -49,6 +49,7 @@ static class GrainHost
                 .AddGrain<IndexedRankedGrain>()
                 .AddGrain<TallyGrain>()
                 .AddGrain<Transactions.PayerGrain>()
+                .AddGrain<Reentrancy.GatewayGrain>()
                 .AddGrain<CatalogGrain>()
                 .AddGrain<InventoryGrain>();
             await builder.Build().RunAsync(ct);
