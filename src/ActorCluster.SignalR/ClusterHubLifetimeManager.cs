@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -23,11 +24,11 @@ sealed class ClusterHubLifetimeManager<THub> : HubLifetimeManager<THub>, IDispos
     readonly ResultRequester _requester;
     readonly ResultResponder _responder;
 
-    public ClusterHubLifetimeManager(
-        HubCodec<THub> codec, IGrainCaller caller, IOptions<BackplaneOptions> options, ILoggerFactory loggers, TimeProvider? time = null)
+    public ClusterHubLifetimeManager(HubCodec<THub> codec, IOptions<BackplaneOptions> options, ILoggerFactory loggers, IServiceProvider services)
     {
-        time ??= TimeProvider.System;
-        var log = new HubLog(caller, codec.HubName);
+        // The caller is resolved after the options, whose validation explains what to do if it is missing.
+        var log = new HubLog(services.GetRequiredService<IGrainCaller>(), codec.HubName);
+        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         (_codec, _options) = (codec, options.Value);
         _diagnostics = new BackplaneDiagnostics(codec.HubName, loggers.CreateLogger("ActorCluster.SignalR"));
         _reader = new HubLogReader(log, Execute, () => _connections.CloseAll(CloseReason.Gap), _diagnostics, time, _stopping.Token);
