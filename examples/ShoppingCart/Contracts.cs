@@ -5,7 +5,7 @@ namespace ShoppingCart;
 
 /// <summary>One product and its stock. The identity is the product's ID.</summary>
 [Grain("product")]
-public interface IProductGrain : IGrain
+public interface IProductGrain : IGrainWithStringKey
 {
     /// <summary>Takes items from the stock, and returns the product with the remaining quantity. Takes nothing if too few are left.</summary>
     Task<(bool IsAvailable, ProductDetails? ProductDetails)> TryTakeProductAsync(int quantity);
@@ -23,10 +23,10 @@ public interface IProductGrain : IGrain
 
 /// <summary>The products of one category. The identity is the category's name.</summary>
 [Grain("inventory")]
-public interface IInventoryGrain : IGrain
+public interface IInventoryGrain : IGrainWithStringKey
 {
     [ReadOnly]
-    Task<HashSet<ProductDetails>> GetAllProductsAsync();
+    IAsyncEnumerable<ProductDetails> GetAllProductsAsync();
 
     Task AddOrUpdateProductAsync(ProductDetails productDetails);
 
@@ -35,9 +35,10 @@ public interface IInventoryGrain : IGrain
 
 /// <summary>The cart of one user. The identity is the user's ID.</summary>
 [Grain("cart")]
-public interface IShoppingCartGrain : IGrain
+public interface IShoppingCartGrain : IGrainWithStringKey
 {
     /// <summary>Sets the quantity of a product in the cart. Returns false, and changes nothing, if the stock is too low.</summary>
+    [Transaction]
     Task<bool> AddOrUpdateItemAsync(int quantity, ProductDetails product);
 
     Task RemoveItemAsync(ProductDetails product);

@@ -7,7 +7,7 @@ public sealed class InventoryGrain : Grain<HashSet<string>>, IInventoryGrain
 {
     readonly Dictionary<string, ProductDetails> _details = [];
 
-    public Task<HashSet<ProductDetails>> GetAllProductsAsync() => Task.FromResult<HashSet<ProductDetails>>([.. _details.Values]);
+    public IAsyncEnumerable<ProductDetails> GetAllProductsAsync() => _details.Values.ToList().ToAsyncEnumerable();
 
     public Task AddOrUpdateProductAsync(ProductDetails productDetails)
     {

@@ -15,9 +15,7 @@ public sealed class ShoppingCartGrain : Grain<Dictionary<string, CartItem>>, ISh
             return true;
         }
 
-        // If this node fails before the turn commits, the handler runs again on another node. The turn's ID is the same there, so the product
-        // grain returns its first reply instead of taking the stock again.
-        var stock = Grains.Once(Turn.Current!.Id).ProductGrain(product.Id);
+        var stock = Grains.ProductGrain(product.Id);
         if (await stock.TryTakeProductAsync(quantity - (item?.Quantity ?? 0)) is not (true, { } taken)) return false;
         State[product.Id] = new CartItem(Identity, quantity, taken);
         return true;
@@ -40,6 +38,6 @@ public sealed class ShoppingCartGrain : Grain<Dictionary<string, CartItem>>, ISh
         return Task.CompletedTask;
     }
 
-    /// <summary>A send commits with the cart's state and is delivered exactly once, so it needs no idempotency key.</summary>
+    /// <summary>A send commits with the cart's state and is delivered exactly once, so it needs no transaction.</summary>
     void Return(string productId, int quantity) => Send(grains => grains.ProductGrain(productId).ReturnProductAsync(quantity));
 }

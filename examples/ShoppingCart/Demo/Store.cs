@@ -62,7 +62,7 @@ sealed class Store(IGrainCaller grains)
 
         foreach (var category in Categories)
         {
-            var listed = await grains.InventoryGrain(category.ToString()).GetAllProductsAsync();
+            var listed = await grains.InventoryGrain(category.ToString()).GetAllProductsAsync().ToHashSetAsync();
             if (!listed.SetEquals(expected.Where(product => product.Category == category))) return $"The inventory {category} lists wrong products.";
         }
 
