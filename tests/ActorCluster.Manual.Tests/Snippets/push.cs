@@ -1,0 +1,15 @@
+// The context of the snippets in docs/guides/push.md. Each comment stands for the snippet that contains its text.
+using ActorCluster;
+using ActorCluster.Grains;
+
+/*interface IViewer*/
+/*record OrderPlaced*/
+
+static class Clients
+{
+    static async Task RunAsync(IGrainCaller grains, IViewer viewer, CancellationToken ct)
+    {
+        /*var room*/
+        /*grains.SubscribeAsync*/
+    }
+}
