@@ -31,10 +31,19 @@ public sealed class IndexDeclarationTests
     [InlineData(typeof(Twice), "declares the index 'Customer' twice")]
     [InlineData(typeof(WithoutProperties), "has 0 properties; expected 1 to 8")]
     [InlineData(typeof(Misplaced), "[Indexed] belongs on a member of Order")]
+    [InlineData(typeof(Keeping<Holder<Address>>), "put [GrainIndex(\"Value.Value.City\")] on")]
+    [InlineData(typeof(Keeping<Dictionary<string, Address[]>>), "is inside a collection")]
     public void An_invalid_declaration_fails_the_registration(Type grain, string expected)
     {
         var error = Assert.Throws<ArgumentException>(() => new GrainKinds().Add("order", () => (ReplicatedGrain)Activator.CreateInstance(grain)!));
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_state_can_contain_the_state_of_another_kind_and_itself()
+    {
+        var kinds = new GrainKinds().Add<Keeping<Order>>("archive").Add<Keeping<Holder<Tree>>>("forest").Add<TreeGrain>("tree");
+        Assert.Equal((0, 1), (kinds.IndexesOf("archive").Count, kinds.IndexesOf("tree").Count));
     }
 
     [Fact]
@@ -101,6 +110,25 @@ public sealed class IndexDeclarationTests
     }
 
     public sealed record Shipping(DateOnly Due);
+
+    public sealed record Address([property: Indexed] string City);
+
+    public sealed class Holder<T>
+    {
+        public T? Value { get; set; }
+    }
+
+    public sealed class Tree
+    {
+        [Indexed]
+        public int Height { get; set; }
+
+        public List<Tree> Children { get; init; } = [];
+    }
+
+    sealed class Keeping<T> : Grain<Holder<T>>;
+
+    sealed class TreeGrain : Grain<Tree>;
 
     class OrderGrain : Grain<Order>;
 

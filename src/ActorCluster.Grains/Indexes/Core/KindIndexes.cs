@@ -67,10 +67,14 @@ sealed class KindIndexes
         return ByteString.CopyFrom(output.WrittenSpan);
     }
 
+    /// <summary>Returns the state type of a grain class, or null for any other class.</summary>
+    public static Type? StateOf(Type grain) =>
+        TypeRules.Hierarchy(grain).FirstOrDefault(type => type.BaseType == typeof(ReplicatedGrain))?.GenericTypeArguments.FirstOrDefault();
+
     static DeclaredIndex[] Discover(Type grain)
     {
-        if (TypeRules.Hierarchy(grain).FirstOrDefault(type => type.BaseType == typeof(ReplicatedGrain))?.GenericTypeArguments is not [var state])
-            return [];
+        if (StateOf(grain) is not { } state) return [];
+        NestedIndexes.Reject(grain, state);
         if (Marked(grain).FirstOrDefault().Member is { } misplaced)
             throw new ArgumentException($"{grain.Name}.{misplaced.Name} cannot be indexed: [Indexed] belongs on a member of {state.Name}.");
         var single = Marked(state).Select(marked => new DeclaredIndex(state, [marked.Member.Name], marked.Attribute.Revision));
@@ -84,7 +88,7 @@ sealed class KindIndexes
             : throw new ArgumentException($"{grain.Name} declares {all.Length} indexes; at most {IndexLimits.IndexesPerKind} are allowed.");
     }
 
-    static IEnumerable<(MemberInfo Member, IndexedAttribute Attribute)> Marked(Type type) =>
+    public static IEnumerable<(MemberInfo Member, IndexedAttribute Attribute)> Marked(Type type) =>
         from member in MemberDiscovery.PropertiesOf(type).Concat<MemberInfo>(MemberDiscovery.FieldsOf(type))
         from attribute in member.GetCustomAttributes<IndexedAttribute>(inherit: false)
         select (member, attribute);
