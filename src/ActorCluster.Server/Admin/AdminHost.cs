@@ -69,6 +69,8 @@ sealed class AdminHost(
             ChangePartition.ChangeOneofCase.MoveTo =>
                 MapEdits.Move(known, change.Partition, Find(change.MoveTo), change.MoveFrom.Length > 0 ? Find(change.MoveFrom) : default),
             ChangePartition.ChangeOneofCase.LeadOn => MapEdits.Lead(known, change.Partition, Find(change.LeadOn)),
+            ChangePartition.ChangeOneofCase.MergeNext when !change.MergeNext =>
+                (null, Failures.NotExecuted(ErrorCode.InvalidArgument, "merge_next is false; set it to true, or set another change")),
             ChangePartition.ChangeOneofCase.MergeNext when known.ById(change.Partition) is { } lower =>
                 (
                     new PartitionMapCommand { Merge = new PlanMerge { Partition = lower.Id, Generation = lower.Generation } },

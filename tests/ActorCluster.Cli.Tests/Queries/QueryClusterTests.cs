@@ -27,6 +27,8 @@ public sealed class QueryClusterTests
         Assert.InRange(page.Examined, 1, Count - 1);
         Assert.NotNull(part.Next);
 
+        var noChange = await Record.ExceptionAsync(() => client.Admin.ChangePartitionAsync(new() { MergeNext = false }));
+        Assert.Contains("merge_next is false", noChange?.Message, StringComparison.Ordinal);
         foreach (var (change, partitions) in new (ChangePartition, int)[] { (new() { SplitAt = 0 }, 2), (new() { MergeNext = true }, 1) })
         {
             // A change is rejected until the previous one has settled.
