@@ -10,18 +10,24 @@ namespace ActorCluster;
 /// An immutable, typed query for the stored grains of a kind. It has the consistency and the failures of <see cref="GrainQuery"/>.
 /// <code>grains.Query&lt;Order&gt;("order").Where(o => o.Status == Status.Open &amp;&amp; o.Due &lt; now).OrderBy(o => o.Due)</code>
 /// </summary>
-/// <typeparam name="TState">The kind's state type.</typeparam>
+/// <typeparam name="TState">The kind's state type, or a class with some of its properties.</typeparam>
 public sealed class GrainQuery<TState> : IAsyncEnumerable<GrainEntry<TState>> where TState : class, new()
 {
     static readonly IMessage? Message = typeof(TState).IsAssignableTo(typeof(IMessage)) ? (IMessage)new TState() : null;
     static readonly GraphSerializer Serializer = GrainJsonAttribute.SerializerOf(typeof(TState), Purpose.State);
+    static readonly string[] Members = Message is null ? [.. MemberDiscovery.DataFields(typeof(TState)).Select(MemberDiscovery.SourceName)] : [];
 
     readonly GrainQuery _query;
 
     internal GrainQuery(GrainQuery query) => _query = query;
 
-    GrainQuery WithStates =>
-        _query.With(new(_query.Spec) { StateForm = GrainQuerySpec.Types.StateForm.Typed, MessageType = Message?.Descriptor.FullName ?? "" });
+    GrainQuery WithStates => _query.With(new(_query.Spec)
+    {
+        StateForm = GrainQuerySpec.Types.StateForm.Typed,
+        MessageType = Message?.Descriptor.FullName ?? "",
+        ClassName = typeof(TState).Name,
+        ClassMembers = { Members },
+    });
 
     /// <inheritdoc cref="GrainQuery.WithPrefix"/>
     public GrainQuery<TState> WithPrefix(string prefix) => new(_query.WithPrefix(prefix));

@@ -143,7 +143,15 @@ sealed class QueryService(GrainHost.Shared shared)
     {
         var request = new EvaluateStates
         {
-            Query = new() { Kind = query.Kind, Conditions = { plan.Residual }, StateForm = query.StateForm, MessageType = query.MessageType },
+            Query = new()
+            {
+                Kind = query.Kind,
+                Conditions = { plan.Residual },
+                StateForm = query.StateForm,
+                MessageType = query.MessageType,
+                ClassName = query.ClassName,
+                ClassMembers = { query.ClassMembers },
+            },
             Grains = { batch },
         };
         var newest = batch.Select(grain => grain.StateVersion).DefaultIfEmpty().Max();

@@ -122,6 +122,13 @@ public sealed partial class GrainQueryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Another_class_is_accepted_only_if_the_state_has_all_its_properties()
+    {
+        Assert.Equal(1, (await _test.Query<InvoiceNumber>("invoice").ToPageAsync()).Items[1].State.Number);
+        await FailsAsync(() => _test.Query<Flight>("invoice").ToPageAsync(), "has no property 'Gate'");
+    }
+
+    [Fact]
     public async Task A_page_of_large_states_is_bounded_in_bytes()
     {
         for (var i = 0; i < 5; i++) await _test.Invoice($"large{i}").Put(new Invoice { Number = i, Labels = { ["text"] = new('x', 600_000) } });
@@ -143,6 +150,16 @@ public sealed partial class GrainQueryTests : IAsyncLifetime
         await renamed.Invoice("a").Put(All[5]);
         Assert.Contains("\"ship_to\"", (await renamed.ListGrains("invoice").WithState().SingleAsync()).StateJson);
         Assert.Equivalent(All[5], (await renamed.Query<Invoice>("invoice").SingleAsync()).State, strict: true);
+    }
+
+    public class InvoiceNumber
+    {
+        public int Number { get; set; }
+    }
+
+    public sealed class Flight : InvoiceNumber
+    {
+        public string? Gate { get; set; }
     }
 
     static async Task<List<int>> NumbersAsync(GrainQuery<Invoice> query)

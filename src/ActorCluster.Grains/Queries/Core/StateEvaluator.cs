@@ -32,6 +32,10 @@ sealed class StateEvaluator
         _stateType = initial.GetType();
         if (query.StateForm == StateForm.Typed && query.MessageType != ((initial as IMessage)?.Descriptor.FullName ?? ""))
             throw new FormatException($"the query has the wrong state type; kind '{query.Kind}' stores {_stateType}");
+        // A class with the same name may be a newer version of the state, with more properties.
+        if (query.ClassName != _stateType.Name && query.ClassMembers.FirstOrDefault(name => !IsStored(name)) is { } missing)
+            throw new FormatException(
+                $"the query has the wrong state type; kind '{query.Kind}' stores {_stateType}, which has no property '{Printable.Of(missing)}'");
         _tests = [.. query.Conditions.Select(condition => TestOf(condition, new StatePath(_stateType, condition.Path)))];
         // A caller knows the state's type, but not the serializer options of the grain class.
         _callersSerializer = GrainJsonAttribute.SerializerOf(_stateType, Purpose.State);
@@ -58,6 +62,8 @@ sealed class StateEvaluator
     /// <summary>Shows a state whose kind no node has, which is possible if it is stored as JSON.</summary>
     public static FoundGrain AsStored(FoundGrain grain, string reason) =>
         StateCodec.AsJson(grain.State) is { } json ? new(grain) { State = json } : new(grain) { State = ByteString.Empty, StateError = reason };
+
+    bool IsStored(string name) => MemberDiscovery.DataFields(_stateType).Any(field => StatePath.AreSame(MemberDiscovery.SourceName(field), name));
 
     FoundGrain? Evaluate(FoundGrain grain)
     {
