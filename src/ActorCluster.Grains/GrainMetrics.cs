@@ -97,6 +97,7 @@ static class GrainMetrics
         public void End(TimeSpan? took, Failure? failure)
         {
             Interlocked.Decrement(ref _calls);
+            if (Statistics.KindStatistics.IsRedirect(failure)) return;
             if (took is { } latency) Duration.Record(latency.TotalSeconds, Tag);
             if (failure is not null) Failures.Add(1, Tag, new("code", failure.Code.ToString()));
         }

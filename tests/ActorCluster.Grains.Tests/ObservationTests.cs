@@ -128,6 +128,12 @@ public sealed class ObservationTests : IAsyncLifetime
         Assert.Equal(1, counted["actorcluster.grains.call.failures seen GrainFailed"]);
         Assert.Equal(5, counted["actorcluster.grains.call.duration seen"]);
 
+        var counts = GrainMetrics.Of("seen");
+        counts.Begin();
+        counts.End(TimeSpan.Zero, Failures.NotExecuted(ErrorCode.NotLeader, "another node leads"));
+        Assert.DoesNotContain("actorcluster.grains.call.failures seen NotLeader", counted.Keys);
+        Assert.Equal(5, counted["actorcluster.grains.call.duration seen"]);
+
         void Count(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags, bool add)
         {
             var name = instrument.Name;

@@ -88,7 +88,7 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
     }
 
     /// <summary>The caller sends such an attempt again automatically, and it counts where it runs.</summary>
-    static bool IsRedirect(Failure? failure) =>
+    public static bool IsRedirect(Failure? failure) =>
         failure?.Code is ErrorCode.NotLeader or ErrorCode.WrongPartition or ErrorCode.StaleEpoch or ErrorCode.NodeStopping or ErrorCode.NotAMember;
 
     bool TryPostpone(CallGrain request, long began, long now, Failure failure)
