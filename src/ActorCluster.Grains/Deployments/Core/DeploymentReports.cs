@@ -8,6 +8,9 @@ namespace ActorCluster.Grains.Deployments;
 /// <summary>Builds the report that shows operators which node runs what.</summary>
 static class DeploymentReports
 {
+    /// <summary>Builds whose first nodes start within this time, in milliseconds, have started together.</summary>
+    const ulong TogetherMs = 30_000;
+
     /// <param name="catalog">The builds of the nodes.</param>
     /// <param name="replies">What each available member has reported about itself.</param>
     public static DeploymentReport Of(BuildCatalog catalog, IReadOnlyDictionary<NodeUid, DeploymentReply> replies)
@@ -31,8 +34,11 @@ static class DeploymentReports
     static DeployedApplication ApplicationOf(string name, List<Member> nodes, BuildCatalog catalog)
     {
         // The build whose first node started last is the one being deployed, even if a node of the other build has restarted since.
-        var versions = nodes.GroupBy(node => catalog.Of(node)!.Build)
-            .OrderByDescending(build => build.Min(node => catalog.Of(node)!.StartedMs))
+        // Among builds that started together, the order of the starts is random, so the highest version is taken.
+        var builds = nodes.GroupBy(node => catalog.Of(node)!.Build).ToList();
+        var lastMs = builds.Max(StartOf);
+        var versions = builds.OrderByDescending(build => lastMs - StartOf(build) <= TogetherMs ? NumberOf(build.Key.Manifest.Version) : null)
+            .ThenByDescending(StartOf)
             .Select(b => new DeployedVersion { Version = b.Key.Manifest.Version, Build = b.Key.ShortId, Nodes = { b.Select(node => node.Name) } })
             .ToList();
         var newest = versions[0];
@@ -47,6 +53,15 @@ static class DeploymentReports
                 : string.Create(CultureInfo.InvariantCulture, $"{label} on {nodes.Count} {(nodes.Count == 1 ? "node" : "nodes")}"),
             Versions = { versions },
         };
+
+        ulong StartOf(IEnumerable<Member> build) => build.Min(node => catalog.Of(node)!.StartedMs);
+    }
+
+    /// <summary>Returns the numeric part of a version such as <c>2</c> or <c>v1.4.0-rc.1</c>, or null.</summary>
+    static Version? NumberOf(string version)
+    {
+        var number = version.TrimStart('v').Split('-', '+')[0];
+        return Version.TryParse(number, out var parsed) || Version.TryParse($"{number}.0", out parsed) ? parsed : null;
     }
 
     static DeployedNode NodeOf(Member member, Build? build, DeploymentReply? reply) => new()
