@@ -1,6 +1,12 @@
 // The context of the snippets in docs/guides/repair.md. Each comment stands for the snippet that contains its text.
+using ActorCluster;
 using ActorCluster.Client;
 using ActorCluster.Grains;
+using Microsoft.Extensions.Hosting;
+
+sealed class Cart;
+
+sealed class CartGrain : Grain<Cart>;
 
 static class Operators
 {
@@ -9,7 +15,7 @@ static class Operators
         /*client.Repair*/
     }
 
-    static void Configure(GrainKinds kinds)
+    static void Configure(HostApplicationBuilder builder)
     {
         /*TimeToLive*/
     }
