@@ -3,7 +3,9 @@ using static Google.Protobuf.WireFormat;
 namespace ActorCluster.Protocol;
 
 /// <summary>Finds the fields of a serialized protobuf message. Google.Protobuf cannot return a field's bytes without copying them.</summary>
-ref struct WireFields(ReadOnlySpan<byte> message)
+/// <param name="message">The message.</param>
+/// <param name="entersGroups">Whether the start and the end of a group count as empty fields. Otherwise, a group ends the search.</param>
+ref struct WireFields(ReadOnlySpan<byte> message, bool entersGroups = false)
 {
     readonly ReadOnlySpan<byte> _message = message;
     int _position;
@@ -19,7 +21,7 @@ ref struct WireFields(ReadOnlySpan<byte> message)
     /// <summary>Gets the position of the current field's value, without a length prefix. It is empty for a varint.</summary>
     public Range Value { get; private set; }
 
-    /// <summary>Moves to the next field. It returns false at the end, and at a field that is malformed or a group.</summary>
+    /// <summary>Moves to the next field. It returns false at the end, and at a field that is malformed.</summary>
     public bool MoveNext()
     {
         Start = _position;
@@ -31,6 +33,7 @@ ref struct WireFields(ReadOnlySpan<byte> message)
             WireType.Fixed64 => sizeof(long),
             WireType.Fixed32 => sizeof(int),
             WireType.LengthDelimited => ReadVarint(),
+            WireType.StartGroup or WireType.EndGroup when entersGroups => 0,
             _ => null,
         };
         if (length is not { } bytes || bytes > (ulong)(_message.Length - _position)) return false;

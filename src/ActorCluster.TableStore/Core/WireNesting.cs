@@ -1,4 +1,5 @@
-using Google.Protobuf;
+using ActorCluster.Protocol;
+using static Google.Protobuf.WireFormat;
 
 namespace ActorCluster.TableStore;
 
@@ -14,40 +15,11 @@ static class WireNesting
         // Each level takes at least two bytes.
         if (message.Length <= 2 * levels) return false;
         var groups = 0;
-        while (TryReadVarint(ref message, out var tag))
+        for (var fields = new WireFields(message, entersGroups: true); fields.MoveNext();)
         {
-            ulong length = 0;
-            switch (WireFormat.GetTagWireType((uint)tag))
-            {
-                case WireFormat.WireType.Varint when TryReadVarint(ref message, out _): break;
-                case WireFormat.WireType.Fixed32: length = 4; break;
-                case WireFormat.WireType.Fixed64: length = 8; break;
-                case WireFormat.WireType.LengthDelimited when TryReadVarint(ref message, out length) && length <= (ulong)message.Length:
-                    if (groups == levels || MayExceed(message[..(int)length], levels - groups - 1)) return true;
-                    break;
-                case WireFormat.WireType.StartGroup:
-                    if (++groups > levels) return true;
-                    break;
-                case WireFormat.WireType.EndGroup when groups > 0: groups--; break;
-                default: return false; // These bytes are not a message.
-            }
-
-            if (length > (ulong)message.Length) return false;
-            message = message[(int)length..];
-        }
-
-        return false;
-    }
-
-    static bool TryReadVarint(ref ReadOnlySpan<byte> bytes, out ulong value)
-    {
-        value = 0;
-        for (var i = 0; i < Math.Min(bytes.Length, 10); i++)
-        {
-            value |= (ulong)(bytes[i] & 0x7f) << (7 * i);
-            if (bytes[i] >= 0x80) continue;
-            bytes = bytes[(i + 1)..];
-            return true;
+            if (fields.Type == WireType.LengthDelimited && (groups == levels || MayExceed(message[fields.Value], levels - groups - 1))) return true;
+            if (fields.Type == WireType.StartGroup && ++groups > levels) return true;
+            if (fields.Type == WireType.EndGroup && --groups < 0) return false; // These bytes are not a message.
         }
 
         return false;
