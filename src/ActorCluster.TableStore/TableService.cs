@@ -94,10 +94,19 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
             payload = command.ToByteString();
         }
 
+        if (state.Reservations.HasAny && !await WaitForReservationsAsync(replica, command, deadline))
+            return Fail(Failures.NotExecuted(ErrorCode.DeadlineExceeded, "a grain transaction was using the item until the deadline"));
         var (reply, failure, _) = await replica.ProposeSharedAsync(
             Commands.Of(TablePart.PartName, payload, request.Session, hash, replica.NowMs, PlaceOf(request)),
             deadline);
         return (reply?.Failure ?? failure) is { } why ? Fail(why) : TableReply.Parser.ParseFrom(reply!.PartReply.Span);
+    }
+
+    async ValueTask<bool> WaitForReservationsAsync(PartitionReplica replica, TableCommand command, CancellationToken deadline)
+    {
+        var free = Task.WhenAll(replica.Part<TablePart>().ItemsOf(command).Select(i => state.Reservations.WaitToWriteAsync(new(i.Table, i.Key))));
+        await free.WaitAsync(deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return free.IsCompleted;
     }
 
     /// <summary>The items are counted while the reply is built. Afterward, the link or the endpoint that sends them counts them.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Protocol.Admin;
 using ActorCluster.Testing.Transactions;
 using Xunit.Abstractions;
 
@@ -36,7 +37,7 @@ public sealed class GrainTransactionTests(ITestOutputHelper output) : IDisposabl
         var backups = await RunAsync(TimeSpan.FromSeconds(int.Parse(Environment.GetEnvironmentVariable(Seconds)!, CultureInfo.InvariantCulture)));
         output.WriteLine($"{backups.Count} backups; {string.Join(", ", _load.Seen.OrderBy(seen => seen.Key, StringComparer.Ordinal))}");
         Assert.NotEmpty(backups);
-        Assert.Superset(new HashSet<string> { "method: Ok", "block: Ok", "audit: Ok" }, _load.Seen.Keys.ToHashSet());
+        Assert.Superset(new HashSet<string> { "method: Ok", "block: Ok", "audit: Ok", "read-only: Ok" }, _load.Seen.Keys.ToHashSet());
         foreach (var backup in backups.TakeLast(3))
         {
             using var target = await ProcessCluster.StartAsync(partitions: 3, nodes: 1, program: Host);
@@ -52,6 +53,7 @@ public sealed class GrainTransactionTests(ITestOutputHelper output) : IDisposabl
     async Task<List<BackupFolder>> RunAsync(TimeSpan duration)
     {
         using var network = TestNetwork.WhyNot is null ? new TestNetwork(Nodes) : null;
+        if (network is null) output.WriteLine($"Network partitions are omitted: {TestNetwork.WhyNot}");
         using var cluster = await (network is null
             ? ProcessCluster.StartAsync(Partitions, nodes: Nodes, program: Host)
             : ProcessCluster.StartAsync(network, Nodes, Partitions, _ => [], Host));
@@ -71,6 +73,8 @@ public sealed class GrainTransactionTests(ITestOutputHelper output) : IDisposabl
         await _load.AuditAsync(client);
         await _load.CheckListsAsync(client);
         output.WriteLine(string.Join(", ", changes.Decided));
+        Assert.Contains(ChangePartition.ChangeOneofCase.SplitAt, changes.Decided.Keys);
+        Assert.Contains(ChangePartition.ChangeOneofCase.MergeNext, changes.Decided.Keys);
         return backups;
 
         async Task RepeatAsync(TimeSpan pause, Func<Task> step)

@@ -11,8 +11,9 @@ namespace ActorCluster.Calls;
 /// </summary>
 /// <param name="partitions">Sends the steps.</param>
 /// <param name="began">The timestamp at which the first attempt began.</param>
+/// <param name="isRetry">Whether an earlier attempt was aborted.</param>
 /// <param name="deadline">The transaction's deadline.</param>
-sealed class BlockAttempt(PartitionCaller partitions, long began, CancellationToken deadline) : ITransactionScope
+sealed class BlockAttempt(PartitionCaller partitions, long began, bool isRetry, CancellationToken deadline) : ITransactionScope
 {
     readonly Lock _gate = new();
     readonly ulong _block = partitions.DrawNumber();
@@ -25,6 +26,8 @@ sealed class BlockAttempt(PartitionCaller partitions, long began, CancellationTo
     BlockReply? _failed;
 
     public NodeLinks Links => partitions.Links;
+
+    public bool IsRetry => isRetry;
 
     public async ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken ct)
     {
@@ -93,7 +96,7 @@ sealed class BlockAttempt(PartitionCaller partitions, long began, CancellationTo
     {
         var elapsed = partitions.Time.GetElapsedTime(began);
         lock (_gate) (step.Anchor, step.Block, step.Attempt) = (_anchor!, _block, _attempt);
-        step.ElapsedMs = (uint)elapsed.TotalMilliseconds;
+        (step.ElapsedMs, step.IsRetry) = ((uint)elapsed.TotalMilliseconds, isRetry);
         step.RemainingMs = (uint)Math.Clamp((partitions.RequestTimeout - elapsed).TotalMilliseconds, 1, uint.MaxValue);
         var request = new PartitionRequest(step.Anchor, Effect.Once, session => new LinkMessage { BlockRequest = new(step) { Session = session } })
         {

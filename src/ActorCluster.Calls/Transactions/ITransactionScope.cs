@@ -10,10 +10,13 @@ interface ITransactionScope
     /// <summary>Gets the connections of the client or the node that runs the transaction.</summary>
     NodeLinks Links { get; }
 
+    /// <summary>Gets whether an earlier attempt was aborted.</summary>
+    bool IsRetry { get; }
+
     /// <summary>Calls a grain within the transaction.</summary>
     ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken ct);
 
-    /// <summary>Records that a table item was read or changed.</summary>
+    /// <summary>Records that a table item was read or changed, or reserves it.</summary>
     /// <returns>The item with all changes that the transaction has made to it, or the failure.</returns>
     ValueTask<(TransactionItem? Item, Failure? Failure)> UseAsync(TransactionItem item, CancellationToken ct);
 

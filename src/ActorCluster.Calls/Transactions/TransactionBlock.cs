@@ -16,7 +16,7 @@ static class TransactionBlock
         var (attempts, last) = (0, default(Failure));
         while (!deadline.IsCancellationRequested)
         {
-            var attempt = new BlockAttempt(partitions, began, deadline.Token);
+            var attempt = new BlockAttempt(partitions, began, isRetry: attempts > 0, deadline.Token);
             var (result, error) = await InvokeAsync(attempt, block);
             var end = await attempt.EndAsync(commits: error is null);
             if (!end.Retry)

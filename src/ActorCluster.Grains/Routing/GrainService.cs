@@ -148,8 +148,9 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 if (activation is null) return reply = Fail(failure ?? shared.State.NotLeader(admission.Partition));
             }
 
+            if (shared.Transactions!.Methods.StartsOne(request)) return reply = await shared.Transactions.Methods.RunAsync(request);
             var timeout = default(CancellationTokenRegistration);
-            reply = await (isReplicated && isRemote
+            reply = await (isReplicated && (isRemote || request.Call.Transaction is { HoldsNothing: true })
                 ? AskDirectlyAsync(activation, request.Call, confirmed, deadline, out timeout)
                 : AskAsync(system, activation, isReplicated ? new CheckedCall(request.Call, confirmed) : request.Call, deadline));
             timeout.Unregister();

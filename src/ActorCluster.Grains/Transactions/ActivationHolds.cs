@@ -11,7 +11,7 @@ namespace ActorCluster.Grains.Transactions;
 
 /// <summary>
 /// The transactions that hold an activation or wait for it. The holder has one long turn, which all its calls join, and which queues among the plain
-/// calls like any other. Conflicts follow the wound-wait rule: the oldest waiter is next, and it aborts a younger holder that is not committing yet.
+/// calls like any other. Conflicts follow the wound-wait rule: a waiter aborts a younger holder that is not committing yet.
 /// Only the actor uses this class, except where a member says otherwise.
 /// </summary>
 /// <param name="actor">The activation's actor.</param>
@@ -34,6 +34,7 @@ sealed class ActivationHolds(
 
     static readonly GrainRequest Request = new(new Empty(), Name, null, 0) { Handler = GrainHandler.Of<Empty>(Name) };
     static readonly Failure Aborted = TransactionFailures.Conflict("it lost a conflict, or waited for too long");
+    static readonly CommitReply NotSealed = new() { Rejection = Aborted };
     static readonly Changed Check = new(null);
 
     /// <summary>The holds that wait, oldest first.</summary>
@@ -43,6 +44,9 @@ sealed class ActivationHolds(
     List<(GrainTurnCall Call, ReplyTarget Asker)>? _reads;
 
     Hold? _holder;
+
+    /// <summary>The number of holders since the oldest waiter last got the grain.</summary>
+    int _overtakes;
 
     /// <summary>Reports that a hold has changed, or that the handler of a call has returned.</summary>
     public sealed record Changed(GrainTurnCall? Returned) : IIgnoreDeadLetterLogging;
@@ -81,7 +85,7 @@ sealed class ActivationHolds(
         return true;
     }
 
-    /// <summary>Gives the grain to the oldest waiter, now that <see cref="Turn"/> is at the front of the queue.</summary>
+    /// <summary>Gives the grain to the next waiter, now that <see cref="Turn"/> is at the front of the queue.</summary>
     public void Grant(IContext context)
     {
         DropEnded();
@@ -92,8 +96,11 @@ sealed class ActivationHolds(
             return;
         }
 
-        (_holder, _waiting[0].Turn) = (_waiting[0], Turn);
-        _waiting.RemoveAt(0);
+        // A waiter that holds other grains goes first, because it blocks those too, and a new transaction would often deadlock with it.
+        var next = _overtakes < TransactionLimits.Overtakes ? Math.Max(0, _waiting.FindIndex(static waiter => !waiter.Context.HoldsNothing)) : 0;
+        _overtakes = next == 0 ? 0 : _overtakes + 1;
+        (_holder, _waiting[next].Turn) = (_waiting[next], Turn);
+        _waiting.RemoveAt(next);
         // The turn has no handler of its own. Counting one keeps it from ending with its last call.
         (Turn!.RunningHandlers, Turn.Seen) = (1, turns.Version);
         Turn.TryMove(CallPhase.Queued, CallPhase.Running);
@@ -145,6 +152,7 @@ sealed class ActivationHolds(
     /// <summary>Ends all holds, because the activation ends. The actor fails the calls that run.</summary>
     public void EndAll(Failure failure)
     {
+        _holder?.Result?.Notifications?.ReportLoss();
         Turn?.Complete(TurnResult.Of(failure));
         foreach (var hold in _holder is null ? _waiting : _waiting.Append(_holder))
         {
@@ -159,17 +167,15 @@ sealed class ActivationHolds(
     }
 
     /// <summary>Computes the log command of a hold that was just sealed. This is safe from any thread.</summary>
-    public Task<CommitReply> CompleteTurnAsync(Hold hold)
+    public void CompleteTurn(Hold hold)
     {
-        if (!hold.MayCommit) return Task.FromResult(Unchanged(hold));
-        var completed = new TaskCompletionSource<CommitReply>();
-        code.Post(_ => completed.CompleteWithoutContext(CompleteTurn(hold)), null);
-        return completed.Task;
+        if (hold.MayCommit) code.Post(_ => hold.CompleteSeal(EndTurn(hold)), null);
+        else hold.CompleteSeal(Unchanged(hold));
     }
 
-    CommitReply CompleteTurn(Hold hold)
+    CommitReply EndTurn(Hold hold)
     {
-        if (hold.Turn!.Turn!.HasEnded) return new CommitReply { Rejection = Aborted };
+        if (hold.Turn!.Turn!.HasEnded) return NotSealed;
         var result = hold.Result = turns.End(Request, hold.Turn.Turn, Request.Message);
         if (result.Error is { } error) shared.FaultLog.Threw(Grain.Kind, Grain.Identity, Name, error);
         if (result.Failure is not null) return new CommitReply { Rejection = result.Failure };
@@ -186,9 +192,11 @@ sealed class ActivationHolds(
     {
         var context = call.Transaction;
         if (_holder?.Context.Attempt == context.Attempt) return _holder;
-        if (_waiting.Find(waiter => waiter.Context.Attempt == context.Attempt) is { } known) return known;
+        var older = 0;
+        while (older < _waiting.Count && _waiting[older].Context.IsOlderThan(context)) older++;
+        if (older < _waiting.Count && _waiting[older].Context.Attempt == context.Attempt) return _waiting[older];
         var hold = new Hold(Node.Caller.DrawNumber(), context, Node.ExpiryOf(call), this);
-        _waiting.Insert(_waiting.FindLastIndex(waiter => waiter.Context.IsOlderThan(context)) + 1, hold);
+        _waiting.Insert(older, hold);
         Node.Attempts.Add(hold);
         return hold;
     }
@@ -205,16 +213,18 @@ sealed class ActivationHolds(
     }
 
     bool MustYield(Hold holder) =>
-        _waiting.Exists(waiter => !waiter.Context.HoldsNothing && waiter.Context.IsOlderThan(holder.Context))
+        _waiting.Find(static waiter => !waiter.Context.HoldsNothing)?.Context.IsOlderThan(holder.Context) == true
         || (holder.Calls.Running.Count == 0 && _waiting.Count + order.Waiting > 0 && holder.IsStalled(shared.NowMs));
 
     /// <summary>Calls run one at a time, as they do outside a transaction, unless a running one waits for them.</summary>
     void StartCalls(IContext context, Hold holder)
     {
         var (calls, work) = (holder.Calls, Turn!.Turn!.Work);
-        while (calls.Queued.Find(queued => calls.Running.Count == 0 || order.IsWaitingFor(Turn, queued)) is { } call)
+        for (var i = 0; i < calls.Queued.Count; i++)
         {
-            calls.Queued.Remove(call);
+            if (calls.Running.Count > 0 && !order.IsWaitingFor(Turn, calls.Queued[i])) continue;
+            var call = calls.Queued[i];
+            calls.Queued.RemoveAt(i--);
             var envelope = call.Request.Call!;
             var scope = new TransactionScope(Node, envelope.Transaction, holder.ExpiresMs);
             if (calls.Running.Count == 0 && Prepare(work, envelope) is { } failure) call.TryDrop(failure);
@@ -251,6 +261,7 @@ sealed class ActivationHolds(
             _ => default,
         };
         if (holder is { Version: > 0, Result.ChangesSomething: false }) holder.Result.Notifications?.Release();
+        else if (holder.Version is null) holder.Result?.Notifications?.ReportLoss();
         Turn!.Turn!.Work.Seal();
         order.End(Turn);
         (_holder, Turn) = (null, null);
@@ -263,6 +274,7 @@ sealed class ActivationHolds(
     /// <summary>Ages do not order plain turns or workers, so a waiter that has stalled gives way, in case it is in a cycle with one.</summary>
     void DropEnded()
     {
+        if (_waiting.Count == 0) return;
         var nowMs = shared.NowMs;
         for (var i = _waiting.Count - 1; i >= 0; i--)
         {
@@ -286,6 +298,7 @@ sealed class ActivationHolds(
     void Forget(Hold hold, Failure failure)
     {
         Node.Attempts.Remove(hold);
+        hold.CompleteSeal(NotSealed);
         foreach (var call in hold.Calls.Queued) Reject(call, failure);
         hold.Calls.Queued.Clear();
     }

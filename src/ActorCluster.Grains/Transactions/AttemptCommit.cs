@@ -32,13 +32,18 @@ readonly record struct AttemptEnd(Failure? Failure, bool Retries = false, Comman
 /// </summary>
 sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionReport report, CommitAnchor anchor)
 {
+    /// <summary>Gets whether the attempt has reserved its table items.</summary>
+    public bool HasReservations { get; init; }
+
     /// <param name="reply">The reply to store, or null if the transaction's code failed.</param>
     public async Task<AttemptEnd> RunAsync(ByteString? reply)
     {
         var end = await EndAsync(report.FirstFailure is null ? reply : null).ConfigureAwait(false);
         if (end.Failure is not null) node.Release(attempt, report);
+        for (var i = 0; HasReservations && i < report.Items.Count; i++) node.Reservations.Release(attempt, report.Items[i]);
         GrainMetrics.CountAttempt(
             end.Retries ? "retried" : end.IsInDoubt ? "unknown" : end.Failure is null && reply is not null ? "committed" : "failed");
+        await node.YieldAsync();
         return end;
     }
 
@@ -49,7 +54,7 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         if (home.IsRejected) return AttemptEnd.Rejected(home.Failure);
         var shares = Divide(home.Map);
         var writes = report.Participants.Any(participant => participant.MayWrite) || report.Items.Any(item => item.Changes.Count > 0);
-        if (reply is null || !writes) return await ValidateAsync(shares.Values).ConfigureAwait(false);
+        if (reply is null || !writes) return await ValidateAsync([.. shares.Values]).ConfigureAwait(false);
         var own = shares.Remove(home.Partition.Id, out var share) ? share : new TransactionShare();
         if (shares.Count > 0)
         {
@@ -67,7 +72,7 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
     /// Checks an attempt that writes nothing. If all that it read is still current, all of it was current when its last call returned. A failure is
     /// checked too, so that a caller never gets an exception that an inconsistent state has caused.
     /// </summary>
-    async ValueTask<AttemptEnd> ValidateAsync(IEnumerable<TransactionShare> shares)
+    async ValueTask<AttemptEnd> ValidateAsync(TransactionShare[] shares)
     {
         var replies = await SendAsync(shares, share => new CommitRequest { Validate = share }).ConfigureAwait(false);
         return RejectionOf(replies) is { } rejection ? AttemptEnd.Rejected(rejection) : new AttemptEnd(report.FirstFailure);
@@ -78,7 +83,7 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         foreach (var share in others)
         {
             share.Transaction = command.Transaction;
-            command.Commit.Grains.Add(share.Participants.Select(participant => participant.Key()));
+            for (var i = 0; i < share.Participants.Count; i++) command.Commit.Grains.Add(share.Participants[i].Key());
             if (share.Items.Count > 0) command.Commit.Routes.Add(share.Items.Select(item => item.Route).Distinct());
         }
 
@@ -97,32 +102,43 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         // A reply with another version belongs to an earlier attempt of the same request.
         var isCommitted = failure is null && stored!.Version == version;
         if (failure is null) node.Shares.End(command, isCommitted ? version : 0);
-        Task resolved = ResolveAsync(others, isCommitted ? (ulong)stored!.Number : null);
-        // Waiting is not needed for safety, but it keeps the caller's next request from meeting these locks.
+        var resolved = ResolveAsync(others, isCommitted ? (ulong)stored!.Number : null);
         await resolved.WaitAsync(node.Shared.Deadlines.After(node.Caller.AttemptTimeout / 2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (failure is null) return new AttemptEnd(null, Stored: stored);
         return failure.Outcome == OutcomeKind.Unknown ? new AttemptEnd(failure) { IsInDoubt = true } : AttemptEnd.Rejected(failure);
     }
 
-    Task<CommitReply[]> ResolveAsync(TransactionShare[] shares, ulong? commitMs) => SendAsync(shares, share =>
+    /// <summary>
+    /// Sends the outcome. Safety does not require waiting for it. The task waits only for items, because a lock would reject the caller's next write
+    /// to an item, whereas a call queues at its grain.
+    /// </summary>
+    Task ResolveAsync(TransactionShare[] shares, ulong? commitMs)
+    {
+        if (report.Items.Count > 0) return SendAsync(shares, share => ResolutionOf(share, commitMs));
+        foreach (var share in shares) node.NotifyLeader(Route(ResolutionOf(share, commitMs), share));
+        return Task.CompletedTask;
+    }
+
+    static CommitRequest ResolutionOf(TransactionShare share, ulong? commitMs)
     {
         var resolution = new Resolution
         {
             Outcome = new ResolvedTransaction { Transaction = share.Transaction, Commit = commitMs is not null, CommitMs = commitMs ?? 0 },
-            Grains = { share.Participants.Select(participant => participant.Key()) },
             HasItems = share.Items.Count > 0,
         };
+        for (var i = 0; i < share.Participants.Count; i++) resolution.Grains.Add(share.Participants[i].Key());
         return new CommitRequest { Resolve = new Resolutions { Transactions = { resolution } } };
-    });
+    }
 
-    Task<CommitReply[]> SendAsync(IEnumerable<TransactionShare> shares, Func<TransactionShare, CommitRequest> stepOf) =>
-        Task.WhenAll(shares.Select(share =>
-        {
-            var step = stepOf(share);
-            step.Attempt = attempt;
-            step.Key = share.Participants.Count > 0 ? share.Participants[0].Identity : TransactionRows.RouteOf(share.Items[0].Route);
-            return node.CallLeaderAsync(step, node.StepDeadline);
-        }));
+    Task<CommitReply[]> SendAsync(TransactionShare[] shares, Func<TransactionShare, CommitRequest> stepOf) =>
+        Task.WhenAll(Array.ConvertAll(shares, share => node.CallLeaderAsync(Route(stepOf(share), share))));
+
+    CommitRequest Route(CommitRequest step, TransactionShare share)
+    {
+        step.Attempt = attempt;
+        step.Key = share.Participants.Count > 0 ? share.Participants[0].Identity : TransactionRows.RouteOf(share.Items[0].Route);
+        return step;
+    }
 
     /// <summary>A conflict takes precedence, because another rejection may result from what the attempt has read.</summary>
     static Failure? RejectionOf(CommitReply[] replies) => Array.TrueForAll(replies, reply => reply.Rejection is null)

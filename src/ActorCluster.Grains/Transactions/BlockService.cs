@@ -77,7 +77,7 @@ sealed class BlockService(NodeTransactions node)
     {
         var longestMs = (uint)CallTimeouts.Longest.TotalMilliseconds;
         var remainingMs = Math.Clamp(request.RemainingMs, 1, longestMs);
-        var context = node.NewAttempt(TimeSpan.FromMilliseconds(Math.Min(request.ElapsedMs, longestMs)));
+        var context = node.NewAttempt(TimeSpan.FromMilliseconds(Math.Min(request.ElapsedMs, longestMs)), request.IsRetry);
         var block = _blocks[key] = new Block(key, new TransactionScope(node, context, node.Shared.NowMs + remainingMs));
         block.Expiry = node.Shared.Deadlines.After(TimeSpan.FromMilliseconds(remainingMs)).UnsafeRegister(_ => Remove(block), null);
         return block;
@@ -118,7 +118,7 @@ sealed class BlockService(NodeTransactions node)
 
     async ValueTask<BlockReply> EndAsync(Block block, BlockRequest request)
     {
-        var commit = new AttemptCommit(node, block.Scope.Attempt, block.Scope.Close(), AnchorOf(request));
+        var commit = new AttemptCommit(node, block.Scope.Attempt, block.Scope.Close(), AnchorOf(request)) { HasReservations = block.Scope.IsRetry };
         var end = await commit.RunAsync(request.Commit ? Committed : null).ConfigureAwait(false);
         Remove(block);
         return ReplyOf(end);
@@ -129,6 +129,7 @@ sealed class BlockService(NodeTransactions node)
     {
         var nothing = new TransactionCommand { Commit = new CommitPoint() };
         var (stored, failure, _) = await node.Shares.ProposeAsync(replica, nothing, AnchorOf(request)).ConfigureAwait(false);
+        await node.YieldAsync();
         return failure is null ? ReplyOf(new AttemptEnd(null, Stored: stored)) : new BlockReply { Failure = failure };
     }
 

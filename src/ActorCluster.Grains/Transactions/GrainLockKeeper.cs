@@ -36,6 +36,7 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper
             var resolutions = batch.Select(one => ResolutionOf(one.Transaction, commit: true, [one.Grain]));
             return await ResolveAsync([.. resolutions], ct).ConfigureAwait(false) is null ? [] : batch;
         })).ConfigureAwait(false);
+        await node.YieldAsync();
         return left.SelectMany(batch => batch, (_, one) => one.Transaction).ToHashSet();
     }
 
@@ -52,6 +53,7 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper
             if (response?.TableReply.Transaction.Standing is not (not TransactionStanding.Undecided and { } standing)) return failure;
             return await ResolveAsync([ResolutionOf(grains.Key, standing == TransactionStanding.Committed, grains)], ct).ConfigureAwait(false);
         })).ConfigureAwait(false);
+        await node.YieldAsync();
         return Array.Find(failures, failure => failure is not null) is { } first
             ? Failures.NotExecuted(ErrorCode.NoQuorum, $"a transaction has locked a grain, and its outcome is not available yet: {first.Message}")
             : null;
@@ -71,6 +73,19 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper
             GrainLock[] found = [.. machine.Part<GrainStatePart>().Locks.All.Where(locked => locked.Turn.Kind == kind && locked.Writes())];
             return (found, found.Length == 0 ? read(machine) : default);
         }
+    }
+
+    /// <summary>Reads one stored grain, after the partition has applied a commit that it had not learned of yet.</summary>
+    public async ValueTask<(T? Value, Failure? Failure)> ReadCommittedAsync<T>(
+        PartitionReplica replica, string kind, string identity, Func<PartitionStateMachine, T> read, CancellationToken ct)
+    {
+        var ((locked, value), failure) = await replica.ReadAsync(identity, ReadUnlessLocked, ct).ConfigureAwait(false);
+        if (failure is not null || locked is null) return (value, failure);
+        failure = await SettleAsync([locked], aborts: false, ct).ConfigureAwait(false);
+        return failure is null ? await replica.ReadAsync(identity, read, ct).ConfigureAwait(false) : (default, failure);
+
+        (GrainLock?, T?) ReadUnlessLocked(PartitionStateMachine machine) =>
+            machine.Part<GrainStatePart>().Locks.Find(kind, identity) is { } found ? (found, default) : (null, read(machine));
     }
 
     /// <summary>Settles the locks that outlast a wait. Whatever fails is found again by the next check.</summary>
@@ -99,7 +114,7 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper
     {
         var key = GrainStatePart.IdentityOf(resolutions[0].Grains[0]);
         var step = new CommitRequest { Key = key, LookFirst = true, Resolve = new Resolutions { Transactions = { resolutions } } };
-        return (await node.CallLeaderAsync(step, ct).ConfigureAwait(false)).Rejection;
+        return (await node.FindLeaderAndCallAsync(step, node.Caller.AttemptTimeout, ct).ConfigureAwait(false)).Rejection;
     }
 
     static Resolution ResolutionOf(TransactionId id, bool commit, IEnumerable<string> grains) =>

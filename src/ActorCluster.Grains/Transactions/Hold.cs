@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
 
@@ -28,6 +27,8 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
 {
     volatile HoldPhase _phase;
     volatile bool _mayCommit;
+    volatile TaskCompletionSource<CommitReply>? _sealing;
+    bool _hasSealReply;
     int _calls;
     int _unanswered;
     long _usedMs;
@@ -75,17 +76,24 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
     }
 
     /// <summary>Ends its calls and returns its turn. This succeeds at most once, and only if it ran exactly the reported calls.</summary>
-    public bool TrySeal(SealHold seal, [NotNullWhen(true)] out Task<CommitReply>? turn)
+    public Task<CommitReply>? Seal(SealHold seal)
     {
-        turn = null;
         lock (this)
         {
-            if (_phase != HoldPhase.Open || _unanswered > 0 || _calls != seal.Participant.Calls) return false;
-            (_mayCommit, _phase) = (seal.Participant.MayWrite && !seal.Discards, HoldPhase.Sealed);
+            if (_phase != HoldPhase.Open || _unanswered > 0 || _calls != seal.Participant.Calls) return null;
+            (_sealing, _mayCommit, _phase) = (new(), seal.Participant.MayWrite && !seal.Discards, HoldPhase.Sealed);
         }
 
-        turn = owner.CompleteTurnAsync(this);
-        return true;
+        owner.CompleteTurn(this);
+        return _sealing.Task;
+    }
+
+    /// <summary>Completes the task of <see cref="Seal"/>, unless it is complete. A hold without a turn ends.</summary>
+    public void CompleteSeal(CommitReply reply)
+    {
+        if (_sealing is null || Interlocked.Exchange(ref _hasSealReply, true)) return;
+        if (reply.Turn is null) End(HoldPhase.Sealed, 0);
+        _sealing.CompleteWithoutContext(reply);
     }
 
     /// <summary>Ends the hold if it has a given phase.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
 
@@ -21,7 +22,12 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
 
     public Hold? Find(ulong attempt, ulong hold)
     {
-        lock (_gate) return _attempts.GetValueOrDefault(attempt)?.Holds.Find(known => known.Id == hold);
+        lock (_gate)
+        {
+            foreach (var known in CollectionsMarshal.AsSpan(_attempts.GetValueOrDefault(attempt)?.Holds))
+                if (known.Id == hold) return known;
+            return null;
+        }
     }
 
     /// <summary>Adds a hold, which ends immediately if its attempt was aborted.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace.Actors;
@@ -18,7 +19,7 @@ sealed class NodeTransactions
         (Shared, _grains, Caller) = (shared, grains, caller);
         Dispatcher = new RequestDispatcher(shared.State, shared.Deadlines);
         Attempts = new LocalAttempts(shared, AbortAt);
-        (Shares, Homes, Methods, Keeper) = (new(this), new(this), new(this, grains), new(this));
+        (Shares, Homes, Methods, Keeper, Reservations) = (new(this), new(this), new(this, grains), new(this), new(this));
         var blocks = new BlockService(this);
         Dispatcher.Register(
             shared.Links.Handlers,
@@ -34,6 +35,7 @@ sealed class NodeTransactions
                 message.CommitRequest.Key.Length > 0 ? Shares.ExecuteAsync(message.CommitRequest) : ExecuteAsHostAsync(message.CommitRequest),
             reply => new LinkMessage { CommitReply = reply },
             reply => reply.Failure);
+        shared.Links.Handlers.Take(LinkMessage.ContentOneofCase.CommitRequest, (from, message) => _ = CallLeaderAsync(message.CommitRequest));
     }
 
     public GrainHost.Shared Shared { get; }
@@ -52,8 +54,12 @@ sealed class NodeTransactions
 
     public GrainLockKeeper Keeper { get; }
 
+    public ReservationService Reservations { get; }
+
     /// <summary>Gets the deadline of a step of the commit protocol, which continues even if the transaction's caller no longer waits.</summary>
     public CancellationToken StepDeadline => Shared.Deadlines.After(Shared.Options.RequestTimeout);
+
+    bool IsSimulated => Shared.Awaiting is not null;
 
     /// <summary>Admits a request for the leader of a key's partition.</summary>
     public AdmissionResult Admit(string key) => Dispatcher.CheckLevel(Capabilities.GrainTransactions, "grain transactions") is { } unsupported
@@ -63,8 +69,9 @@ sealed class NodeTransactions
     public long ExpiryOf(GrainCall call) => Shared.NowMs + (long)Shared.CallTimeouts.Of(call).TotalMilliseconds;
 
     /// <summary>Creates the context of an attempt. Its patience grows with the transaction's age, so that a slow one completes too.</summary>
-    public TransactionContext NewAttempt(TimeSpan age) => new()
+    public TransactionContext NewAttempt(TimeSpan age, bool isRetry) => new()
     {
+        IsRetry = isRetry,
         Attempt = Caller.DrawNumber() | 1,
         BeganTicks = (Shared.Time.GetUtcNow() - age).UtcTicks,
         PatienceMs = (uint)Math.Max(TransactionLimits.PatienceMs, age.TotalMilliseconds),
@@ -98,40 +105,64 @@ sealed class NodeTransactions
     }
 
     /// <summary>Sends a step to the leader of its partition. Any failure is returned as the rejection.</summary>
-    public async Task<CommitReply> CallLeaderAsync(CommitRequest step, CancellationToken ct)
+    /// <remarks>The first attempt goes straight to the known leader. The caller may continue on the thread of a replica.</remarks>
+    public async Task<CommitReply> CallLeaderAsync(CommitRequest step)
     {
-        var request = new PartitionRequest(step.Key, Effect.Harmless, _ => new LinkMessage { CommitRequest = step })
+        // A hold is sealed only once, so a retry after a timeout would abort a transaction that is merely slow.
+        var timeout = step.Resolve is null ? 2 * Caller.AttemptTimeout : Caller.AttemptTimeout;
+        var reply = LeaderOf(step.Key) switch
         {
-            // A hold is sealed only once, so a retry after a timeout would abort a transaction that is merely slow.
-            AttemptTimeout = step.Resolve is null ? 2 * Caller.AttemptTimeout : null,
+            null => null,
+            var leader when leader == Shared.State.Address => await Shares.ExecuteAsync(step).ConfigureAwait(false),
+            var leader =>
+                (await Shared.Links.AskAsync(leader, new() { CommitRequest = step }, timeout, default).ConfigureAwait(false)).Message?.CommitReply,
         };
+        return reply is { Failure: null } ? reply : await FindLeaderAndCallAsync(step, timeout, StepDeadline).ConfigureAwait(false);
+    }
+
+    /// <summary>Sends a step to the leader of its partition as a one-way message, which may be lost.</summary>
+    public void NotifyLeader(CommitRequest step)
+    {
+        if (LeaderOf(step.Key) is not { } leader || leader == Shared.State.Address) _ = CallLeaderAsync(step);
+        else if (!IsSimulated) Shared.Links.Send(leader, new LinkMessage { CommitRequest = step });
+        // A simulated network carries only requests.
+        else _ = Shared.Links.AskAsync(leader, new LinkMessage { CommitRequest = step }, Caller.AttemptTimeout, default).AsTask();
+    }
+
+    /// <summary>Leaves the mailbox or the replica that completed a step, because application code may continue after it.</summary>
+    public ConfiguredTaskAwaitable YieldAsync() =>
+        Task.CompletedTask.ConfigureAwait(IsSimulated ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+
+    /// <summary>Sends a step until a leader executes it. Any failure is returned as the rejection.</summary>
+    public async Task<CommitReply> FindLeaderAndCallAsync(CommitRequest step, TimeSpan timeout, CancellationToken ct)
+    {
+        var request = new PartitionRequest(step.Key, Effect.Harmless, _ => new LinkMessage { CommitRequest = step }) { AttemptTimeout = timeout };
         var (response, failure) = await Caller.CallAsync(request, ct).ConfigureAwait(false);
         return response?.CommitReply ?? new CommitReply { Rejection = failure };
     }
 
     /// <summary>Sends a step to the node of an activation. Any failure is returned as the rejection.</summary>
-    public async ValueTask<CommitReply> CallHostAsync(string host, CommitRequest step)
+    public ValueTask<CommitReply> CallHostAsync(string host, CommitRequest step) =>
+        host == Shared.State.Address ? ExecuteAsHostAsync(step) : CallOtherHostAsync(host, step);
+
+    async ValueTask<CommitReply> CallOtherHostAsync(string host, CommitRequest step)
     {
-        if (host == Shared.State.Address) return await ExecuteAsHostAsync(step).ConfigureAwait(false);
         var (_, response, _) = await Shared.Links.AskAsync(host, new LinkMessage { CommitRequest = step }, Caller.AttemptTimeout, default)
             .ConfigureAwait(false);
         return response?.CommitReply ?? new CommitReply { Rejection = TransactionFailures.Conflict($"{host} did not respond") };
     }
 
-    async ValueTask<CommitReply> ExecuteAsHostAsync(CommitRequest step)
+    ValueTask<CommitReply> ExecuteAsHostAsync(CommitRequest step)
     {
         if (step.Abort) Attempts.Abort(step.Attempt);
         if (step.End is { } end) Attempts.Find(step.Attempt, end.Hold)?.End(HoldPhase.Sealed, end.HasVersion ? end.Version : null);
-        if (step.Seal is not { } seal) return new CommitReply();
-        if (Attempts.Find(step.Attempt, seal.Participant.Hold) is { } hold && hold.TrySeal(seal, out var turn))
-        {
-            await ((Task)turn).WaitAsync(StepDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (turn is not { IsCompleted: true, Result.Turn: not null }) hold.End(HoldPhase.Sealed, 0);
-            if (turn.IsCompleted && (turn.Result.Turn is null || hold.Phase == HoldPhase.Sealed)) return turn.Result;
-        }
-
-        return new CommitReply { Rejection = TransactionFailures.Conflict($"it no longer holds {seal.Participant.Key()}") };
+        if (step.Seal is not { } seal) return new(new CommitReply());
+        return Attempts.Find(step.Attempt, seal.Participant.Hold)?.Seal(seal) is { } turn
+            ? new(turn)
+            : new(new CommitReply { Rejection = TransactionFailures.Conflict($"it no longer holds {seal.Participant.Key()}") });
     }
+
+    string? LeaderOf(string key) => Shared.State.Map is { } map ? Shared.State.Whom(map.Find(key).Id, isRead: false, attempt: 0) : null;
 
     static PartitionRequest RequestOf(CallGrain target, GrainCall call, Effect effect) => new(target.Identity, effect, session => new LinkMessage
     {

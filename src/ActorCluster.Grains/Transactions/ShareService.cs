@@ -3,7 +3,6 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
-using Google.Protobuf;
 
 namespace ActorCluster.Grains.Transactions;
 
@@ -13,25 +12,28 @@ namespace ActorCluster.Grains.Transactions;
 /// </summary>
 sealed class ShareService(NodeTransactions node)
 {
-    public async ValueTask<CommitReply> ExecuteAsync(CommitRequest step)
+    public ValueTask<CommitReply> ExecuteAsync(CommitRequest step)
     {
         var admission = node.Admit(step.Key);
-        if (admission.IsRejected) return new CommitReply { Failure = admission.Failure };
-        if (step.Resolve is not null) return await ResolveAsync(admission.Replica, step).ConfigureAwait(false);
-        var (command, rejection) = await SealAsync(step.Attempt, step.Prepare ?? step.Validate, discards: step.Prepare is null).ConfigureAwait(false);
-        if (rejection is not null) return new CommitReply { Rejection = rejection };
-        return step.Prepare is null
-            ? await ValidateAsync(admission.Replica, command).ConfigureAwait(false)
-            : await PrepareAsync(admission.Replica, command).ConfigureAwait(false);
+        if (admission.IsRejected) return new(new CommitReply { Failure = admission.Failure });
+        return step.StepCase switch
+        {
+            CommitRequest.StepOneofCase.Prepare => PrepareAsync(admission.Replica, step),
+            CommitRequest.StepOneofCase.Validate => ValidateAsync(admission.Replica, step),
+            CommitRequest.StepOneofCase.Resolve => ResolveAsync(admission.Replica, step),
+            _ => node.Reservations.ExecuteAsync(admission.Replica, step),
+        };
     }
 
     /// <summary>Seals the holds of a share and collects their turns. After a failure, none of them is left sealed.</summary>
     public async ValueTask<(TransactionCommand Command, Failure? Failure)> SealAsync(ulong attempt, TransactionShare share, bool discards)
     {
         var command = new TransactionCommand { Transaction = share.Transaction, Items = { share.Items } };
+        if (!discards && node.Reservations.Check(attempt, share.Items) is { } reserved) return (command, reserved);
         long bytes = command.CalculateSize();
-        foreach (var participant in share.Participants)
+        for (var i = 0; i < share.Participants.Count; i++)
         {
+            var participant = share.Participants[i];
             var seal = new CommitRequest { Attempt = attempt, Seal = new SealHold { Participant = participant, Discards = discards } };
             var reply = await node.CallHostAsync(participant.Host, seal).ConfigureAwait(false);
             if (reply.Turn is { } turn)
@@ -48,17 +50,17 @@ sealed class ShareService(NodeTransactions node)
         return (command, null);
     }
 
-    /// <summary>Proposes a step. If it fails, its holds end.</summary>
+    /// <summary>Proposes a step. If it fails, its holds end. The caller continues on the thread of the replica.</summary>
     /// <returns>The reply and the command's version, or the failure.</returns>
     public async ValueTask<(CommandReply? Reply, Failure? Failure, ulong Version)> ProposeAsync(
         PartitionReplica replica, TransactionCommand command, CommitAnchor? anchor = null)
     {
-        var payload = new GrainCommand { Transaction = command }.ToByteString();
+        var payload = new GrainCommand { Transaction = command }.Serialize();
         ulong? place = anchor is null ? null : StableHash.Of(anchor.Key);
         var entry = Commands.Of(GrainStatePart.PartName, payload, anchor?.Session, anchor?.Hash ?? 0, replica.NowMs, place);
         var (reply, failure, version) = CheckCapacity(replica, command) is { } full
             ? (null, full, 0)
-            : await replica.ProposeSharedAsync(entry, node.StepDeadline).ConfigureAwait(false);
+            : await replica.ProposeSharedAsync(entry, node.StepDeadline, continuesInline: true).ConfigureAwait(false);
         if ((failure ??= reply!.Failure) is not null) End(command, failure);
         return (reply, failure, version);
     }
@@ -77,6 +79,12 @@ sealed class ShareService(NodeTransactions node)
 
     void End(GrainLock locked, ulong? version)
     {
+        if (locked.Host == node.Shared.State.Address)
+        {
+            node.Attempts.Find(locked.Attempt, locked.Hold)?.End(HoldPhase.Sealed, version);
+            return;
+        }
+
         var end = new EndHold { Hold = locked.Hold };
         if (version is { } known) end.Version = known;
         _ = node.CallHostAsync(locked.Host, new CommitRequest { Attempt = locked.Attempt, End = end }).AsTask();
@@ -93,14 +101,19 @@ sealed class ShareService(NodeTransactions node)
         return command.Grains.Count + command.Items.Count > 0 ? replica.Full() : null;
     }
 
-    async ValueTask<CommitReply> PrepareAsync(PartitionReplica replica, TransactionCommand command)
+    async ValueTask<CommitReply> PrepareAsync(PartitionReplica replica, CommitRequest step)
     {
+        var (command, rejection) = await SealAsync(step.Attempt, step.Prepare, discards: false).ConfigureAwait(false);
+        if (rejection is not null) return new CommitReply { Rejection = rejection };
         var (reply, failure, _) = await ProposeAsync(replica, command).ConfigureAwait(false);
-        return new CommitReply { Rejection = failure, ClockMs = failure is null ? TransactionApplied.Parser.ParseFrom(reply!.PartReply).ClockMs : 0 };
+        if (failure is not null || reply!.PartReply.IsEmpty) return new CommitReply { Rejection = failure };
+        return new CommitReply { ClockMs = TransactionApplied.Parser.ParseFrom(reply.PartReply).ClockMs };
     }
 
-    async ValueTask<CommitReply> ValidateAsync(PartitionReplica replica, TransactionCommand command)
+    async ValueTask<CommitReply> ValidateAsync(PartitionReplica replica, CommitRequest step)
     {
+        var (command, rejection) = await SealAsync(step.Attempt, step.Validate, discards: true).ConfigureAwait(false);
+        if (rejection is not null) return new CommitReply { Rejection = rejection };
         var (outdated, failure) = await replica.ReadAsync(
             machine => machine.Part<GrainStatePart>().Transactions.Validate(command, new ApplyContext(0, machine.AppliedTerm, machine.TimeMs)),
             node.StepDeadline).ConfigureAwait(false);
@@ -119,7 +132,8 @@ sealed class ShareService(NodeTransactions node)
 
         var (reply, failure, version) = await ProposeAsync(replica, new TransactionCommand { Resolve = step.Resolve }).ConfigureAwait(false);
         if (failure is not null) return reply is null ? new CommitReply { Failure = failure } : new CommitReply { Rejection = failure };
-        foreach (var released in TransactionApplied.Parser.ParseFrom(reply!.PartReply).Released) End(released, released.Committed ? version : 0);
+        foreach (var released in TransactionApplied.Parser.ParseFrom(reply!.PartReply.Span).Released)
+            End(released, released.Committed ? version : 0);
         return new CommitReply();
     }
 }

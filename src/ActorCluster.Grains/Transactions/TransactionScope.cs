@@ -28,6 +28,8 @@ sealed class TransactionScope : ITransactionScope
 
     public ulong Attempt => _context.Attempt;
 
+    public bool IsRetry => _context.IsRetry;
+
     public async ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken ct)
     {
         CallScope.Leave();
@@ -35,8 +37,7 @@ sealed class TransactionScope : ITransactionScope
         {
             if (WhyNot() is { } failure) return new GrainReply { Failure = failure };
             if (!_node.Attempts.TryBeginCall(Attempt, request)) return Add(new GrainReply { Failure = Aborted });
-            request.Call.Transaction = new() { Attempt = Attempt, BeganTicks = _context.BeganTicks, PatienceMs = _context.PatienceMs };
-            request.Call.Transaction.Items.Add(_ledger.Items);
+            request.Call.Transaction = ContextWith(_ledger.Items);
             _inFlight++;
         }
 
@@ -69,13 +70,15 @@ sealed class TransactionScope : ITransactionScope
 
     public ValueTask<(TransactionItem? Item, Failure? Failure)> UseAsync(TransactionItem item, CancellationToken ct)
     {
+        if (item.Reserve) return ReserveAsync(item);
         lock (_ledger) return new((WhyNot() is null ? _ledger.Add(item) : null, WhyNot()));
     }
 
     public void Fail(Failure failure)
     {
         var health = TransactionFailures.IsRetryable(failure) ? AttemptHealth.Conflict : AttemptHealth.Sound;
-        lock (_ledger) _ledger.Fail(TransactionFailures.Discarded(failure), health);
+        lock (_ledger)
+            if (!_isClosed) _ledger.Fail(TransactionFailures.Discarded(failure), health);
     }
 
     /// <summary>Closes the scope after its handler has returned, and builds the reply that carries its report.</summary>
@@ -105,8 +108,28 @@ sealed class TransactionScope : ITransactionScope
             if (_node.Attempts.IsAborted(Attempt)) _ledger.Fail(Aborted, AttemptHealth.Conflict);
             if (_inFlight > 0 && _ledger.Health == AttemptHealth.Sound)
                 _ledger.Fail(_ledger.FirstFailure ?? TransactionFailures.NotAwaited(), AttemptHealth.Invalid);
-            return _ledger.ToReport();
+            return _ledger.Report;
         }
+    }
+
+    async ValueTask<(TransactionItem? Item, Failure? Failure)> ReserveAsync(TransactionItem item)
+    {
+        CallScope.Leave();
+        lock (_ledger)
+            if (WhyNot() is not null || _ledger.IndexOf(item) >= 0) return (item, WhyNot());
+        if (await _node.Reservations.ReserveAsync(ContextWith([item]), _expiresMs).ConfigureAwait(false) is { } failure) Fail(failure);
+        Failure? ended;
+        lock (_ledger) ended = WhyNot();
+        if (ended is not null) _node.Reservations.Release(Attempt, item);
+        return (item, ended);
+    }
+
+    TransactionContext ContextWith(IReadOnlyList<TransactionItem> items)
+    {
+        var context = new TransactionContext { Attempt = Attempt, BeganTicks = _context.BeganTicks, PatienceMs = _context.PatienceMs };
+        context.IsRetry = IsRetry;
+        if (items.Count > 0) context.Items.Add(items);
+        return context;
     }
 
     Failure? WhyNot() => _isClosed ? TransactionFailures.NotAwaited() : _ledger.FirstFailure;

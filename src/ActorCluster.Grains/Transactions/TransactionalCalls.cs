@@ -3,19 +3,34 @@ using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
-using Google.Protobuf;
 
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>Runs the calls that start a transaction, on the leader of the called identity's partition. This class is thread-safe.</summary>
 sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
 {
+    const int MaxKnownMethods = 64;
+
     readonly ConcurrentDictionary<(string Kind, string Identity, CallKey Call), Running> _running = new();
+
+    /// <summary>The methods of this node's build whose activations have asked for a transaction. A lost update only repeats that request.</summary>
+    volatile (string Kind, string Method)[] _known = [];
+
+    /// <summary>Returns whether a call is known to start a transaction. During a deployment, only the activation's build can tell.</summary>
+    public bool StartsOne(CallGrain request)
+    {
+        if (request.Call.Transaction is not null) return false;
+        foreach (var (kind, method) in _known)
+            if (method == request.Call.MessageType && kind == request.Kind) return !node.Shared.Hosts.Catalog.IsMixed;
+        return false;
+    }
 
     /// <summary>Runs a call until it commits or fails, or attaches a retry to its original.</summary>
     public async ValueTask<GrainReply> RunAsync(CallGrain request)
     {
         var call = request.Call;
+        if (_known.Length < MaxKnownMethods && !node.Shared.Hosts.Catalog.IsMixed && !StartsOne(request))
+            _known = [.. _known, (request.Kind, call.MessageType)];
         var running = new Running(request, new CommitAnchor(request.Identity, call.Session, GrainTurns.HashOf(request.Kind, request.Identity, call)));
         if (call.Session is null) return await RetryAsync(running).ConfigureAwait(false);
         var key = KeyOf(request);
@@ -54,7 +69,12 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
         {
             if (node.Admit(running.Anchor.Key) is { IsRejected: true } admission) return Fail(admission.Failure);
             if (call.Repeated && await FindStoredAsync(running.Anchor).ConfigureAwait(false) is { } stored) return stored;
-            var (reply, end) = await AttemptAsync(running, shared.Time.GetElapsedTime(began), expiresMs).ConfigureAwait(false);
+            var context = node.NewAttempt(shared.Time.GetElapsedTime(began), isRetry: attempts > 0);
+            var reply = await CallAsync(running, context, expiresMs).ConfigureAwait(false);
+            var report = ReportOf(ref reply, context, expiresMs);
+            var end = await new AttemptCommit(node, context.Attempt, report, running.Anchor) { HasReservations = context.IsRetry }
+                .RunAsync(new StoredGrainReply { ReplyType = reply.MessageType, Reply = reply.Message }.Serialize()).ConfigureAwait(false);
+            if (end.Failure is not null && (reply.Failure is null || report.Health == AttemptHealth.Invalid)) reply = Fail(end.Failure);
             if (end.Stored is not null) return CallResponse.Of(end.Stored).Reply;
             if (end.IsInDoubt) return Fail(end.Failure!);
             // A call that has committed before may fail on the later state, or find nothing to write.
@@ -66,18 +86,20 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
         return await FindStoredAsync(running.Anchor).ConfigureAwait(false) ?? Fail(TransactionFailures.TimedOut(attempts, last));
     }
 
-    async ValueTask<(GrainReply Reply, AttemptEnd End)> AttemptAsync(Running running, TimeSpan age, long expiresMs)
+    ValueTask<GrainReply> CallAsync(Running running, TransactionContext context, long expiresMs)
     {
-        var context = node.NewAttempt(age);
         (running.Attempt, context.HoldsNothing) = (context.Attempt, true);
         var request = running.Request.Clone();
         (request.Call.Transaction, request.Call.PatienceMs) = (context, (uint)Math.Max(1, expiresMs - node.Shared.NowMs));
+        return grains.CallInTransactionAsync(request);
+    }
+
+    /// <summary>Separates the report of an attempt from the reply that its caller sees.</summary>
+    TransactionReport ReportOf(ref GrainReply reply, TransactionContext context, long expiresMs)
+    {
         var scope = new TransactionScope(node, context, expiresMs);
-        var reply = scope.Add(await grains.CallInTransactionAsync(request).ConfigureAwait(false));
-        var report = scope.Close();
-        var stored = new StoredGrainReply { ReplyType = reply.MessageType, Reply = reply.Message }.ToByteString();
-        var end = await new AttemptCommit(node, context.Attempt, report, running.Anchor).RunAsync(stored).ConfigureAwait(false);
-        return (end.Failure is not null && (reply.Failure is null || report.Health == AttemptHealth.Invalid) ? Fail(end.Failure) : reply, end);
+        reply = scope.Add(reply);
+        return scope.Close();
     }
 
     /// <returns>The request's stored reply, a failure, or null if it has not been executed.</returns>

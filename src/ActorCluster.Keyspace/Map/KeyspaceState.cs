@@ -40,6 +40,9 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     readonly TaskCompletionSource _mapKnown = new(TaskCreationOptions.RunContinuationsAsynchronously);
     volatile PartitionMapView? _map;
 
+    /// <summary>Gets the table items that grain transactions have reserved on this node.</summary>
+    internal ItemReservations Reservations { get; } = new();
+
     /// <summary>Occurs when this node learns a new capability level of the cluster. Its handlers must not block.</summary>
     internal event Action? CapabilityChanged;
 

@@ -7,6 +7,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Keys;
+using ActorCluster.Tables.Values;
 using ActorCluster.TableStore.Transactions;
 using Google.Protobuf;
 
@@ -158,6 +159,7 @@ public sealed class TablePart : IPartitionPart, ITransactionTables
 
     ulong? ITransactionTables.Commit(TransactionId transaction, CommitPoint commit, in ApplyContext context)
     {
+        if (commit.Routes.Count == 0 && !_locks.Has(transaction)) return _decisions.TryCommit(transaction, commit.Grains, context.TimeMs) ? 0 : null;
         var decide = new DecideTransaction { Transaction = transaction, Commit = true, Routes = { commit.Routes }, EarliestMs = commit.EarliestMs };
         var state = Decide(new TableCommand { Decide = decide, KeepsCommitTimes = true }, context, commit.Grains).Transaction;
         return state.Standing == TransactionStanding.Committed ? state.CommitMs : null;
@@ -337,6 +339,18 @@ public sealed class TablePart : IPartitionPart, ITransactionTables
         if (command.Decide is { } decide) yield return TableKeys.RouteOf(decide.Transaction.Home);
         foreach (var (reference, key) in KeysOf(command))
             if (_tables.Find(reference.Id) is { Key: not null } table && TableKeys.Has(table, key)) yield return TableKeys.RouteOf(table, key);
+    }
+
+    /// <summary>Returns the tables and serialized keys of the items that a command writes. Any thread may call it.</summary>
+    internal IEnumerable<(ulong Table, ByteString Key)> ItemsOf(TableCommand command)
+    {
+        foreach (var (reference, item) in KeysOf(command))
+        {
+            if (_tables.Find(reference.Id) is not { Key: not null } table || !TableKeys.Has(table, item)) continue;
+            var key = new Item();
+            foreach (var name in TableKeys.NamesOf(table)) key.Set(name, item.Find(name)!);
+            yield return (table.Id, key.ToByteString());
+        }
     }
 
     static Failure Elsewhere() => Failures.NotExecuted(ErrorCode.WrongPartition, "the partition was split and no longer owns all of these items");

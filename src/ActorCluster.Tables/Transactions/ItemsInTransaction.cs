@@ -11,15 +11,17 @@ namespace ActorCluster.Tables.Calls;
 
 /// <summary>
 /// Reads and writes items within a grain transaction. A write is evaluated here, on the item as the transaction sees it, and the transaction keeps
-/// the result. Its commit checks that every item still has the version that was read.
+/// the result. Its commit checks that every item still has the version that was read. A retry reserves each item first.
 /// </summary>
-sealed class ItemsInTransaction(TableCaller tables, ITransactionScope scope)
+sealed class ItemsInTransaction(TableCaller tables, ITransactionScope scope, TimeProvider time)
 {
+    const int MaxPauseMs = 128;
+
     /// <summary>Returns the items of the current transaction, or null outside one.</summary>
     public static ItemsInTransaction? Current(TableCaller tables, PartitionCaller caller) => CallScope.Current?.Transaction switch
     {
         null => null,
-        var scope when scope.Links == caller.Links => new(tables, scope),
+        var scope when scope.Links == caller.Links => new(tables, scope, caller.Time),
         _ => throw new TableCallException(TransactionFailures.OtherCluster()),
     };
 
@@ -86,16 +88,22 @@ sealed class ItemsInTransaction(TableCaller tables, ITransactionScope scope)
     async Task<(TransactionItem Used, Item? Item)> FindAsync(TableDefinition table, Item item, CancellationToken ct)
     {
         var key = KeyOf(table, item);
-        var read = await ReadCommittedAsync(table, key, ct);
-        var committed = new TransactionItem
+        var named = new TransactionItem
         {
             Table = new TableRef { Id = table.Id, Version = table.Version },
             Key = key.ToByteString(),
             Route = TableKeys.NumberOf(table, key),
-            Found = read.Found,
-            Version = read.Version,
         };
-        var used = await UseAsync(committed, ct);
+        if (scope.IsRetry) await UseAsync(new TransactionItem(named) { Reserve = true }, ct);
+        var read = await ReadCommittedAsync(table, key, ct);
+        // A transaction that locked the item before the reservation is about to change it.
+        for (var pauseMs = 1; scope.IsRetry && read.LockedBy is not null && pauseMs <= MaxPauseMs; pauseMs *= 2)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), time, CancellationToken.None);
+            read = await ReadCommittedAsync(table, key, ct);
+        }
+
+        var used = await UseAsync(new TransactionItem(named) { Found = read.Found, Version = read.Version }, ct);
         var bytes = used.Changes.Count > 0 ? used.Value : read.Item;
         return (used, bytes.IsEmpty ? null : Item.Parser.ParseFrom(bytes));
     }

@@ -28,6 +28,9 @@ public interface IClerk : IGrain
     /// <summary>Waits for a purse in a plain turn.</summary>
     Task Tip(string purse);
 
+    /// <summary>Adds a cent to a table item.</summary>
+    Task Fill(string till);
+
     Task MoveInBlock(string from, string to);
 
     Task CallOwnTransaction();
@@ -70,6 +73,8 @@ public sealed class ClerkGrain(TableClient tables) : Grain<ClerkState>, IClerk
     }
 
     public Task Tip(string purse) => Grains.Purse(purse).Add(1);
+
+    public Task Fill(string till) => _tills[till].UpdateAsync("ADD cents :amount", new { amount = 1 });
 
     public Task MoveInBlock(string from, string to) => Grains.RunTransactionAsync(() => Move(from, to, 1));
 

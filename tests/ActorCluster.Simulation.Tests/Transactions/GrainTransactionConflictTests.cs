@@ -11,6 +11,9 @@ public sealed class GrainTransactionConflictTests
 {
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Faults = [] };
 
+    /// <summary>The table client of the node that started last.</summary>
+    TableClient? _tables;
+
     [Fact]
     public void A_transaction_within_one_partition_is_one_log_entry() => Run(Calm with { Nodes = 1, Partitions = 1 }, async cluster =>
     {
@@ -40,6 +43,36 @@ public sealed class GrainTransactionConflictTests
             for (var i = 0; i < 10; i++) await cluster.Client(client).Purse($"{client % 2}").Pay($"{1 - (client % 2)}", 1);
         }));
         Assert.Equal(100, await cluster.Client().Purse("0").Balance());
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_slow_transaction_gets_an_item_that_others_write_constantly(bool inTransactions) => Run(Calm, async cluster =>
+    {
+        var grains = cluster.Client();
+        var (added, attempts) = (await grains.Clerk("till").Collect("ann", 1), 0);
+        var slow = grains.RunTransactionAsync(async () =>
+        {
+            attempts++;
+            await grains.Clerk("slow").Fill("till");
+            await Task.Delay(TimeSpan.FromMilliseconds(300), cluster.Time);
+        });
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(async writer =>
+        {
+            var clerk = grains.Clerk($"{writer}");
+            while (!slow.IsCompleted)
+            {
+                var error = await Record.ExceptionAsync(() => inTransactions
+                    ? grains.RunTransactionAsync(() => clerk.Fill("till"))
+                    : ClerkGrain.Tills(_tables!)["till"].UpdateAsync("ADD cents :amount", new { amount = 1 }));
+                // A plain write is rejected during the commit of a transaction.
+                if (error is null) added++;
+                else Assert.IsType<WriteRefusedException>(error);
+            }
+        }).Append(slow));
+        Assert.InRange(attempts, 2, 4);
+        Assert.Equal(added + 1, await grains.Clerk("till").Collect("ann", 0));
     });
 
     [Fact]
@@ -129,5 +162,6 @@ public sealed class GrainTransactionConflictTests
     static GrainKinds KindsOf(TimeProvider time, TableClient tables) =>
         new GrainKinds().Add<PurseGrain>("purse").Add("clerk", () => new ClerkGrain(tables));
 
-    static void Run(GrainSimulationOptions options, Func<GrainCluster, Task> scenario) => GrainSimulation.Run(seed: 1, KindsOf, scenario, options);
+    void Run(GrainSimulationOptions options, Func<GrainCluster, Task> scenario) =>
+        GrainSimulation.Run(seed: 1, (time, tables) => KindsOf(time, _tables = tables), scenario, options);
 }

@@ -41,7 +41,7 @@ sealed class GrainLocks
     {
         var key = locked.Key();
         _locks.Add(key, locked);
-        _rows.Set(RowOf(key), locked.ToByteString());
+        _rows.Set(RowOf(key), locked.Serialize());
         _hasAny = true;
     }
 

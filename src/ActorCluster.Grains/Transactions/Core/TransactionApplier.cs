@@ -64,8 +64,8 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
             grains.Locks.Add(locked);
         }
 
-        var applied = new TransactionApplied { ClockMs = command.Items.Count > 0 ? tables.HistoryMs(context.TimeMs) : 0 };
-        return new CommandReply { Version = context.Index, PartReply = applied.ToByteString() };
+        var clock = command.Items.Count > 0 ? new TransactionApplied { ClockMs = tables.HistoryMs(context.TimeMs) }.Serialize() : ByteString.Empty;
+        return new CommandReply { Version = context.Index, PartReply = clock };
     }
 
     CommandReply Commit(TransactionCommand command, in ApplyContext context)
@@ -93,7 +93,7 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
             }
         }
 
-        return new CommandReply { Version = context.Index, PartReply = applied.ToByteString() };
+        return new CommandReply { Version = context.Index, PartReply = applied.Serialize() };
     }
 
     GrainLock? LockOf(Resolution resolution, string key) =>

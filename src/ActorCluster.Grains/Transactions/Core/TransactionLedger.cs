@@ -1,25 +1,26 @@
 using ActorCluster.Calls;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using Google.Protobuf.Collections;
 
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>Collects what the calls of one handler or block have done in a transaction. It never changes a message that it was given.</summary>
 sealed class TransactionLedger
 {
-    readonly OrderedDictionary<(string Kind, string Identity), Participant> _participants = [];
-    readonly List<TransactionItem> _items = [];
-
-    public AttemptHealth Health { get; private set; }
+    public AttemptHealth Health => Report.Health;
 
     /// <summary>Gets why the attempt cannot commit, or null.</summary>
-    public Failure? FirstFailure { get; private set; }
+    public Failure? FirstFailure => Report.FirstFailure;
 
-    public IReadOnlyList<TransactionItem> Items => _items;
+    public RepeatedField<TransactionItem> Items => Report.Items;
+
+    /// <summary>Gets all that was collected. Nothing may be added after it has been passed on.</summary>
+    public TransactionReport Report { get; } = new();
 
     public void Fail(Failure failure, AttemptHealth health)
     {
-        if (FirstFailure is null || health > Health) (FirstFailure, Health) = (failure, health);
+        if (FirstFailure is null || health > Health) (Report.FirstFailure, Report.Health) = (failure, health);
     }
 
     public void Add(TransactionReport report)
@@ -31,30 +32,37 @@ sealed class TransactionLedger
 
     public void Add(Participant participant)
     {
-        var key = (participant.Kind, participant.Identity);
-        if (_participants.TryGetValue(key, out var known))
+        var all = Report.Participants;
+        for (var i = 0; i < all.Count; i++)
         {
-            if (known.Hold != participant.Hold) Conflict($"{key.Kind}/{key.Identity} was activated again");
-            participant = new Participant(participant) { Calls = known.Calls + participant.Calls, MayWrite = known.MayWrite || participant.MayWrite };
+            var known = all[i];
+            if (known.Identity != participant.Identity || known.Kind != participant.Kind) continue;
+            if (known.Hold != participant.Hold) Conflict($"{known.Key()} was activated again");
+            all[i] = new Participant(participant) { Calls = known.Calls + participant.Calls, MayWrite = known.MayWrite || participant.MayWrite };
+            return;
         }
 
-        _participants[key] = participant;
-        if (_participants.Count > TransactionLimits.Grains) Invalid($"a transaction can use at most {TransactionLimits.Grains} grains");
+        all.Add(participant);
+        if (all.Count > TransactionLimits.Grains) Invalid($"a transaction can use at most {TransactionLimits.Grains} grains");
     }
 
     /// <returns>The item with all changes that are known so far.</returns>
     public TransactionItem Add(TransactionItem item)
     {
-        var at = _items.FindIndex(known => known.Table.Id == item.Table.Id && known.Key.Equals(item.Key));
-        if (at < 0) _items.Add(item);
-        else _items[at] = item = Newer(_items[at], item);
-        if (_items.Count > TransactionLimits.Items || _items.Sum(known => known.Key.Length + known.Value.Length) > TransactionLimits.ItemBytes)
+        var at = IndexOf(item);
+        if (at < 0) Items.Add(item);
+        else Items[at] = item = Newer(Items[at], item);
+        if (Items.Count > TransactionLimits.Items || Items.Sum(known => known.Key.Length + known.Value.Length) > TransactionLimits.ItemBytes)
             Invalid($"a transaction can use at most {TransactionLimits.Items} table items, and write at most {TransactionLimits.ItemBytes} bytes");
         return item;
     }
 
-    public TransactionReport ToReport() =>
-        new() { Participants = { _participants.Values }, Items = { _items }, FirstFailure = FirstFailure, Health = Health };
+    public int IndexOf(TransactionItem item)
+    {
+        for (var i = 0; i < Items.Count; i++)
+            if (Items[i].Table.Id == item.Table.Id && Items[i].Key.Equals(item.Key)) return i;
+        return -1;
+    }
 
     TransactionItem Newer(TransactionItem known, TransactionItem item)
     {

@@ -27,6 +27,9 @@ static class TransactionLimits
     /// <summary>How long a first attempt may wait for a grain or leave a contended grain unused, in milliseconds. Retries get more.</summary>
     public const int PatienceMs = 1_000;
 
+    /// <summary>How many transactions in a row may get a grain ahead of an older one that holds nothing yet.</summary>
+    public const int Overtakes = 8;
+
     /// <summary>The age at which a leader asks for the transaction of a lock to be aborted, in milliseconds.</summary>
     public const int LockMs = 1_500;
 }

@@ -14,8 +14,11 @@ namespace ActorCluster.TableStore.Transactions;
 /// </summary>
 sealed class Decisions
 {
-    /// <summary>The maximum time that passes between two entries. This constant and the next are replicated rules.</summary>
+    /// <summary>The maximum time that passes between two entries. This constant and the next two are replicated rules.</summary>
     const ulong MaxStepMs = 10_000;
+
+    /// <summary>The minimum time by which <see cref="TryCommit"/> advances the clock, so that most commits do not write it.</summary>
+    const ulong MinGrainStepMs = 100;
 
     /// <summary>The number of old decisions to check for removal with each new one.</summary>
     const int LookedAt = 8;
@@ -76,6 +79,20 @@ sealed class Decisions
         return state;
     }
 
+    /// <summary>
+    /// Commits a transaction that has locked only grains, unless it was aborted. Its commit is proposed only once, and only a lock leads to a request
+    /// for its state. So its record as an unfinished commit is all that it needs, and nothing is retained afterward.
+    /// </summary>
+    public bool TryCommit(TransactionId transaction, IEnumerable<string> grains, ulong timeMs)
+    {
+        var clock = CoordinatorClock.Read(_rows);
+        if (timeMs >= clock.TimeMs + MinGrainStepMs) Forget(clock = Pass(timeMs));
+        if (IsOver(transaction, clock) || _decisionRows.Contains(RowSpaces.Decision(transaction))) return false;
+        _unfinishedRows.Set(RowSpaces.UnfinishedOf(transaction), new UnfinishedTransaction { Grains = { grains } }.ToByteString());
+        Volatile.Write(ref _unfinished, _unfinished + 1);
+        return true;
+    }
+
     /// <summary>Returns the known state of a transaction and of a token.</summary>
     public TransactionState Ask(AskTransaction request) => State(request.Transaction, request.Token, CoordinatorClock.Read(_rows));
 
@@ -97,6 +114,10 @@ sealed class Decisions
             {
                 var decision = TransactionDecision.Parser.ParseFrom(row);
                 (state.Standing, state.CommitMs) = (decision.Commit ? TransactionStanding.Committed : TransactionStanding.Aborted, decision.CommitMs);
+            }
+            else if (_unfinished > 0 && _unfinishedRows.Contains(RowSpaces.UnfinishedOf(transaction)))
+            {
+                state.Standing = TransactionStanding.Committed;
             }
             else if (IsOver(transaction, clock))
             {
