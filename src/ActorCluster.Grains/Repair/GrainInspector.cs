@@ -24,8 +24,8 @@ sealed class GrainInspector(GrainHost.Shared shared, StateConversions conversion
     public async ValueTask<RepairReply> ReadAsync(PartitionReplica replica, RepairRequest request, CancellationToken deadline)
     {
         var (kind, identity) = (request.Kind, request.Identity);
-        var ((rows, grain), failure) = await replica.ReadAsync(
-            identity, m => (m.Part<GrainStatePart>().CaptureRows(), m.Part<GrainStatePart>().Find(kind, identity)), deadline);
+        var ((rows, grain), failure) = await shared.Transactions!.Keeper.ReadCommittedAsync(
+            replica, kind, identity, m => (m.Part<GrainStatePart>().CaptureRows(), m.Part<GrainStatePart>().Find(kind, identity)), deadline);
         if (failure is not null) return new RepairReply { Failure = failure };
         GrainDetails details;
         using (rows)

@@ -214,7 +214,7 @@ sealed class ActivationHolds(
 
     bool MustYield(Hold holder) =>
         _waiting.Find(static waiter => !waiter.Context.HoldsNothing)?.Context.IsOlderThan(holder.Context) == true
-        || (holder.Calls.Running.Count == 0 && _waiting.Count + order.Waiting > 0 && holder.IsStalled(shared.NowMs));
+        || (holder.Calls.Running.Count == 0 && (_waiting.Count + order.Waiting > 0 || actor.HasReadySegments) && holder.IsStalled(shared.NowMs));
 
     /// <summary>Calls run one at a time, as they do outside a transaction, unless a running one waits for them.</summary>
     void StartCalls(IContext context, Hold holder)

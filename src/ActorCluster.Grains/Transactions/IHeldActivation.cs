@@ -6,6 +6,9 @@ namespace ActorCluster.Grains.Transactions;
 /// <summary>What <see cref="ActivationHolds"/> needs from its actor. All methods run in the mailbox.</summary>
 interface IHeldActivation
 {
+    /// <summary>Gets whether reentrant calls wait to start or to resume.</summary>
+    bool HasReadySegments { get; }
+
     /// <summary>Admits a call that belongs to no transaction.</summary>
     void Admit(IContext context, GrainTurnCall call, ReplyTarget asker);
 

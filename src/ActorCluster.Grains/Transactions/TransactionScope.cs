@@ -30,6 +30,9 @@ sealed class TransactionScope : ITransactionScope
 
     public bool IsRetry => _context.IsRetry;
 
+    /// <summary>Gets whether the attempt has lost a conflict, so that its result is discarded.</summary>
+    public bool HasLost => _ledger.Health == AttemptHealth.Conflict;
+
     public async ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken ct)
     {
         CallScope.Leave();

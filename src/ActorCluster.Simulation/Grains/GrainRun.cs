@@ -120,7 +120,8 @@ sealed class GrainRun : GroupSimulation
 
     public void Always(string what, Func<bool> holds) => _always.Add((what, holds));
 
-    public object State(string kind, string identity) => _versions.StateOf(kind, StoredOf(kind, identity));
+    public object State(string kind, string identity) =>
+        _versions.StateOf(kind, _oracle.Transactions.CommittedOf(Newest(GroupOfGrain(identity)).Part<GrainStatePart>(), kind, identity));
 
     /// <summary>Kills a node and starts it with another version of the application. A node that is down starts with that version later.</summary>
     public Task DeployAsync(int node, Func<TimeProvider, TableClient, GrainKinds> kinds)

@@ -1,3 +1,4 @@
+using ActorCluster.Grains;
 using ActorCluster.Grains.Transactions;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -17,6 +18,14 @@ sealed class TransactionOracle(Coverage coverage)
 
     /// <summary>Gets the number of grains that are locked.</summary>
     public int Locks => _prepared.Count;
+
+    /// <summary>Returns a grain with the state of a committed transaction that its partition has not resolved yet.</summary>
+    public StoredGrain CommittedOf(GrainStatePart part, string kind, string identity)
+    {
+        var stored = part.Find(kind, identity);
+        if (part.Locks.Find(kind, identity) is not { Turn: var turn } locked || !_outcomes.GetValueOrDefault(locked.Transaction)) return stored;
+        return turn.Effects is { DeleteState: true } ? StoredGrain.New : stored with { State = turn.HasState ? turn.State : stored.State };
+    }
 
     /// <summary>Records a step that succeeded, when it is applied for the first time.</summary>
     /// <returns>The turns that it has written.</returns>

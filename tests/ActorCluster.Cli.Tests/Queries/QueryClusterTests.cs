@@ -116,6 +116,20 @@ public sealed class QueryClusterTests
 
     static bool IsInLowerHalf(int number) => StableHash.Of(Invoice.IdOf(number)) <= long.MaxValue;
 
+    /// <summary>The reply to a transaction does not wait until the other partitions have written their grains.</summary>
+    [Fact]
+    public async Task An_inspection_sees_the_transaction_that_was_acknowledged_before_it()
+    {
+        await using var cluster = await StartAsync(partitions: 4);
+        await using var client = await ConnectAsync(cluster);
+        for (var i = 0; i < 30; i++)
+        {
+            var (identity, invoice) = (Invoice.IdOf(i), Invoice.Of(i));
+            await client.RunTransactionAsync(() => Task.WhenAll(client.Invoice("first").Put(invoice), client.Invoice(identity).Put(invoice)));
+            Assert.NotEqual(0UL, (await cluster.Nodes[0].Repair.InspectAsync("invoice", identity)).Version);
+        }
+    }
+
     static Task<InProcessCluster> StartAsync(int partitions, Action<ActorClusterOptions>? configure = null) =>
         InProcessCluster.StartWithDefaultsAsync(1, partitions, kinds => kinds.Add<InvoiceGrain>("invoice"), configure);
 

@@ -28,6 +28,13 @@ public sealed class GrainTransactionConflictTests
     });
 
     [Fact]
+    public void An_invariant_never_sees_a_part_of_a_transaction() => Run(Calm, async cluster =>
+    {
+        cluster.Always("the total is kept", () => Enumerable.Range(0, 7).Sum(i => cluster.State<PurseState>("purse", $"{i}").Balance) == 700);
+        for (var i = 1; i < 7; i++) await cluster.Client().Purse("0").Pay($"{i}", 5);
+    });
+
+    [Fact]
     public void Indexes_change_with_the_commit() => Run(Calm with { Nodes = 1 }, async cluster =>
     {
         for (var i = 0; i < 6; i++) await cluster.Client().Purse("ann").Pay($"{i}", 5);
