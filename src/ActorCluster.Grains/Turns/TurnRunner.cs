@@ -96,6 +96,10 @@ static class TurnRunner
     static TurnResult EndPart(GrainTurns turns, GrainTurnCall call, (ByteString, int) before)
     {
         if (call.Handler.IsReadOnly) return EndTurn(turns, call);
+        // The transaction runs again, so its caller never sees this exception, and its stack trace need not be formatted.
+        if (call.Returned.Error is GrainCallException { Failure: { Code: ErrorCode.Conflict } conflict }
+            && call.Turn!.Requests.Transaction is Transactions.TransactionScope { HasLost: true })
+            return TurnResult.Of(conflict);
         var work = call.Turn!.Work;
         var result = call.Returned.Error is { } error
             ? turns.Failed(call.Request, error)
