@@ -19,6 +19,7 @@ public sealed class CanaryTests
     readonly List<string> _activations = [];
     GrainCluster _cluster = null!;
     int _leader;
+    bool _hasReentrantKind;
 
     int Canary => (_leader + 1) % 3;
 
@@ -58,6 +59,19 @@ public sealed class CanaryTests
         await Task.WhenAll(slow, CallAsync("till", "a", Added));
         Assert.Equal(1, TotalOf("till", "witness"));
     });
+
+    [Fact]
+    public void A_move_waits_for_a_suspended_reentrant_call()
+    {
+        _hasReentrantKind = true;
+        WithCanary(async () =>
+        {
+            var slow = _cluster.Client().CallAsync<Empty>("reentrant", "a", TimeSpan.FromMilliseconds(700).ToDuration());
+            await WaitAsync(300);
+            await Task.WhenAll(slow, CallAsync("reentrant", "a", Added));
+            Assert.Equal(1, TotalOf("reentrant", "witness"));
+        });
+    }
 
     [Fact]
     public void Calls_that_need_different_versions_all_succeed_and_share_their_moves() => WithCanary(async () =>
@@ -185,6 +199,7 @@ public sealed class CanaryTests
     GrainKinds Version(int version, int node, TimeProvider time)
     {
         var kinds = new GrainKinds().Add("till", () => new Till(version, NameOf(node), time, _activations));
+        if (_hasReentrantKind) kinds.Add("reentrant", () => new ReentrantTill(version, NameOf(node), time, _activations));
         return version == 1 ? kinds : kinds.Add("safe", () => new Till(version, NameOf(node), time, _activations));
     }
 

@@ -7,7 +7,7 @@ namespace ActorCluster.Simulation.Tests.Deploying;
 /// A grain whose methods depend on its version. Every version adds an <see cref="Int64Value"/>, only version 1 an <see cref="Int32Value"/>, and only
 /// later versions a <see cref="UInt32Value"/>. Each amount also goes into a durable list.
 /// </summary>
-sealed class Till : ReplicatedGrain<Int64Value>
+class Till : ReplicatedGrain<Int64Value>
 {
     readonly string _node;
     readonly List<string> _activations;
@@ -55,3 +55,6 @@ sealed class Till : ReplicatedGrain<Int64Value>
         return new StringValue { Value = _node };
     }
 }
+
+[Reentrant]
+sealed class ReentrantTill(int version, string node, TimeProvider time, List<string> activations) : Till(version, node, time, activations);
