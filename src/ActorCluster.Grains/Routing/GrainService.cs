@@ -150,7 +150,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
 
             if (shared.Transactions!.Methods.StartsOne(request)) return reply = await shared.Transactions.Methods.RunAsync(request);
             var timeout = default(CancellationTokenRegistration);
-            reply = await (isReplicated && (isRemote || request.Call.Transaction is { HoldsNothing: true })
+            reply = await (isReplicated && (isRemote || request.Call.Transaction is not null)
                 ? AskDirectlyAsync(activation, request.Call, confirmed, deadline, out timeout)
                 : AskAsync(system, activation, isReplicated ? new CheckedCall(request.Call, confirmed) : request.Call, deadline));
             timeout.Unregister();

@@ -47,25 +47,16 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         return end;
     }
 
-    async ValueTask<AttemptEnd> EndAsync(ByteString? reply)
+    ValueTask<AttemptEnd> EndAsync(ByteString? reply)
     {
-        if (report.Health != AttemptHealth.Sound) return new AttemptEnd(report.FirstFailure, Retries: report.Health == AttemptHealth.Conflict);
+        if (report.Health != AttemptHealth.Sound) return new(new AttemptEnd(report.FirstFailure, Retries: report.Health == AttemptHealth.Conflict));
         var home = node.Admit(anchor.Key);
-        if (home.IsRejected) return AttemptEnd.Rejected(home.Failure);
+        if (home.IsRejected) return new(AttemptEnd.Rejected(home.Failure));
         var shares = Divide(home.Map);
         var writes = report.Participants.Any(participant => participant.MayWrite) || report.Items.Any(item => item.Changes.Count > 0);
-        if (reply is null || !writes) return await ValidateAsync([.. shares.Values]).ConfigureAwait(false);
+        if (reply is null || !writes) return ValidateAsync([.. shares.Values]);
         var own = shares.Remove(home.Partition.Id, out var share) ? share : new TransactionShare();
-        if (shares.Count > 0)
-        {
-            (own.Transaction, var failure) = await node.Homes.CreateAsync(home.Replica, home.Map.RangeOf(home.Partition)).ConfigureAwait(false);
-            if (failure is not null) return AttemptEnd.Rejected(failure);
-        }
-
-        var (command, lost) = await node.Shares.SealAsync(attempt, own, discards: false).ConfigureAwait(false);
-        if (lost is not null) return AttemptEnd.Rejected(lost);
-        command.Commit = new CommitPoint { Reply = reply };
-        return await CommitAsync(home.Replica, command, [.. shares.Values]).ConfigureAwait(false);
+        return CommitAsync(home.Replica, home.Map.RangeOf(home.Partition), own, [.. shares.Values], reply);
     }
 
     /// <summary>
@@ -78,8 +69,13 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         return RejectionOf(replies) is { } rejection ? AttemptEnd.Rejected(rejection) : new AttemptEnd(report.FirstFailure);
     }
 
-    async ValueTask<AttemptEnd> CommitAsync(PartitionReplica home, TransactionCommand command, TransactionShare[] others)
+    async ValueTask<AttemptEnd> CommitAsync(PartitionReplica home, HashRange range, TransactionShare own, TransactionShare[] others, ByteString reply)
     {
+        (own.Transaction, var unnamed) = others.Length == 0 ? default : await node.Homes.CreateAsync(home, range).ConfigureAwait(false);
+        if (unnamed is not null) return AttemptEnd.Rejected(unnamed);
+        var (command, lost) = await node.Shares.SealAsync(attempt, own, discards: false).ConfigureAwait(false);
+        if (lost is not null) return AttemptEnd.Rejected(lost);
+        command.Commit = new CommitPoint { Reply = reply };
         foreach (var share in others)
         {
             share.Transaction = command.Transaction;

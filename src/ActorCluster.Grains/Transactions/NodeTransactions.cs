@@ -11,14 +11,12 @@ namespace ActorCluster.Grains.Transactions;
 /// <summary>Assembles the grain transactions of one node, and sends their requests. This class is thread-safe.</summary>
 sealed class NodeTransactions
 {
-    readonly GrainService _grains;
-
     /// <summary>Creates the parts, and serves their requests from now on.</summary>
     public NodeTransactions(GrainHost.Shared shared, GrainService grains, PartitionCaller caller)
     {
-        (Shared, _grains, Caller) = (shared, grains, caller);
+        (Shared, Caller, Participants) = (shared, caller, new(this, grains));
         Dispatcher = new RequestDispatcher(shared.State, shared.Deadlines);
-        Attempts = new LocalAttempts(shared, AbortAt);
+        Attempts = new LocalAttempts(shared, Participants.AbortAt);
         (Shares, Homes, Methods, Keeper, Reservations) = (new(this), new(this), new(this, grains), new(this), new(this));
         var blocks = new BlockService(this);
         Dispatcher.Register(
@@ -45,6 +43,8 @@ sealed class NodeTransactions
     public RequestDispatcher Dispatcher { get; }
 
     public LocalAttempts Attempts { get; }
+
+    public ParticipantCalls Participants { get; }
 
     public ShareService Shares { get; }
 
@@ -76,26 +76,6 @@ sealed class NodeTransactions
         BeganTicks = (Shared.Time.GetUtcNow() - age).UtcTicks,
         PatienceMs = (uint)Math.Max(TransactionLimits.PatienceMs, age.TotalMilliseconds),
     };
-
-    /// <summary>Sends a call that belongs to a transaction.</summary>
-    public async ValueTask<GrainReply> CallAsync(CallGrain request, long expiresMs, CancellationToken ct)
-    {
-        var leftMs = Math.Max(1, expiresMs - Shared.NowMs);
-        request.Call.PatienceMs = (uint)leftMs;
-        if (!ct.CanBeCanceled) ct = Shared.Deadlines.After(TimeSpan.FromMilliseconds(leftMs));
-        if (_grains.HasWorkers(request.Kind))
-            return await _grains.CallAsync(new() { GrainRequest = request, TimeLeftMs = (uint)leftMs }, cancellation: ct).ConfigureAwait(false);
-        var (response, failure) = await Caller.CallAsync(RequestOf(request, request.Call, Effect.Once), ct).ConfigureAwait(false);
-        return response?.GrainReply ?? new GrainReply { Failure = failure };
-    }
-
-    /// <summary>Aborts an attempt on the node of a grain that has not replied to it.</summary>
-    public void AbortAt(ulong attempt, CallGrain target)
-    {
-        if (_grains.HasWorkers(target.Kind)) return;
-        var abort = new GrainCall { MessageType = target.Call.MessageType, Transaction = new TransactionContext { Attempt = attempt, Abort = true } };
-        _ = Caller.CallAsync(RequestOf(target, abort, Effect.Harmless), CancellationToken.None).AsTask();
-    }
 
     /// <summary>Releases the holds of an attempt that will not commit. If a message is lost, its holds time out.</summary>
     public void Release(ulong attempt, TransactionReport report)
@@ -162,10 +142,5 @@ sealed class NodeTransactions
             : new(new CommitReply { Rejection = TransactionFailures.Conflict($"it no longer holds {seal.Participant.Key()}") });
     }
 
-    string? LeaderOf(string key) => Shared.State.Map is { } map ? Shared.State.Whom(map.Find(key).Id, isRead: false, attempt: 0) : null;
-
-    static PartitionRequest RequestOf(CallGrain target, GrainCall call, Effect effect) => new(target.Identity, effect, session => new LinkMessage
-    {
-        GrainRequest = new CallGrain { Kind = target.Kind, Identity = target.Identity, Call = new GrainCall(call) { Session = session } },
-    });
+    public string? LeaderOf(string key) => Shared.State.Map is { } map ? Shared.State.Whom(map.Find(key).Id, isRead: false, attempt: 0) : null;
 }

@@ -70,7 +70,7 @@ sealed class ShareService(NodeTransactions node)
     /// <param name="version">As in <see cref="Hold.Version"/>.</param>
     public void End(TransactionCommand command, ulong? version)
     {
-        foreach (var locked in command.Grains) End(locked, version);
+        for (var i = 0; i < command.Grains.Count; i++) End(command.Grains[i], version);
     }
 
     /// <summary>An activation that may be outdated ends, so that the next attempt gets a new one.</summary>

@@ -44,9 +44,9 @@ sealed class TransactionScope : ITransactionScope
             _inFlight++;
         }
 
-        var reply = await _node.CallAsync(request, _expiresMs, ct).ConfigureAwait(false);
+        var reply = await _node.Participants.CallAsync(request, _expiresMs, ct).ConfigureAwait(false);
         _node.Attempts.EndCall(Attempt, request);
-        if (reply.Failure is { Outcome: OutcomeKind.Unknown, Code: not ErrorCode.GrainFailed }) _node.AbortAt(Attempt, request);
+        if (reply.Failure is { Outcome: OutcomeKind.Unknown, Code: not ErrorCode.GrainFailed }) _node.Participants.AbortAt(Attempt, request);
         lock (_ledger)
         {
             _inFlight--;

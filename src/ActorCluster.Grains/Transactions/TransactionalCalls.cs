@@ -97,6 +97,12 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
     /// <summary>Separates the report of an attempt from the reply that its caller sees.</summary>
     TransactionReport ReportOf(ref GrainReply reply, TransactionContext context, long expiresMs)
     {
+        if (reply.Transaction is { FirstFailure: null } sound && !node.Attempts.IsAborted(context.Attempt))
+        {
+            reply = new GrainReply { MessageType = reply.MessageType, Message = reply.Message };
+            return sound;
+        }
+
         var scope = new TransactionScope(node, context, expiresMs);
         reply = scope.Add(reply);
         return scope.Close();

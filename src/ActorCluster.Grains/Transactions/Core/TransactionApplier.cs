@@ -24,7 +24,8 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
     /// <summary>Returns a failure unless everything that a transaction has read in this partition is current.</summary>
     public Failure? Validate(TransactionCommand command, in ApplyContext context)
     {
-        if (command is { Commit: not null, Transaction: { } id } && !range.Contains(TransactionRows.RouteOf(id.Home))) return Elsewhere();
+        if (command is { Commit: not null, Transaction: { } id } && !range.IsAll && !range.Contains(TransactionRows.RouteOf(id.Home)))
+            return Elsewhere();
         foreach (var locked in command.Grains)
             if (grains.CheckTurn(locked.Turn, context) is { } failure) return failure;
         return command.Items.Count > 0 ? tables.Validate(command.Items) : null;
@@ -99,8 +100,13 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
     GrainLock? LockOf(Resolution resolution, string key) =>
         grains.Locks.Find(key) is { } locked && locked.Transaction.Equals(resolution.Outcome.Transaction) ? locked : null;
 
-    bool HasAll(Resolutions resolutions) =>
-        range.IsAll || resolutions.Transactions.SelectMany(resolution => resolution.Grains).Select(GrainStatePart.IdentityOf).All(range.Contains);
+    bool HasAll(Resolutions resolutions)
+    {
+        for (var i = 0; i < resolutions.Transactions.Count && !range.IsAll; i++)
+            foreach (var key in resolutions.Transactions[i].Grains)
+                if (!range.Contains(GrainStatePart.IdentityOf(key))) return false;
+        return true;
+    }
 
     static Failure Elsewhere() => Failures.NotExecuted(ErrorCode.WrongPartition, "a partition of the transaction was split");
 }

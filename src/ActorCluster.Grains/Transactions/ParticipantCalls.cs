@@ -1,0 +1,54 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Links;
+
+namespace ActorCluster.Grains.Transactions;
+
+/// <summary>
+/// Sends the grain calls inside transactions. Their holds recognize retries, and the log never sees them, so they carry a random number instead of
+/// using a session. This class is thread-safe.
+/// </summary>
+sealed class ParticipantCalls(NodeTransactions node, GrainService grains)
+{
+    /// <summary>Sends a call straight to the known leader, and retries it if that fails.</summary>
+    public async ValueTask<GrainReply> CallAsync(CallGrain request, long expiresMs, CancellationToken ct)
+    {
+        var (shared, call) = (node.Shared, request.Call);
+        call.PatienceMs = (uint)Math.Max(1, expiresMs - shared.NowMs);
+        if (!ct.CanBeCanceled) ct = shared.Deadlines.After(TimeSpan.FromMilliseconds(call.PatienceMs));
+        var message = new LinkMessage { GrainRequest = request, TimeLeftMs = call.PatienceMs };
+        if (grains.HasWorkers(request.Kind)) return await grains.CallAsync(message, cancellation: ct).ConfigureAwait(false);
+        call.Session = new SessionRef { SessionId = (node.Caller.DrawNumber() >> 1) | 1, Sequence = 1, LowestPending = 1 };
+        if (ct.IsCancellationRequested || node.LeaderOf(request.Identity) is not { } leader)
+            return await RetryAsync(request, mayBeRunning: false, ct).ConfigureAwait(false);
+        var reply = (await shared.Links.AskAsync(leader, message, node.Caller.AttemptTimeout, ct).ConfigureAwait(false)).Message?.GrainReply;
+        if (leader == shared.State.Address) await node.YieldAsync();
+        return reply is not null && (reply.Failure is null || !Failures.IsTransient(reply.Failure.Code))
+            ? reply
+            : await RetryAsync(request, mayBeRunning: reply?.Failure.Outcome != OutcomeKind.NotExecuted, ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Aborts an attempt on the node of a grain that has not replied to it.</summary>
+    public void AbortAt(ulong attempt, CallGrain target)
+    {
+        if (grains.HasWorkers(target.Kind)) return;
+        var abort = new GrainCall { MessageType = target.Call.MessageType, Transaction = new TransactionContext { Attempt = attempt, Abort = true } };
+        _ = node.Caller.CallAsync(RequestOf(target, abort, Effect.Harmless), CancellationToken.None).AsTask();
+    }
+
+    async ValueTask<GrainReply> RetryAsync(CallGrain request, bool mayBeRunning, CancellationToken ct)
+    {
+        var retry = RequestOf(request, new GrainCall(request.Call) { Repeated = mayBeRunning }, Effect.Numbered);
+        var (response, failure) = await node.Caller.CallAsync(retry, ct).ConfigureAwait(false);
+        await node.YieldAsync();
+        return response?.GrainReply ?? new GrainReply { Failure = mayBeRunning ? new Failure(failure) { Outcome = OutcomeKind.Unknown } : failure };
+    }
+
+    static PartitionRequest RequestOf(CallGrain target, GrainCall call, Effect effect) => new(target.Identity, effect, _ => new LinkMessage
+    {
+        GrainRequest = new CallGrain { Kind = target.Kind, Identity = target.Identity, Call = call.Clone() },
+    });
+}
