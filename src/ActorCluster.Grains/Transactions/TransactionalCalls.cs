@@ -13,10 +13,10 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
 
     readonly ConcurrentDictionary<(string Kind, string Identity, CallKey Call), Running> _running = new();
 
-    /// <summary>The methods of this node's build whose activations have asked for a transaction. A lost update only repeats that request.</summary>
+    /// <summary>The methods of this node's build whose activations have asked for a transaction. A lost update only costs another probe.</summary>
     volatile (string Kind, string Method)[] _known = [];
 
-    /// <summary>Returns whether a call is known to start a transaction. During a deployment, only the activation's build can tell.</summary>
+    /// <summary>Returns whether a call is known to start a transaction. During a deployment, only the activation's build decides.</summary>
     public bool StartsOne(CallGrain request)
     {
         if (request.Call.Transaction is not null) return false;

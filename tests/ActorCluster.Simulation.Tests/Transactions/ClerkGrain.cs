@@ -72,7 +72,8 @@ public sealed class ClerkGrain(TableClient tables) : Grain<ClerkState>, IClerk
         return Count();
     }
 
-    public Task Tip(string purse) => Grains.Purse(purse).Add(1);
+    /// <remarks>It changes the state, because a turn that stores nothing runs again if its reply is late.</remarks>
+    public Task Tip(string purse) => Task.WhenAll(Count(), Grains.Purse(purse).Add(1));
 
     public Task Fill(string till) => _tills[till].UpdateAsync("ADD cents :amount", new { amount = 1 });
 
