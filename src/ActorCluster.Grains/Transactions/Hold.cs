@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
 
@@ -76,19 +77,21 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
     }
 
     /// <summary>Ends its calls and returns its turn. This succeeds at most once, and only if it ran exactly the reported calls.</summary>
-    public Task<CommitReply>? Seal(SealHold seal)
+    public bool TrySeal(SealHold seal, [NotNullWhen(true)] out Task<CommitReply>? turn)
     {
+        turn = null;
         lock (this)
         {
-            if (_phase != HoldPhase.Open || _unanswered > 0 || _calls != seal.Participant.Calls) return null;
+            if (_phase != HoldPhase.Open || _unanswered > 0 || _calls != seal.Participant.Calls) return false;
             (_sealing, _mayCommit, _phase) = (new(), seal.Participant.MayWrite && !seal.Discards, HoldPhase.Sealed);
         }
 
         owner.CompleteTurn(this);
-        return _sealing.Task;
+        turn = _sealing.Task;
+        return true;
     }
 
-    /// <summary>Completes the task of <see cref="Seal"/>, unless it is complete. A hold without a turn ends.</summary>
+    /// <summary>Completes the task of <see cref="TrySeal"/>, unless it is complete. A hold without a turn ends.</summary>
     public void CompleteSeal(CommitReply reply)
     {
         if (_sealing is null || Interlocked.Exchange(ref _hasSealReply, true)) return;

@@ -137,7 +137,7 @@ sealed class NodeTransactions
         if (step.Abort) Attempts.Abort(step.Attempt);
         if (step.End is { } end) Attempts.Find(step.Attempt, end.Hold)?.End(HoldPhase.Sealed, end.HasVersion ? end.Version : null);
         if (step.Seal is not { } seal) return new(new CommitReply());
-        return Attempts.Find(step.Attempt, seal.Participant.Hold)?.Seal(seal) is { } turn
+        return Attempts.Find(step.Attempt, seal.Participant.Hold) is { } hold && hold.TrySeal(seal, out var turn)
             ? new(turn)
             : new(new CommitReply { Rejection = TransactionFailures.Conflict($"it no longer holds {seal.Participant.Key()}") });
     }
