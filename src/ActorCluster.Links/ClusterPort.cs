@@ -1,3 +1,4 @@
+using ActorCluster.Links.Direct;
 using ActorCluster.Links.Http;
 using Grpc.AspNetCore.Server;
 using Grpc.AspNetCore.Server.Model;
@@ -74,7 +75,7 @@ public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvid
         services.AddSingleton<IConnectionListenerFactory>(connections);
         services.AddSingleton<ILoggerFactory>(new ServerLoggers(loggers));
         services.AddRoutingCore();
-        services.AddSingleton(links).AddSingleton(options).AddSingleton(time).AddSingleton<NodeService>();
+        services.AddSingleton(links).AddSingleton(options).AddSingleton(time).AddSingleton<NodeService>().AddSingleton<DirectListener>();
         services.AddSingleton<IServiceMethodProvider<NodeService>, ClientStream>();
         // Proto.Remote's service, and the dependency of its interceptors.
         services.AddSingleton(_ => listen.ApplicationServices.GetRequiredService<Remoting.RemotingBase>());
@@ -119,7 +120,12 @@ public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvid
         limits.Http2.InitialConnectionWindowSize = Math.Max(2 * options.WindowBytes, 128 * 1024);
         limits.Http2.KeepAlivePingDelay = options.PingDelay;
         limits.Http2.KeepAlivePingTimeout = options.PingTimeout;
-        kestrel.Listen(new HandedOverEndPoint(), listen => listen.Protocols = HttpProtocols.Http2);
+        kestrel.Listen(new HandedOverEndPoint(), listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            var direct = listen.ApplicationServices.GetRequiredService<DirectListener>();
+            if (options.IsDirect) listen.Use(http => connection => direct.AcceptAsync(connection, http));
+        });
     }
 }
 

@@ -7,6 +7,9 @@ namespace ActorCluster.Links;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Dialer
 {
+    /// <summary>The clock of connections. Like those of Kestrel and the HTTP client, their timeouts ignore a node's own clock.</summary>
+    internal static TimeProvider NetworkTime => TimeProvider.System;
+
     /// <summary>
     /// Returns the request URI for an address. Its host is the name that the certificate must have; the connection still goes to the address.
     /// </summary>
@@ -34,10 +37,17 @@ public static class Dialer
             KeepAlivePingTimeout = options.PingTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             InitialHttp2StreamWindowSize = options.WindowBytes,
-            ConnectCallback = (_, ct) => HostConnector.ConnectAsync(host, port, options.Resolve, Retransmission.LimitPause, TimeProvider.System, ct),
+            ConnectCallback = (_, ct) => HostConnector.ConnectAsync(host, port, options.Resolve, Retransmission.LimitPause, NetworkTime, ct),
         };
         if (options.Tls is { } tls) handler.SslOptions = tls();
         return handler;
+    }
+
+    /// <summary>Opens a TCP connection to an address. The caller owns it.</summary>
+    internal static ValueTask<Stream> ConnectAsync(string address, LinkOptions options, CancellationToken ct)
+    {
+        var (host, port) = Split(options.Via?.Invoke(address) ?? address);
+        return HostConnector.ConnectAsync(host, port, options.Resolve, Retransmission.LimitPause, NetworkTime, ct);
     }
 
     static (string Host, ushort Port) Split(string address) =>

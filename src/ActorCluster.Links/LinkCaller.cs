@@ -1,3 +1,4 @@
+using ActorCluster.Links.Direct;
 using ActorCluster.Protocol.Links;
 using Grpc.Net.Client;
 
@@ -20,7 +21,9 @@ sealed class LinkCaller(LinkOptions options, Func<LinkGreeting> greeting, TimePr
         try
         {
             var own = greeting();
-            connection = new LinkConnection(Channel(address), ofClient: own.Address.Length == 0);
+            if (options.IsDirect && await DirectDialer.TryConnectAsync(address, own, options, either.Token).ConfigureAwait(false) is { } direct)
+                return direct;
+            connection = LinkConnection.OverGrpc(Channel(address), ofClient: own.Address.Length == 0);
             await connection.Requests.WriteAsync(new LinkFrame { Greeting = own }, either.Token).ConfigureAwait(false);
             if (!await connection.Answers.MoveNext(either.Token).ConfigureAwait(false))
                 throw new IOException("the peer closed the connection during the handshake");

@@ -5,27 +5,29 @@ using Grpc.Net.Client;
 namespace ActorCluster.Links;
 
 /// <summary>One connection with its one stream.</summary>
-sealed class LinkConnection : IAsyncDisposable
+/// <param name="requests">The frames to the peer.</param>
+/// <param name="answers">The frames from the peer.</param>
+/// <param name="stream">Ends the stream.</param>
+/// <param name="transport">Closes the connection.</param>
+sealed class LinkConnection(IAsyncStreamWriter<LinkFrame> requests, IAsyncStreamReader<LinkFrame> answers, IDisposable stream, IDisposable transport)
+    : IAsyncDisposable
 {
-    readonly GrpcChannel _channel;
-    readonly AsyncDuplexStreamingCall<LinkFrame, LinkFrame> _call;
+    public IAsyncStreamWriter<LinkFrame> Requests => requests;
 
-    public LinkConnection(GrpcChannel channel, bool ofClient)
+    public IAsyncStreamReader<LinkFrame> Answers => answers;
+
+    public static LinkConnection OverGrpc(GrpcChannel channel, bool ofClient)
     {
-        _channel = channel;
-        _call = ofClient
+        var call = ofClient
             ? channel.CreateCallInvoker().AsyncDuplexStreamingCall(ClientStream.Open, host: null, default)
             : new Nodes.NodesClient(channel).Open();
+        return new LinkConnection(call.RequestStream, call.ResponseStream, call, channel);
     }
-
-    public IAsyncStreamWriter<LinkFrame> Requests => _call.RequestStream;
-
-    public IAsyncStreamReader<LinkFrame> Answers => _call.ResponseStream;
 
     public ValueTask DisposeAsync()
     {
-        _call.Dispose();
-        _channel.Dispose();
+        stream.Dispose();
+        transport.Dispose();
         return ValueTask.CompletedTask;
     }
 }

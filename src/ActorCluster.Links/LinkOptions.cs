@@ -40,7 +40,7 @@ public sealed record LinkOptions
     /// <summary>How long a link may be unused before it is closed. It is reopened on demand.</summary>
     public TimeSpan Idle { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The idle time after which HTTP/2 sends a keep-alive ping. It waits <see cref="PingTimeout"/> for the response.</summary>
+    /// <summary>The idle time after which a connection sends a keep-alive ping. It waits <see cref="PingTimeout"/> for the response.</summary>
     public TimeSpan PingDelay { get; init; } = TimeSpan.FromSeconds(3);
 
     public TimeSpan PingTimeout { get; init; } = TimeSpan.FromSeconds(10);
@@ -59,6 +59,9 @@ public sealed record LinkOptions
 
     /// <summary>Maps a node's advertised address to the address to connect to. Null uses the advertised address.</summary>
     public Func<string, string>? Via { get; init; }
+
+    /// <summary>Whether this process opens and accepts links without HTTP/2. Otherwise it behaves like an earlier release.</summary>
+    internal bool IsDirect { get; init; } = true;
 
     /// <summary>Gets the function that returns all addresses of a host name.</summary>
     internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;

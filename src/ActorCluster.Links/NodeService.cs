@@ -22,7 +22,15 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
         if (await GreetAsync(requestStream, context, onlyClients).ConfigureAwait(false) is not { } peer) return;
         // A stopping server waits for its streams, and this one would otherwise last as long as the peer.
         var stopping = context.GetHttpContext().Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, links.Closing, stopping);
+        await ServeAsync(peer, reviews, requestStream, responseStream, context.CancellationToken, stopping).ConfigureAwait(false);
+    }
+
+    /// <summary>Serves a peer that was accepted when <see cref="NodeLinks.Reviews"/> had the given value.</summary>
+    public async Task ServeAsync(
+        LinkPeer peer, int reviews, IAsyncStreamReader<LinkFrame> requestStream, IAsyncStreamWriter<LinkFrame> responseStream,
+        CancellationToken aborted, CancellationToken stopping)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(aborted, links.Closing, stopping);
         await responseStream.WriteAsync(new LinkFrame { Greeting = links.Answer }, over.Token).ConfigureAwait(false);
         links.WasCalledBy(peer);
         var answers = new SendQueue(options, peer.IsNode ? null : options.Responses);

@@ -19,11 +19,19 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
     /// <summary>This many bytes are not counted, so a client that keeps reading is served while others fill the shared memory.</summary>
     const int AllowanceBytes = 128 * 1024;
 
+    /// <summary>How often a frame waits for other queued work, which is likely to add messages to it.</summary>
+    const int MaxYields = 2;
+
+    /// <summary>A frame does not wait for this many work items, which are likely the writers of other links.</summary>
+    const int FewWorkItems = 2;
+
     /// <summary>A queued message, with its size and the request that waits for its response.</summary>
     internal readonly record struct Waiting(LinkMessage Message, int Bytes, PendingRequest? Question, long Counted);
 
     // Bounded by count and bytes below.
-    readonly Channel<Waiting> _waiting = Channel.CreateUnbounded<Waiting>(new UnboundedChannelOptions { SingleReader = true });
+    readonly Channel<Waiting> _waiting =
+        Channel.CreateUnbounded<Waiting>(new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
+
     readonly MemoryReservation? _memory = shared is null ? null : new(shared, AllowanceBytes);
     long _bytes;
     int _count;
@@ -60,6 +68,8 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
         var frame = new LinkFrame();
         while (await _waiting.Reader.WaitToReadAsync(ct).ConfigureAwait(false))
         {
+            await default(BehindOthers); // Until here, this may be a sender's thread.
+            for (var turns = 0; turns < MaxYields && ThreadPool.PendingWorkItemCount > FewWorkItems; turns++) await default(BehindOthers);
             var (bytes, counted) = (0, 0L);
             while (bytes < options.FrameBytes && _waiting.Reader.TryRead(out var next))
             {
