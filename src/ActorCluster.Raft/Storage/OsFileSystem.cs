@@ -102,6 +102,7 @@ public sealed class OsFileSystem : IFileSystem
     sealed class OsFile(string path, FileOpening mode) : IStorageFile
     {
         readonly SafeFileHandle _handle = Open(path, mode);
+        readonly UnwrittenRange _unwritten = new();
 
         public long Length => RandomAccess.GetLength(_handle);
 
@@ -112,6 +113,7 @@ public sealed class OsFileSystem : IFileSystem
             try
             {
                 RandomAccess.Write(_handle, bytes, offset);
+                _unwritten.WriteAhead(_handle, offset + bytes.Length, bytes.Length);
             }
             catch (IOException e) when (IsDiskFull(e))
             {
@@ -119,14 +121,26 @@ public sealed class OsFileSystem : IFileSystem
             }
         }
 
-        public void SetLength(long length) => RandomAccess.SetLength(_handle, length);
+        public void SetLength(long length)
+        {
+            _unwritten.Clear();
+            RandomAccess.SetLength(_handle, length);
+        }
 
         public void Preallocate(long length)
         {
             try
             {
-                if (OperatingSystem.IsLinux()) UnixFile.Preallocate(_handle, length, path);
-                else if (Length < length) RandomAccess.SetLength(_handle, length);
+                var before = Length;
+                if (OperatingSystem.IsLinux())
+                {
+                    UnixFile.Preallocate(_handle, length, path);
+                    _unwritten.Add(before, length);
+                }
+                else if (before < length)
+                {
+                    RandomAccess.SetLength(_handle, length);
+                }
             }
             catch (IOException e) when (IsDiskFull(e))
             {

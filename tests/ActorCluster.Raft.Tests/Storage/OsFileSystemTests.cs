@@ -24,6 +24,41 @@ public sealed class OsFileSystemTests : FileSystemContractTests, IDisposable
     }
 
     [Fact]
+    public void Zeros_that_are_written_ahead_change_neither_content_nor_length()
+    {
+        var random = new Random(1);
+        for (var round = 0; round < 40; round++)
+        {
+            using var file = _files.Open(Path.Combine(_root, "segment"), FileOpening.Create);
+            using var model = new MemoryStream();
+            for (var step = 0; step < 12; step++)
+            {
+                var (operation, offset) = (random.Next(6), random.Next(1024 * 1024));
+                if (operation == 0)
+                {
+                    file.SetLength(offset);
+                    model.SetLength(offset);
+                }
+                else if (operation <= 2)
+                {
+                    file.Preallocate(offset + 1);
+                    model.SetLength(Math.Max(model.Length, offset + 1));
+                }
+                else
+                {
+                    var bytes = random.GetItems<byte>([1, 2, 3], random.Next(1, 40_000));
+                    file.Write(model.Position = offset, bytes);
+                    model.Write(bytes);
+                }
+            }
+
+            var content = new byte[file.Length];
+            Assert.Equal(model.Length, file.Read(0, content));
+            Assert.True(content.AsSpan().SequenceEqual(model.ToArray()), $"The content differs in round {round}.");
+        }
+    }
+
+    [Fact]
     public void Appending_allocates_nothing_per_record()
     {
         using var storage = NodeStorage.Open(_files, _root);
