@@ -33,7 +33,7 @@ sealed class RecentReplies
     {
         if (IndexOf(session) is not (>= 0 and var index)) return isRepeated && session.SessionId <= _droppedSession ? Lost() : null;
         var caller = _callers[index];
-        if (session.Sequence > caller.Highest) return null;
+        if (session.Sequence > caller.Highest && !isRepeated) return null;
         foreach (var entry in caller.Replies)
             if (entry.Sequence == session.Sequence) return entry.Hash == hash ? entry.Reply : Reused();
         return session.Sequence < caller.LowestPending || (isRepeated && session.Sequence <= caller.Dropped) ? Lost() : null;
@@ -65,7 +65,8 @@ sealed class RecentReplies
         var index = IndexOf(session);
         var caller = index >= 0 ? _callers[index] : new Caller((session.SessionId, session.Principal))
         {
-            Dropped = session.SessionId <= _droppedSession ? session.Sequence : 0,
+            // Any call within the window of this one may have run before the session was dropped.
+            Dropped = session.SessionId <= _droppedSession ? session.Sequence + Calls.SessionWindow.Largest : 0,
         };
         if (index >= 0) _callers.RemoveAt(index);
         _callers.Add(caller);
