@@ -3,7 +3,6 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using ActorCluster.Client;
 using ActorCluster.Protocol.Access;
-using ActorCluster.Testing;
 using ActorCluster.Testing.Observers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

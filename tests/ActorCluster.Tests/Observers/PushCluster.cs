@@ -1,5 +1,4 @@
 using ActorCluster.Client;
-using ActorCluster.Testing;
 using ActorCluster.Testing.Observers;
 using ActorCluster.Tests.Topics;
 

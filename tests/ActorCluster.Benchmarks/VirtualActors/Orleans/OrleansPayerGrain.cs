@@ -1,5 +1,4 @@
 using Orleans;
-using Orleans.Concurrency;
 using Orleans.Transactions.Abstractions;
 
 namespace ActorCluster.Benchmarks.VirtualActors.Orleans;
