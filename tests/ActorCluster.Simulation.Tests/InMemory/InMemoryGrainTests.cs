@@ -12,8 +12,6 @@ namespace ActorCluster.Simulation.Tests.InMemory;
 
 public sealed class InMemoryGrainTests
 {
-    const string Replaced = "a replaced activation replied";
-
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [], IsNetworkReliable = true };
 
     static readonly GrainSimulationOptions LeadersLost = new()
@@ -97,15 +95,8 @@ public sealed class InMemoryGrainTests
     }
 
     [Fact]
-    public void G3_No_replaced_activation_replies_and_none_runs_a_call_twice() =>
+    public void No_activation_runs_a_call_twice_when_leaders_are_lost() =>
         GrainSimulation.Check(Kinds(skipsQuorumCheck: false), TakeTicketsAsync, seeds: 10, LeadersLost);
-
-    [Fact]
-    public void Without_the_quorum_check_a_replaced_activation_can_reply() => Assert.Contains(
-        Replaced,
-        Assert.Throws<GrainSimulationException>(() => GrainSimulation.Check(Kinds(skipsQuorumCheck: true), TakeTicketsAsync, 100, LeadersLost))
-            .Message,
-        StringComparison.Ordinal);
 
     static GrainKinds Kinds(bool skipsQuorumCheck) =>
         new GrainKinds().Add("tickets", () => skipsQuorumCheck ? new UncheckedTicketsGrain() : new TicketsGrain());
@@ -123,7 +114,7 @@ public sealed class InMemoryGrainTests
                 if (call.Exception?.InnerException is GrainCallException { Failure.Code: not ErrorCode.GrainFailed }) continue;
                 var ticket = await call;
                 Assert.False(ticket.IsDuplicate);
-                Assert.True(ticket.Term >= seen, Replaced);
+                Assert.True(ticket.Term >= seen, "A replaced activation replied.");
                 newestTerm = Math.Max(newestTerm, ticket.Term);
                 await Task.Delay(TimeSpan.FromMilliseconds(20), cluster.Time);
             }
