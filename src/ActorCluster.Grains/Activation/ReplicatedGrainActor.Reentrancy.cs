@@ -105,7 +105,8 @@ sealed partial class ReplicatedGrainActor
         }
 
         if (!Deadlocks.Blocked().Any()) _watchesForDeadlock = false;
-        else if (writer is null) ScheduleCheck(context.System.Root, context.Self, new DeadlockCheck(_order.Writer?.Turn?.Number));
+        else if (writer is null || !Deadlocks.IsSearchDue)
+            ScheduleCheck(context.System.Root, context.Self, new DeadlockCheck(_order.Writer?.Turn?.Number));
         else _ = SearchAsync(context.System.Root, context.Self, writer);
     }
 

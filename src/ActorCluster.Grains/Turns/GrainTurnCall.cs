@@ -54,6 +54,9 @@ sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarg
     /// <summary>The log that keeps the reply, if the call may change the fields of an in-memory grain.</summary>
     public InMemoryLog? Memory { get; set; }
 
+    /// <summary>The deadline that its first attempt implies. Retries can extend the real one.</summary>
+    public long FirstDeadlineMs { get; } = nowMs + (long)patience.TotalMilliseconds;
+
     /// <summary>Called after the reply.</summary>
     public Action? Answered { get; init; }
 

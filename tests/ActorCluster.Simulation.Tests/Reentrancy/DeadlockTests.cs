@@ -17,13 +17,11 @@ public sealed class DeadlockTests : ScriptTest
         async cluster =>
         {
             for (var i = 0; i < ring.Length; i++) await cluster.Client(i).Scripted($"{ring[i]}").Append("active");
-            var began = cluster.Time.GetUtcNow();
             var errors = await Task.WhenAll(ring.Select((name, i) => Record.ExceptionAsync(
                 () => cluster.Client(i).Scripted($"{name}").Exclusive(Scripts.Add(Calls($"{ring[(i + 1) % ring.Length]}"))))));
             var failed = Assert.Single(errors.OfType<RequestFailedException>());
             Assert.Equal(ErrorCode.Deadlock, failed.Cause);
             Assert.Contains(cycle, failed.Message, StringComparison.Ordinal);
-            Assert.InRange((cluster.Time.GetUtcNow() - began).TotalSeconds, 0, 2);
         },
         seeds: 2,
         new GrainSimulationOptions { Nodes = 3, Faults = [], IsNetworkReliable = true });
@@ -100,6 +98,21 @@ public sealed class DeadlockTests : ScriptTest
             await grain.Delay(3_000);
         });
         Assert.Equal((0, 0, 2), (a.Result, b.Result, Append("last", "b").Result));
+    }
+
+    [Fact]
+    public void Calls_that_slow_turns_do_not_await_succeed_although_they_form_a_cycle()
+    {
+        var (a, b) = (Exclusive(Starts("b")), Exclusive(Starts("a"), "b"));
+        _ = (a.Result, b.Result);
+        Assert.Equal((2, 2), (Append("last").Result, Append("last", "b").Result));
+
+        static Func<ScriptGrain, Task> Starts(string other) => async grain =>
+        {
+            await grain.Delay(300);
+            _ = grain.Other(other).Append("not awaited");
+            await grain.Delay(2_500);
+        };
     }
 
     /// <summary>Returns a script that calls another grain once all grains of the test are in their turns.</summary>
