@@ -10,13 +10,15 @@ public sealed class FailedSyncTests(ITestOutputHelper output)
     /// <summary>A value larger than the free space in the log's last page.</summary>
     static readonly string Value = new('v', 20_000);
 
+    /// <summary>The disk still stores the writes that fit into the 512 KiB that the log has zeroed in advance.</summary>
     [ThinDiskFact]
-    public Task A_node_on_a_thin_disk_that_is_full_acknowledges_nothing_and_stops() => AcknowledgesNothingAsync(new FullThinDisk());
+    public Task A_node_on_a_thin_disk_that_is_full_acknowledges_nothing_and_stops() =>
+        AcknowledgesNothingAsync(new FullThinDisk(), storableWrites: 512 * 1024 / Value.Length);
 
     [PreloadedFsyncFact]
-    public Task A_node_whose_fsync_fails_acknowledges_nothing_and_stops() => AcknowledgesNothingAsync(new PreloadedFsync());
+    public Task A_node_whose_fsync_fails_acknowledges_nothing_and_stops() => AcknowledgesNothingAsync(new PreloadedFsync(), storableWrites: 0);
 
-    async Task AcknowledgesNothingAsync(FailingDisk disk)
+    async Task AcknowledgesNothingAsync(FailingDisk disk, int storableWrites)
     {
         output.WriteLine($"syncs fail by {disk.GetType().Name}");
         using (disk)
@@ -26,8 +28,9 @@ public sealed class FailedSyncTests(ITestOutputHelper output)
             await cluster.WriteAsync(node, "before", Value);
             cluster.MayEnd(node);
             disk.Break();
-            var response = await node.Http.PutAsync("after", Value, deadlineMs: 1000);
-            Assert.False(response.IsOk, "a write was acknowledged that no disk holds");
+            var acknowledged = 0;
+            while ((await node.Http.PutAsync($"after-{acknowledged}", Value, deadlineMs: 10_000)).IsOk)
+                Assert.True(++acknowledged <= storableWrites, "a write was acknowledged that no disk holds");
 
             Assert.Equal(3, await node.EndAsync());
             Assert.Contains("storage failed", node.Log(), StringComparison.Ordinal);
@@ -35,6 +38,7 @@ public sealed class FailedSyncTests(ITestOutputHelper output)
             disk.LosePower();
             await cluster.RestartAsync(node);
             await cluster.ReadsAsync("before", Value);
+            for (var i = 0; i < acknowledged; i++) await cluster.ReadsAsync($"after-{i}", Value);
         }
     }
 }
