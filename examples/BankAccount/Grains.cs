@@ -1,5 +1,4 @@
 using ActorCluster.Grains;
-using Google.Protobuf.WellKnownTypes;
 
 namespace BankAccount;
 
@@ -24,7 +23,7 @@ public sealed class AccountGrain : Grain<Account>, IAccountGrain
     }
 }
 
-public sealed class AtmGrain : ReplicatedGrain<Empty>, IAtmGrain
+public sealed class AtmGrain : InMemoryGrain, IAtmGrain
 {
     public async Task Transfer(IAccountGrain fromAccount, IAccountGrain toAccount, int amountToTransfer)
     {
