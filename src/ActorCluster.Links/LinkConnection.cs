@@ -6,15 +6,15 @@ namespace ActorCluster.Links;
 
 /// <summary>One connection with its one stream.</summary>
 /// <param name="requests">The frames to the peer.</param>
-/// <param name="answers">The frames from the peer.</param>
+/// <param name="responses">The frames from the peer.</param>
 /// <param name="stream">Ends the stream.</param>
 /// <param name="transport">Closes the connection.</param>
-sealed class LinkConnection(IAsyncStreamWriter<LinkFrame> requests, IAsyncStreamReader<LinkFrame> answers, IDisposable stream, IDisposable transport)
-    : IAsyncDisposable
+sealed class LinkConnection(
+    IAsyncStreamWriter<LinkFrame> requests, IAsyncStreamReader<LinkFrame> responses, IDisposable stream, IDisposable transport) : IAsyncDisposable
 {
     public IAsyncStreamWriter<LinkFrame> Requests => requests;
 
-    public IAsyncStreamReader<LinkFrame> Answers => answers;
+    public IAsyncStreamReader<LinkFrame> Answers => responses;
 
     public static LinkConnection OverGrpc(GrpcChannel channel, bool ofClient)
     {

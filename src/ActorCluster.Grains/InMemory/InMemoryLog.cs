@@ -11,7 +11,7 @@ namespace ActorCluster.Grains.InMemory;
 /// The log of an <see cref="InMemoryGrain"/>. It keeps replies in memory, and uses the partition's log for sends, reminders and collections.
 /// </summary>
 /// <remarks>
-/// Calls without a log entry do not keep their session alive. A caller would repeat a call whose session has expired in a new one, although the
+/// Calls without a log entry do not keep their session alive. A caller would retry a call whose session has expired in a new one, although the
 /// handler has changed the grain's fields, so such a call proceeds without its session.
 /// </remarks>
 sealed class InMemoryLog(IGrainLog partition, bool skipsQuorumCheck) : IGrainLog

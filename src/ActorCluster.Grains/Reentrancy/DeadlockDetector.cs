@@ -21,7 +21,7 @@ readonly struct DeadlockDetector(TurnOrder order, ReentrantCalls? reentrant, Gra
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(GrainLimits.DeadlockCheckMs);
 
     /// <summary>
-    /// Whether the writing turn is about to time out. The runtime cannot tell whether a turn awaits a call that it has started, so an earlier
+    /// Whether the writing turn is about to time out. The runtime cannot see whether a turn awaits a call that it has started, so an earlier
     /// search could fail a call that would have succeeded.
     /// </summary>
     public bool IsSearchDue => order.Writer is GrainTurnCall writer && shared.NowMs >= writer.FirstDeadlineMs - (3 * GrainLimits.DeadlockCheckMs);

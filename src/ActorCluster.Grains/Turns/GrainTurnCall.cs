@@ -48,7 +48,7 @@ sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarg
     /// <summary>Whether a sender waits for the reply.</summary>
     public bool IsAwaited { get; } = asker is { IsAwaited: true };
 
-    /// <summary>Whether a majority must confirm the activation before a turn without changes is answered.</summary>
+    /// <summary>Whether a majority must confirm the activation before a turn without changes replies.</summary>
     public bool NeedsConfirmation { get; set; } = true;
 
     /// <summary>The log that keeps the reply, if the call may change the fields of an in-memory grain.</summary>
