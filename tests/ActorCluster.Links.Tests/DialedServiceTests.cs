@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Builder;
 
 namespace ActorCluster.Links.Tests;
 
-/// <summary>Tests which gRPC service clients and nodes connect to.</summary>
+/// <summary>Tests which gRPC service clients and nodes connect to when the peer has no direct links.</summary>
 public sealed class DialedServiceTests
 {
     [Fact]
@@ -12,6 +12,7 @@ public sealed class DialedServiceTests
     {
         var paths = new ConcurrentQueue<string>();
         await using var called = await LinkedSystem.StartAsync(
+            new LinkOptions { IsDirect = false, ConnectTimeout = WaitTimeout },
             prepare: (_, port) => port.Map(server => ((IApplicationBuilder)server).Use(next => http =>
         {
             paths.Enqueue(http.Request.Path);

@@ -21,6 +21,11 @@ sealed partial class OneWayCalls(TimeProvider time)
     int _calls;
     long _bytes;
 
+    /// <summary>Makes the first instance create the counters, so that they exist before the first event.</summary>
+    static OneWayCalls()
+    {
+    }
+
     public ILogger Logger { get => field ??= Proto.Log.CreateLogger("ActorCluster.Grains"); set; }
 
     /// <summary>Starts a call, and returns a task that never fails. The task is complete unless the limits are reached.</summary>

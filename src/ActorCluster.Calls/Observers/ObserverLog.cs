@@ -34,6 +34,11 @@ sealed partial class ObserverLog(ILogger logger, TimeProvider time)
 
     readonly Dictionary<DropReason, (long Total, long? LoggedAt)> _reasons = [];
 
+    /// <summary>Makes the first instance create the counters, so that they exist before the first event.</summary>
+    static ObserverLog()
+    {
+    }
+
     public static void CountSent(string kind) => Sent.Add(1, new KeyValuePair<string, object?>("kind", kind));
 
     /// <summary>Counts dropped notifications, and logs each reason at most once per <see cref="Interval"/>.</summary>
