@@ -23,7 +23,7 @@ sealed partial class NodeDeparture(
     readonly ILogger _logger = logger;
     int _preparing;
     long _beganAt;
-    bool _leaves;
+    volatile bool _leaves;
 
     /// <summary>Gets a value that indicates whether the node is preparing to stop. It serves requests until it stops.</summary>
     public bool IsPreparing => Volatile.Read(ref _preparing) != 0;
@@ -64,7 +64,7 @@ sealed partial class NodeDeparture(
         var leaves = members.Find(members.Self) is { CommittedState: MemberState.Leaving or MemberState.Removed };
         if (leaves == _leaves) return;
         _leaves = leaves;
-        if (leaves) _ = member.Raft!.ResignAsync();
+        if (leaves) _ = ResignAsync();
         else if (!IsPreparing) member.Raft!.Return();
     }
 
@@ -77,7 +77,13 @@ sealed partial class NodeDeparture(
 
     /// <summary>Transfers leaderships within a quarter of the shutdown timeout, which leaves time for the later steps.</summary>
     async Task HandOverAsync() =>
-        await member.Raft!.ResignAsync().WaitAsync(options.ShutdownTimeout / 4, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ResignAsync().WaitAsync(options.ShutdownTimeout / 4, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    async Task ResignAsync()
+    {
+        await state.Handovers.DrainAsync(HandoverGate.AllPartitions, time).ConfigureAwait(false);
+        if (_leaves || IsPreparing) await member.Raft!.ResignAsync().ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Waits while other nodes copy this node's replicas. During a rolling replacement, the cluster may have no other complete copy.

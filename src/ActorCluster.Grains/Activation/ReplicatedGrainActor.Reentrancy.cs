@@ -29,6 +29,7 @@ sealed partial class ReplicatedGrainActor
 
         var (root, self) = (context.System.Root, context.Self);
         _reentrant ??= new(_order, turns, Commits, _context, shared, () => root.Send(self, ReentrantCalls.Ready.Instance), Reply);
+        shared.State.Handovers.Enter(call, activation.Partition);
         _reentrant.Add(call, NewTurn(context, call, null), subject => NewExecution(context, subject));
     }
 
@@ -44,6 +45,9 @@ sealed partial class ReplicatedGrainActor
                 ErrorCode.Overloaded,
                 $"{activation.Address} has reached its limit of {_order.Capacity} reentrant calls or {GrainLimits.ReentrantBytes} bytes of their "
                     + "arguments; retry later or raise MaxWaiting");
+        // A call from another turn is not deferred, because the transfer may be waiting for that turn.
+        if (call.Request.Call is { Session: not null, Chain.Count: 0 } && shared.State.Handovers.IsClosed(activation.Partition, shared.Time))
+            return TurnRunner.NotStarted(turns, "its partition is getting another leader");
         // A grain that moves lets its calls finish, and one of them may be waiting for this one.
         return _isMoving && !_order.IsInChainOf(call) ? TurnRunner.NotStarted(turns, "it is moving to another node") : null;
     }

@@ -156,6 +156,7 @@ sealed class ReentrantCalls(
         foreach (var call in _calls.Values) call.Interrupt();
         foreach (var call in _calls.Keys)
         {
+            shared.State.Handovers.Leave(call);
             if (!call.TryDrop(failure)) running.Add(call.WaitForResultAsync());
             if (!call.IsAwaited && !call.IsOwn)
                 shared.FaultLog.FailedUnobserved(turns.Grain.Kind, turns.Grain.Identity, call.Request.MessageType, failure);
@@ -178,6 +179,7 @@ sealed class ReentrantCalls(
     void Finish(ReentrantCall call, CallResponse response)
     {
         _calls.Remove(call.Call);
+        shared.State.Handovers.Leave(call.Call);
         _bytes -= BytesOf(call.Call);
         order.Forget(call.Call);
         if (!call.HasReturned)

@@ -46,6 +46,9 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <summary>Occurs when this node learns a new capability level of the cluster. Its handlers must not block.</summary>
     internal event Action? CapabilityChanged;
 
+    /// <summary>The calls that a planned transfer of leadership waits for.</summary>
+    internal HandoverGate Handovers { get; } = new();
+
     public NodeUid Self => self;
 
     public MembershipSnapshot Members => _members;

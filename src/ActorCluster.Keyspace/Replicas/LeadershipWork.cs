@@ -73,7 +73,13 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         var led = _led.Keys.Select(map.ByGroup).OfType<PartitionView>();
         foreach (var (partition, to) in _balance.Decide(
             now, services.State.Self, led, uid => services.State.Members.Find(uid) is { State: MemberState.Up }))
+            _ = TransferAsync(partition, to);
+
+        async Task TransferAsync(PartitionView partition, NodeUid to)
+        {
+            await services.State.Handovers.DrainAsync(partition.Id, services.Time).ConfigureAwait(false);
             services.State.Replica(partition.Group)?.Group.HandLeadershipTo(to);
+        }
     }
 
     /// <summary>

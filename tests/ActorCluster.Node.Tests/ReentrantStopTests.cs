@@ -1,0 +1,47 @@
+using System.Diagnostics;
+using ActorCluster.Grains;
+using ActorCluster.Protocol.Grains;
+using Google.Protobuf.WellKnownTypes;
+
+namespace ActorCluster.Node.Tests;
+
+public sealed class ReentrantStopTests
+{
+    [Fact]
+    public async Task G7_A_node_that_stops_lets_a_short_reentrant_call_finish()
+    {
+        var committed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var cluster = await InProcessCluster.StartAsync(1, kinds => kinds.Add("twice", () => new TwiceGrain(committed, ended)));
+        using var patience = new CancellationTokenSource(WaitTimeout);
+        Task call = cluster.Nodes[0].Grains.CallAsync<Empty>("twice", "x", new Empty(), patience.Token);
+        await committed.Task.WaitAsync(WaitTimeout);
+
+        var waited = Stopwatch.StartNew();
+        var stopping = cluster.Nodes[0].StopAsync();
+        var hasFinished = await ended.Task.WaitAsync(WaitTimeout);
+
+        // On a stalled machine, the call can exceed the second for which the node waits.
+        Assert.True(hasFinished || waited.Elapsed >= TimeSpan.FromSeconds(1), "The node did not wait for the call.");
+        await stopping;
+        await patience.CancelAsync();
+        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    [Reentrant]
+    sealed class TwiceGrain : ReplicatedGrain<CounterState>
+    {
+        public TwiceGrain(TaskCompletionSource committed, TaskCompletionSource<bool> ended) => On<Empty>(async (_, ct) =>
+        {
+            State.Value++;
+            await Task.Delay(1, ct);
+            committed.TrySetResult();
+            var error = await Record.ExceptionAsync(async () =>
+            {
+                await Task.Delay(400, ct);
+                State.Value++;
+            });
+            ended.TrySetResult(error is null);
+        });
+    }
+}
