@@ -5,7 +5,7 @@ using ActorCluster.Raft.Actors;
 namespace ActorCluster.Keyspace.Batching;
 
 /// <summary>Confirms the reads that are ready for a partition together. Each confirmation begins after all of its reads have arrived.</summary>
-sealed class ReadRounds(PartitionReplica replica, PartitionStateMachine machine) : RoundQueue<ReadRounds.IRead>
+sealed class ReadRounds(PartitionReplica replica, PartitionStateMachine machine) : RoundQueue<ReadRounds.IRead>(replica.Starter)
 {
     public interface IRead
     {

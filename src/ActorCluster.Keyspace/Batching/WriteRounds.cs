@@ -7,7 +7,7 @@ using Google.Protobuf;
 namespace ActorCluster.Keyspace.Batching;
 
 /// <summary>Commits the commands that are ready for a partition as one log entry.</summary>
-sealed class WriteRounds(PartitionReplica replica) : RoundQueue<WriteRounds.Write>
+sealed class WriteRounds(PartitionReplica replica) : RoundQueue<WriteRounds.Write>(replica.Starter)
 {
     /// <summary>Each command is appended only in the term that it was queued in, because it may contain that leader's clock.</summary>
     protected override Task Send(List<Write> round)

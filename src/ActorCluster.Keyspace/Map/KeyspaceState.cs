@@ -49,6 +49,8 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <summary>The calls that a planned transfer of leadership waits for.</summary>
     internal HandoverGate Handovers { get; } = new();
 
+    internal Batching.RoundStarter Rounds { get; } = new();
+
     public NodeUid Self => self;
 
     public MembershipSnapshot Members => _members;

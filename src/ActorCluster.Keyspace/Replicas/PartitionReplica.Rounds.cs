@@ -19,6 +19,9 @@ public sealed partial class PartitionReplica
     /// <summary>Whether all callers resume inline, as they must in a simulation, which has one thread.</summary>
     internal bool IsSingleThreaded { get; init; }
 
+    /// <summary>Starts the rounds of all partitions of the node on the thread pool, which a simulation does not use.</summary>
+    internal RoundStarter? Starter => IsSingleThreaded ? null : Cluster?.Rounds;
+
     /// <summary>Proposes a command that may share its entry. It must not split, end, import into or capture the partition.</summary>
     /// <param name="command">The command.</param>
     /// <param name="ct">Ends the wait.</param>
