@@ -69,7 +69,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <param name="request">The request, which has already been validated.</param>
     /// <param name="ct">The deadline. If the token cannot be canceled, <see cref="CallOptions.RequestTimeout"/> applies.</param>
     /// <returns>The response or the failure.</returns>
-    public async ValueTask<(LinkMessage? Answer, Failure? Failure)> CallAsync(PartitionRequest request, CancellationToken ct)
+    public ValueTask<(LinkMessage? Answer, Failure? Failure)> CallAsync(PartitionRequest request, CancellationToken ct)
     {
         if (!ct.CanBeCanceled)
         {
@@ -77,16 +77,18 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             request = WithTimeout(request);
         }
 
+        if (Interlocked.Increment(ref _inFlight) <= options.MaxInFlight)
+            return CallScope.Current is null ? RunAsync(request, ct, endsCall: true) : RunInScopeAsync(request, ct);
+        Interlocked.Decrement(ref _inFlight);
+        return new((null, Failures.NotExecuted(
+            ErrorCode.Overloaded, $"the limit of {options.MaxInFlight} requests in flight was reached in this process; retry later")));
+    }
+
+    /// <summary>Executes a request of a grain's handler, and records whether it may have written.</summary>
+    async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunInScopeAsync(PartitionRequest request, CancellationToken ct)
+    {
         var scope = CallScope.Leave();
         var hold = scope?.Hold;
-        if (Interlocked.Increment(ref _inFlight) > options.MaxInFlight)
-        {
-            Interlocked.Decrement(ref _inFlight);
-            return (null, Failures.NotExecuted(
-                ErrorCode.Overloaded,
-                $"the limit of {options.MaxInFlight} requests in flight was reached in this process; retry later"));
-        }
-
         if (request is not { Effect: not Effect.None, OnlyReads: false }) scope = null;
         scope?.BeginRequest();
         var mayHaveWritten = true;
@@ -119,7 +121,8 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         request with { Ends = time.GetTimestamp() + (long)(options.RequestTimeout.TotalSeconds * time.TimestampFrequency) };
 
     /// <summary>Finds the request's partition, takes a sequence number if the request must take effect once, and sends its attempts.</summary>
-    async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAsync(PartitionRequest request, CancellationToken ct)
+    /// <remarks>With <c>endsCall</c>, it releases the in-flight count itself, which saves the caller an async method.</remarks>
+    async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAsync(PartitionRequest request, CancellationToken ct, bool endsCall = false)
     {
         try
         {
@@ -158,6 +161,10 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             return (null, DeadlineFailure(null, mayHaveHappened: false)); // Nothing was sent, because an attempt never throws.
+        }
+        finally
+        {
+            if (endsCall) Interlocked.Decrement(ref _inFlight);
         }
     }
 

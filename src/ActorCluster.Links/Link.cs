@@ -58,7 +58,7 @@ sealed class Link
         else _missed?.TrySetResult();
     }
 
-    public ValueTask<LinkAnswer> AskAsync(LinkMessage message, CancellationToken attempt, CancellationToken ct)
+    public ValueTask<LinkAnswer> AskAsync(LinkMessage message, bool continuesInline, CancellationToken attempt, CancellationToken ct)
     {
         Volatile.Write(ref _usedAt, _time.GetTimestamp());
         if (_down is { } down)
@@ -67,7 +67,7 @@ sealed class Link
             return new(new LinkAnswer(LinkOutcome.NotSent, null, down));
         }
 
-        var question = new PendingRequest(Interlocked.Increment(ref _lastNumber), _pendingRequests);
+        var question = new PendingRequest(Interlocked.Increment(ref _lastNumber), _pendingRequests, continuesInline);
         message.Question = question.Number;
         question.Begin(attempt, ct);
         if (!_outgoing.TryAdd(message, question)) question.Abandon($"the send queue for {_address} is full");

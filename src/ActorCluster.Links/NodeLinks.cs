@@ -87,12 +87,20 @@ public sealed class NodeLinks : IAsyncDisposable
     /// <param name="ct">Cancels the wait.</param>
     /// <param name="lane">The lane, which determines ordering relative to other messages.</param>
     public ValueTask<LinkAnswer> AskAsync(
-        string address, LinkMessage question, TimeSpan timeout, CancellationToken ct, LinkLane lane = LinkLane.Bulk)
+        string address, LinkMessage question, TimeSpan timeout, CancellationToken ct, LinkLane lane = LinkLane.Bulk) =>
+        RouteAsync(address, question, timeout, lane, continuesInline: false, ct);
+
+    /// <summary>Sends a request whose caller resumes on the thread that reads the link. It must not block or run application code there.</summary>
+    internal ValueTask<LinkAnswer> AskInlineAsync(string address, LinkMessage question, TimeSpan timeout) =>
+        RouteAsync(address, question, timeout, LinkLane.Bulk, continuesInline: true, default);
+
+    ValueTask<LinkAnswer> RouteAsync(
+        string address, LinkMessage question, TimeSpan timeout, LinkLane lane, bool continuesInline, CancellationToken ct)
     {
         question.TimeLeftMs = (uint)Math.Clamp(timeout.TotalMilliseconds, 1, uint.MaxValue);
         if (Carrier is { } carry) return carry(address, question, timeout, ct);
         if (IsSelf(address)) return AskSelfAsync(question, ct);
-        return LinkTo(address, lane)?.AskAsync(question, Deadlines.After(timeout), ct)
+        return LinkTo(address, lane)?.AskAsync(question, continuesInline, Deadlines.After(timeout), ct)
             ?? ValueTask.FromResult(new LinkAnswer(LinkOutcome.NotSent, null, "the links of this process were closed"));
     }
 

@@ -6,8 +6,9 @@ namespace ActorCluster.Links;
 /// <summary>A pending request that is waiting for its response.</summary>
 /// <param name="number">The number that matches the response to the request.</param>
 /// <param name="pending">The link's pending requests. The request is among them from <see cref="Begin"/> until it ends.</param>
-sealed class PendingRequest(uint number, ConcurrentDictionary<uint, PendingRequest> pending)
-    : TaskCompletionSource<LinkAnswer>(TaskCreationOptions.RunContinuationsAsynchronously)
+/// <param name="continuesInline">Whether the caller resumes on the thread that reads the link, which it must then not block.</param>
+sealed class PendingRequest(uint number, ConcurrentDictionary<uint, PendingRequest> pending, bool continuesInline = false)
+    : TaskCompletionSource<LinkAnswer>(continuesInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously)
 {
     RequestState _state;
     CancellationTokenRegistration _timeout;

@@ -22,7 +22,7 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
     /// <summary>How often a frame waits for other queued work, which is likely to add messages to it.</summary>
     const int MaxYields = 2;
 
-    /// <summary>A frame does not wait for this many work items, which are likely the writers of other links.</summary>
+    /// <summary>A single message does not wait for this many work items, which are likely the writers of other links.</summary>
     const int FewWorkItems = 2;
 
     /// <summary>A queued message, with its size and the request that waits for its response.</summary>
@@ -69,7 +69,8 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
         while (await _waiting.Reader.WaitToReadAsync(ct).ConfigureAwait(false))
         {
             await default(BehindOthers); // Until here, this may be a sender's thread.
-            for (var turns = 0; turns < MaxYields && ThreadPool.PendingWorkItemCount > FewWorkItems; turns++) await default(BehindOthers);
+            for (var turns = 0; turns < MaxYields && ThreadPool.PendingWorkItemCount > (_count > 1 ? 0 : FewWorkItems); turns++)
+                await default(BehindOthers);
             var (bytes, counted) = (0, 0L);
             while (bytes < options.FrameBytes && _waiting.Reader.TryRead(out var next))
             {

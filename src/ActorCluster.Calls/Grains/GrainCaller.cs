@@ -1,6 +1,7 @@
 using ActorCluster.Calls.Queries;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Links;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
@@ -125,7 +126,11 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, Action<GrainCall>? add, CancellationToken ct)
     {
         var role = message is TopicWait ? profile.TopicReaderToken : TokenRole.Cancellation;
-        var reply = await SendAsync(target, method.Name, method.Message.Write(message), add, role, ct).ConfigureAwait(false);
+        var bytes = method.Message.Write(message);
+        var reply = IsPlain(target, bytes, ct)
+            ? ReplyOf(await partitions.CallAsync(PartitionRequestOf(target, method.Name, bytes, null, GrainTracing.Inject(add), ct), ct)
+                .ConfigureAwait(false))
+            : await SendAsync(target, method.Name, bytes, add, role, ct).ConfigureAwait(false);
         ThrowIfFailed(reply);
         return method.IsReply(reply.MessageType)
             ? ReferenceCodec.ReadReply(method.Reply, reply.Message, ReferenceCaller)
@@ -166,20 +171,32 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         if (transaction is null
             && reply is null or { Failure: { NeedsTransaction: true } or { AwaitsDeployment: true, Code: ErrorCode.InvalidArgument } })
         {
-            var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, turn?.Grain, turn?.Chain, add);
-            if (ct.CanBeCanceled) request = request with { CanceledBy = ct };
-            // A long poll takes no sequence number, because it would stall its session's window.
-            if (StreamCall.IsWait(bytes)) request = request with { Effect = Effect.Harmless };
-            if (target.IdempotencyKey.Length > 0) request = request.Named(target.IdempotencyKey, target.Kind, target.Identity);
-            var (response, failure) = needsTimeout
+            var request = PartitionRequestOf(target, method, bytes, turn, add, ct);
+            reply = ReplyOf(needsTimeout
                 ? await partitions.CallInTimeAsync(request, ct).ConfigureAwait(false)
-                : await partitions.CallAsync(request, ct).ConfigureAwait(false);
-            reply = response?.GrainReply ?? new GrainReply { Failure = failure };
+                : await partitions.CallAsync(request, ct).ConfigureAwait(false));
         }
 
         activity?.End(reply!.Failure);
         return reply!;
     }
+
+    /// <summary>Returns whether a call is valid and has no turn, transaction, token, span or local worker, so that it only needs sending.</summary>
+    bool IsPlain(GrainTarget target, ByteString bytes, CancellationToken ct) =>
+        !ct.CanBeCanceled && CallScope.Current is null && !GrainTracing.IsEnabled && Workers?.HasKind(target.Kind) != true
+        && Validate(target, bytes, isWorker: false, chainLength: 0) is null;
+
+    static PartitionRequest PartitionRequestOf(
+        GrainTarget target, string method, ByteString bytes, CallingTurn? turn, Action<GrainCall>? add, CancellationToken ct)
+    {
+        var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, turn?.Grain, turn?.Chain, add);
+        if (ct.CanBeCanceled) request = request with { CanceledBy = ct };
+        // A long poll takes no sequence number, because it would stall its session's window.
+        if (StreamCall.IsWait(bytes)) request = request with { Effect = Effect.Harmless };
+        return target.IdempotencyKey.Length > 0 ? request.Named(target.IdempotencyKey, target.Kind, target.Identity) : request;
+    }
+
+    static GrainReply ReplyOf((LinkMessage? Response, Failure? Failure) result) => result.Response?.GrainReply ?? new() { Failure = result.Failure };
 
     static CallGrain RequestOf(GrainTarget target, string method, ByteString bytes, CallingTurn? turn, Action<GrainCall>? add)
     {

@@ -12,6 +12,9 @@ static class GrainTracing
 {
     static readonly ActivitySource Source = new("ActorCluster.Grains");
 
+    /// <summary>Gets whether calls may get spans of their own.</summary>
+    public static bool IsEnabled => Source.HasListeners();
+
     /// <summary>Starts the caller's span of a call.</summary>
     public static Activity? Call(string kind, string identity, string method) =>
         Source.HasListeners() ? Tag(Source.StartActivity($"call {kind}", ActivityKind.Client), kind, identity, method) : null;

@@ -24,6 +24,7 @@ sealed class FrameStream : IAsyncStreamReader<LinkFrame>, IAsyncStreamWriter<Lin
     readonly Stream _output;
     readonly LinkOptions _options;
     readonly SemaphoreSlim _writing = new(1, 1);
+    readonly FrameBuffer _buffer = new();
     readonly ITimer _keepAlive;
     int _silentPeriods;
     int _pendingSignals;
@@ -80,24 +81,25 @@ sealed class FrameStream : IAsyncStreamReader<LinkFrame>, IAsyncStreamWriter<Lin
 
     public Task WriteAsync(LinkFrame message) => WriteAsync(message, CancellationToken.None);
 
-    public Task WriteAsync(LinkFrame message, CancellationToken cancellationToken) => WriteAsync(message.CalculateSize(), message, cancellationToken);
+    public Task WriteAsync(LinkFrame message, CancellationToken cancellationToken) => WriteAsync(signal: 0, message, cancellationToken);
 
     public void Dispose() => _keepAlive.Dispose();
 
-    async Task WriteAsync(int header, LinkFrame? frame, CancellationToken ct)
+    async Task WriteAsync(int signal, LinkFrame? frame, CancellationToken ct)
     {
         await _writing.WaitAsync(ct).ConfigureAwait(false);
-        var length = HeaderBytes + Math.Max(0, header);
-        var bytes = ArrayPool<byte>.Shared.Rent(length);
         try
         {
-            BinaryPrimitives.WriteInt32LittleEndian(bytes, header);
-            frame?.WriteTo(bytes.AsSpan(HeaderBytes, header));
-            await _output.WriteAsync(bytes.AsMemory(0, length), ct).ConfigureAwait(false);
+            _buffer.GetSpan(HeaderBytes);
+            _buffer.Advance(HeaderBytes);
+            frame?.WriteTo(_buffer);
+            var bytes = _buffer.Written;
+            BinaryPrimitives.WriteInt32LittleEndian(bytes.Span, frame is null ? signal : bytes.Length - HeaderBytes);
+            await _output.WriteAsync(bytes, ct).ConfigureAwait(false);
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(bytes);
+            _buffer.Clear();
             _writing.Release();
         }
     }

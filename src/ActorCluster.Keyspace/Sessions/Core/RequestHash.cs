@@ -17,8 +17,9 @@ public struct RequestHash
 
     public void Add(string text)
     {
-        Step((ulong)text.Length);
-        foreach (var c in text) Step(c);
+        var state = Mix(_state, (ulong)text.Length);
+        foreach (var c in text) state = Mix(state, c);
+        _state = state;
     }
 
     public void Add(ReadOnlySpan<byte> bytes)
@@ -52,11 +53,13 @@ public struct RequestHash
         }
     }
 
-    void Step(ulong word)
+    void Step(ulong word) => _state = Mix(_state, word);
+
+    static ulong Mix(ulong state, ulong word)
     {
         word *= 0x87c37b91114253d5;
         word = BitOperations.RotateLeft(word, 31);
         word *= 0x4cf5ad432745937f;
-        _state = (BitOperations.RotateLeft(_state ^ word, 27) * 5) + 0x52dce729;
+        return (BitOperations.RotateLeft(state ^ word, 27) * 5) + 0x52dce729;
     }
 }
