@@ -128,6 +128,20 @@ public class DelayedRemindersTests
         Assert.Equal((1, 0), (_ticked.Count, _clock.TakeDelays().Count));
     }
 
+    [Fact]
+    public void A_skip_that_a_lock_has_prevented_is_retried()
+    {
+        Remind("a", Minute, new ReminderSchedule { PeriodMs = Minute, Missed = MissedTicks.Skip });
+        _nowMs = Minute + 30_000;
+        _part.Locks.Add(new GrainLock { Turn = new() { Kind = "k", Identity = "a" } });
+        Run(2_000);
+        Assert.Equal(Minute, DueOf("a"));
+
+        _part.Locks.Remove("k/a");
+        Run(Minute);
+        Assert.Equal((1, 3 * Minute), (_ticked.Count, DueOf("a")));
+    }
+
     ulong DueOf(string identity) => _part.Find("k", identity).Reminders.Find("r")!.DueMs;
 
     void Lead()
@@ -163,7 +177,7 @@ public class DelayedRemindersTests
             var progress = _clock.TakeProgress();
             var isIdle = orders.Count == 0 && progress.CalculateSize() == 0;
             Apply(new GrainCommand { Progress = new EffectsProgress(progress) { MaxDeadLetterBytes = _limits.MaxDeadLetterBytes } });
-            _clock.Committed(progress);
+            _clock.Committed(progress, _nowMs);
             if (isIdle && _nowMs == endMs) return;
             if (isIdle) _nowMs = Math.Clamp(_clock.WakeAtMs, _nowMs, endMs);
         }

@@ -55,7 +55,7 @@ public class RemindersTests
             ticks += orders.Count;
             var tick = orders.Count > 0 ? orders[0].Tick : Assert.Single(progress.Moved).Tick;
             if (orders.Count > 0) clock.Ended(due.Id, null, now);
-            clock.Committed(progress);
+            clock.Committed(progress, now);
             reminder = new ReminderState(reminder) { DueMs = tick.NextDueMs };
         }
 

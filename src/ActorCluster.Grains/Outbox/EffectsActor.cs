@@ -296,7 +296,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         {
             l.Committing = null;
             l.Outbox.Committed(progress.Channels);
-            l.Reminders.Committed(progress);
+            l.Reminders.Committed(progress, WallMs);
         };
     });
 

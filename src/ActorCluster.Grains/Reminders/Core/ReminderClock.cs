@@ -157,8 +157,10 @@ sealed class ReminderClock(DeliveryLimits limits)
     }
 
     /// <summary>Reports that the result of <see cref="TakeProgress"/> is applied.</summary>
-    public void Committed(EffectsProgress progress)
+    public void Committed(EffectsProgress progress, ulong nowMs)
     {
+        // A skipped tick is still due if a transaction had locked its grain.
+        if (progress.Moved.Count > 0) Set(nowMs + ((ulong)limits.MaxPauseMs / 10));
         foreach (var moved in progress.Moved) Remove(IdOf(moved.Grain, moved.Tick));
         foreach (var dead in progress.DeadTicks)
         {
