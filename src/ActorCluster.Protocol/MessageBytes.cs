@@ -15,6 +15,9 @@ static class MessageBytes
         return UnsafeByteOperations.UnsafeWrap(bytes);
     }
 
+    /// <summary>Returns the items of a field, which must not change meanwhile. The field's own enumerator is allocated on the heap.</summary>
+    public static ReadOnlySpan<T> AsSpan<T>(this Google.Protobuf.Collections.RepeatedField<T> field) => UnsafeCollectionOperations.AsSpan(field);
+
     /// <summary>Parses a message except for one length-delimited field, whose bytes it returns without copying them.</summary>
     /// <returns>Whether the message has that field.</returns>
     public static bool TryParseWithout<T>(

@@ -20,7 +20,7 @@ public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
         TopicReaderToken = TokenRole.Deadline,
         MaxChain = Turn.MaxChain,
         CurrentTurn = () => Turn.Current is { IsRunning: true } turn
-            ? new CallingTurn(turn.Self, [.. turn.Chain], turn.Deadline, turn.Expired)
+            ? new CallingTurn(turn.Self, turn.Chain, turn.Deadline, turn.Expired)
             : null,
     };
 

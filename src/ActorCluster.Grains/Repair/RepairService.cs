@@ -78,8 +78,9 @@ sealed class RepairService
     async ValueTask<RepairReply> ChangeAsync(PartitionReplica replica, RepairRequest request, CancellationToken deadline)
     {
         var (kind, identity, hash) = (request.Kind, request.Identity, HashOf(request));
-        var ((stored, earlier), failure) = await replica.ReadAsync(
-            identity, m => (m.Part<GrainStatePart>().Find(kind, identity), request.Session is { } session ? m.Look(session, hash) : null), deadline);
+        var ((stored, earlier), failure) = await _shared.Transactions!.Keeper.ReadCommittedAsync(
+            replica, kind, identity,
+            m => (m.Part<GrainStatePart>().Find(kind, identity), request.Session is { } session ? m.Look(session, hash) : null), deadline);
         if (failure is not null) return Fail(failure);
         if (request.HasDeactivate) return await DeactivateAsync(request, stored, deadline);
 

@@ -148,12 +148,14 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 if (activation is null) return reply = Fail(failure ?? shared.State.NotLeader(admission.Partition));
             }
 
-            if (shared.Transactions!.Methods.StartsOne(request)) return reply = await shared.Transactions.Methods.RunAsync(request);
+            if (shared.Transactions!.Methods.StartsOne(request)) return reply = await shared.Transactions.Methods.RunAsync(request, isRemote);
             var timeout = default(CancellationTokenRegistration);
             reply = await (isReplicated && (isRemote || request.Call.Transaction is not null)
                 ? AskDirectlyAsync(activation, request.Call, confirmed, deadline, out timeout)
                 : AskAsync(system, activation, isReplicated ? new CheckedCall(request.Call, confirmed) : request.Call, deadline));
             timeout.Unregister();
+            if (reply.Failure is null && request.Call.Transaction is { LastCall: 0, PreparesFor: not null } last)
+                return reply = await shared.Transactions.EarlyPrepares.PrepareAsync(admission.Replica, last, reply);
             if (mayMove && GrainMover.LacksCode(reply.Failure)) return reply = await MoveAsync(question, from, reply, activation, deadline);
             if (reply.Failure?.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping) await ForgetAsync(request, activation);
             if (reply.Failure is { NeedsTransaction: true }) reply = await shared.Transactions!.Methods.RunAsync(request);

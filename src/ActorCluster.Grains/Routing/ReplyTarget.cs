@@ -38,7 +38,7 @@ readonly record struct CallResponse(GrainReply Reply, IMessage? Plain)
     {
         if (stored.Failure is { } failure) return Of(failure);
         // Only a call in an envelope has a session, and therefore a stored reply.
-        var reply = StoredGrainReply.Parser.ParseFrom(stored.PartReply);
+        var reply = StoredGrainReply.Parser.ParseFrom(stored.PartReply.Span);
         if (reply.Failure is { } partial) return Of(partial);
         return new CallResponse(new GrainReply { MessageType = reply.ReplyType, Message = reply.Reply }, null);
     }

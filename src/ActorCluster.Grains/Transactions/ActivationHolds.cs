@@ -28,7 +28,7 @@ sealed class ActivationHolds(
     GrainCommits commits,
     ActivationContext code,
     GrainHost.Shared shared,
-    Action<object> send)
+    Action<object> send) : IHandlerContinuation
 {
     const string Name = "a transaction";
 
@@ -63,14 +63,13 @@ sealed class ActivationHolds(
     /// <summary>Makes the actor call <see cref="Advance"/>. This is safe from any thread.</summary>
     public void Wake() => send(Check);
 
+    void IHandlerContinuation.HandlerEnded(GrainTurnCall call) => send(new Changed(call));
+
     /// <summary>Accepts a call that belongs to a transaction.</summary>
     public void Take(IContext context, GrainTurnCall call, ReplyTarget asker)
     {
         var hold = HoldOf(call.Request.Call!);
-        if (hold.Calls.OriginalOf(call) is { } original) original.Repeat(asker, call);
-        else if (WhyNot(hold, call) is { } failure) Reject(call, failure);
-        else if (hold.TryBeginCall(shared.NowMs)) hold.Calls.Add(call);
-        else Reject(call, Aborted);
+        if (!hold.Calls.TryRepeat(call, asker)) Queue(hold, call);
         if (hold.Turn is null && hold.Calls.Queued.Count == 0) hold.End(HoldPhase.Open, 0);
         Advance(context);
     }
@@ -112,7 +111,6 @@ sealed class ActivationHolds(
     public void Reply(GrainTurnCall call)
     {
         var (calls, result) = (_holder!.Calls, call.Result);
-        var at = calls.Running.FindIndex(running => running.Call == call);
         var participant = new Participant
         {
             Kind = Grain.Kind,
@@ -122,9 +120,8 @@ sealed class ActivationHolds(
             Calls = 1,
             MayWrite = !call.Handler.IsReadOnly,
         };
-        var reply = calls.Running[at].Scope.Reply(result, call.Turn!, participant);
-        calls.Running.RemoveAt(at);
-        calls.Bytes += reply.Message.Length;
+        var reply = calls.Remove(call).Reply(result, call.Turn!, participant);
+        calls.Record(call, reply);
         _holder.EndCall(shared.NowMs);
         if (result.Error is { } error && reply.Transaction.Health != AttemptHealth.Conflict)
             shared.FaultLog.Threw(Grain.Kind, Grain.Identity, call.Request.MessageType, error, call.Trace);
@@ -201,6 +198,13 @@ sealed class ActivationHolds(
         return hold;
     }
 
+    void Queue(Hold hold, GrainTurnCall call)
+    {
+        if (WhyNot(hold, call) is { } failure) Reject(call, failure);
+        else if (hold.TryBeginCall(shared.NowMs)) hold.Calls.Add(call);
+        else Reject(call, Aborted);
+    }
+
     Failure? WhyNot(Hold hold, GrainTurnCall call)
     {
         if (hold != _holder && _waiting.Count > order.Capacity) return Full();
@@ -230,10 +234,8 @@ sealed class ActivationHolds(
             if (calls.Running.Count == 0 && Prepare(work, envelope) is { } failure) call.TryDrop(failure);
             calls.Running.Add((call, scope));
             actor.Join(context, call, Turn, scope);
-            var returned = call.WaitForResultAsync();
-            shared.Awaiting?.Invoke(returned);
-            _ = returned.ContinueWith(
-                _ => send(new Changed(call)), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            shared.Awaiting?.Invoke(call.WaitForResultAsync());
+            call.ContinueAfterHandler(this);
         }
     }
 

@@ -35,6 +35,9 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
     /// <summary>Gets whether the attempt has reserved its table items.</summary>
     public bool HasReservations { get; init; }
 
+    /// <summary>Gets whether only the runtime continues after the attempt, so that it can stay on the thread of a replica or a mailbox.</summary>
+    public bool ContinuesInline { get; init; }
+
     /// <param name="reply">The reply to store, or null if the transaction's code failed.</param>
     public async Task<AttemptEnd> RunAsync(ByteString? reply)
     {
@@ -43,20 +46,29 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         for (var i = 0; HasReservations && i < report.Items.Count; i++) node.Reservations.Release(attempt, report.Items[i]);
         GrainMetrics.CountAttempt(
             end.Retries ? "retried" : end.IsInDoubt ? "unknown" : end.Failure is null && reply is not null ? "committed" : "failed");
-        await node.YieldAsync();
+        if (!ContinuesInline || end.Retries) await node.YieldAsync();
         return end;
     }
 
     ValueTask<AttemptEnd> EndAsync(ByteString? reply)
     {
         if (report.Health != AttemptHealth.Sound) return new(new AttemptEnd(report.FirstFailure, Retries: report.Health == AttemptHealth.Conflict));
+        // A prepared grain cannot be validated together with items that were read after it.
+        if (reply is null && report is { Prepared: not null, Items.Count: > 0 })
+            return new(AttemptEnd.Rejected(TransactionFailures.Conflict("it failed after a grain was prepared")));
         var home = node.Admit(anchor.Key);
         if (home.IsRejected) return new(AttemptEnd.Rejected(home.Failure));
         var shares = Divide(home.Map);
-        var writes = report.Participants.Any(participant => participant.MayWrite) || report.Items.Any(item => item.Changes.Count > 0);
-        if (reply is null || !writes) return ValidateAsync([.. shares.Values]);
+        if (reply is null || !Writes()) return ValidateAsync([.. shares.Values]);
         var own = shares.Remove(home.Partition.Id, out var share) ? share : new TransactionShare();
         return CommitAsync(home.Replica, home.Map.RangeOf(home.Partition), own, [.. shares.Values], reply);
+    }
+
+    bool Writes()
+    {
+        foreach (var participant in report.Participants.AsSpan())
+            if (participant.MayWrite) return true;
+        return report.Prepared is not null || report.Items.Any(item => item.Changes.Count > 0);
     }
 
     /// <summary>
@@ -71,51 +83,75 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
 
     async ValueTask<AttemptEnd> CommitAsync(PartitionReplica home, HashRange range, TransactionShare own, TransactionShare[] others, ByteString reply)
     {
-        (own.Transaction, var unnamed) = others.Length == 0 ? default : await node.Homes.CreateAsync(home, range).ConfigureAwait(false);
+        (own.Transaction, var unnamed) = report.Prepared is not null || others.Length == 0
+            ? (report.Prepared?.Transaction, null)
+            : await node.Homes.CreateAsync(home, range).ConfigureAwait(false);
         if (unnamed is not null) return AttemptEnd.Rejected(unnamed);
         var (command, lost) = await node.Shares.SealAsync(attempt, own, discards: false).ConfigureAwait(false);
         if (lost is not null) return AttemptEnd.Rejected(lost);
-        command.Commit = new CommitPoint { Reply = reply };
-        foreach (var share in others)
+        foreach (var share in others) share.Transaction = command.Transaction;
+        var prepared = others.Length == 0 ? [] : await SendAsync(others, share => new CommitRequest { Prepare = share }).ConfigureAwait(false);
+        // From here on, this method resolves the share. Releasing the report must not abort it, because the commit may be in doubt.
+        if (report.Prepared is { } early)
         {
-            share.Transaction = command.Transaction;
-            for (var i = 0; i < share.Participants.Count; i++) command.Commit.Grains.Add(share.Participants[i].Key());
-            if (share.Items.Count > 0) command.Commit.Routes.Add(share.Items.Select(item => item.Route).Distinct());
+            (others, prepared, report.Prepared) = ([.. others, early], [.. prepared, new() { Version = report.PreparedVersion }], null);
+            report.Participants.Add(early.Participants);
         }
 
-        var prepared = await SendAsync(others, share => new CommitRequest { Prepare = share }).ConfigureAwait(false);
         if (RejectionOf(prepared) is { } rejection)
         {
             node.Shares.End(command, 0);
-            _ = ResolveAsync(others, commitMs: null);
+            _ = ResolveAsync(others, prepared, commitMs: null);
             return AttemptEnd.Rejected(rejection);
         }
 
-        foreach (var share in prepared) command.Commit.EarliestMs = Math.Max(command.Commit.EarliestMs, share.ClockMs);
+        command.Commit = CommitPointOf(others, prepared, reply);
         var (stored, failure, version) = await node.Shares.ProposeAsync(home, command, anchor).ConfigureAwait(false);
+        failure = node.Shares.Conclude(command, stored, failure);
         // The entry may still commit, so the others must not be aborted. Their leaders find out the decision.
         if (stored is null && failure!.Outcome == OutcomeKind.Unknown) return new AttemptEnd(failure) { IsInDoubt = true };
         // A reply with another version belongs to an earlier attempt of the same request.
         var isCommitted = failure is null && stored!.Version == version;
         if (failure is null) node.Shares.End(command, isCommitted ? version : 0);
-        var resolved = ResolveAsync(others, isCommitted ? (ulong)stored!.Number : null);
-        await resolved.WaitAsync(node.Shared.Deadlines.After(node.Caller.AttemptTimeout / 2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var resolved = ResolveAsync(others, prepared, isCommitted ? (ulong)stored!.Number : null);
+        if (!resolved.IsCompleted) resolved = resolved.WaitAsync(node.Shared.Deadlines.After(node.Caller.AttemptTimeout / 2));
+        await resolved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (failure is null) return new AttemptEnd(null, Stored: stored);
         return failure.Outcome == OutcomeKind.Unknown ? new AttemptEnd(failure) { IsInDoubt = true } : AttemptEnd.Rejected(failure);
+    }
+
+    static CommitPoint CommitPointOf(TransactionShare[] others, CommitReply[] prepared, ByteString reply)
+    {
+        var commit = new CommitPoint { Reply = reply };
+        foreach (var share in prepared) commit.EarliestMs = Math.Max(commit.EarliestMs, share.ClockMs);
+        foreach (var share in others)
+        {
+            foreach (var participant in share.Participants.AsSpan()) commit.Grains.Add(participant.Key());
+            if (share.Items.Count > 0) commit.Routes.Add(share.Items.Select(item => item.Route).Distinct());
+        }
+
+        return commit;
     }
 
     /// <summary>
     /// Sends the outcome. Safety does not require waiting for it. The task waits only for items, because a lock would reject the caller's next write
     /// to an item, whereas a call queues at its grain.
     /// </summary>
-    Task ResolveAsync(TransactionShare[] shares, ulong? commitMs)
+    Task ResolveAsync(TransactionShare[] shares, CommitReply[] prepared, ulong? commitMs)
     {
         if (report.Items.Count > 0) return SendAsync(shares, share => ResolutionOf(share, commitMs));
-        foreach (var share in shares) node.NotifyLeader(Route(ResolutionOf(share, commitMs), share));
+        for (var i = 0; i < shares.Length; i++)
+        {
+            var step = Route(ResolutionOf(shares[i], commitMs), shares[i]);
+            if (commitMs is not null && prepared[i].Version is > 0 and var version)
+                step.EarlyEnd = new EndHold { Hold = shares[i].Participants[0].Hold, Version = version };
+            node.NotifyLeader(step);
+        }
+
         return Task.CompletedTask;
     }
 
-    static CommitRequest ResolutionOf(TransactionShare share, ulong? commitMs)
+    public static CommitRequest ResolutionOf(TransactionShare share, ulong? commitMs)
     {
         var resolution = new Resolution
         {
@@ -144,8 +180,8 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
     Dictionary<uint, TransactionShare> Divide(PartitionMapView map)
     {
         var shares = new Dictionary<uint, TransactionShare>();
-        foreach (var participant in report.Participants) ShareOf(participant.Identity).Participants.Add(participant);
-        foreach (var item in report.Items) ShareOf(TransactionRows.RouteOf(item.Route)).Items.Add(item);
+        foreach (var participant in report.Participants.AsSpan()) ShareOf(participant.Identity).Participants.Add(participant);
+        foreach (var item in report.Items.AsSpan()) ShareOf(TransactionRows.RouteOf(item.Route)).Items.Add(item);
         return shares;
 
         TransactionShare ShareOf(string key)

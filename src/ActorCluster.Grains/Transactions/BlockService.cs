@@ -129,6 +129,7 @@ sealed class BlockService(NodeTransactions node)
     {
         var nothing = new TransactionCommand { Commit = new CommitPoint() };
         var (stored, failure, _) = await node.Shares.ProposeAsync(replica, nothing, AnchorOf(request)).ConfigureAwait(false);
+        failure = node.Shares.Conclude(nothing, stored, failure);
         await node.YieldAsync();
         return failure is null ? ReplyOf(new AttemptEnd(null, Stored: stored)) : new BlockReply { Failure = failure };
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Tables;
 
 namespace ActorCluster.Grains.Transactions;
 
@@ -54,6 +55,9 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
 
     /// <summary>Gets or sets the result of its turn after it was sealed.</summary>
     public TurnResult? Result { get; set; }
+
+    /// <summary>Gets or sets the transaction under which this node has locked its grain, or null.</summary>
+    public TransactionId? PreparedAs { get; set; }
 
     public long ExpiresMs => expiresMs;
 

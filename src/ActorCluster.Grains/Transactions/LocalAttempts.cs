@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Tables;
 
 namespace ActorCluster.Grains.Transactions;
 
@@ -125,7 +126,17 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
             if (nowMs >= hold.ExpiresMs + shared.Options.RequestTimeout.TotalMilliseconds) hold.End(HoldPhase.Sealed, null);
             if (nowMs >= hold.ExpiresMs) Abort(hold.Context.Attempt);
             else if (hold.IsStalled(nowMs)) hold.Wake();
+            if (hold is { Phase: HoldPhase.Sealed, PreparedAs: { } id } && IsAborted(hold.Context.Attempt)) Settle(hold, id);
         }
+    }
+
+    /// <summary>Requests the decision for a lock that its home has given up on, because the home may never have learned of it.</summary>
+    void Settle(Hold hold, TransactionId transaction)
+    {
+        hold.PreparedAs = null;
+        var (node, grain) = (shared.Transactions!, hold.Turn!.Turn!.Self);
+        var locked = new GrainLock { Transaction = transaction, Turn = new() { Kind = grain.Kind, Identity = grain.Identity } };
+        _ = node.Keeper.SettleAsync([locked], aborts: true, node.StepDeadline);
     }
 
     sealed class Attempt

@@ -14,7 +14,7 @@ sealed class NodeTransactions
     /// <summary>Creates the parts, and serves their requests from now on.</summary>
     public NodeTransactions(GrainHost.Shared shared, GrainService grains, PartitionCaller caller)
     {
-        (Shared, Caller, Participants) = (shared, caller, new(this, grains));
+        (Shared, Caller, Participants, EarlyPrepares) = (shared, caller, new(this, grains), new(this));
         Dispatcher = new RequestDispatcher(shared.State, shared.Deadlines);
         Attempts = new LocalAttempts(shared, Participants.AbortAt);
         (Shares, Homes, Methods, Keeper, Reservations) = (new(this), new(this), new(this, grains), new(this), new(this));
@@ -48,6 +48,8 @@ sealed class NodeTransactions
 
     public ShareService Shares { get; }
 
+    public EarlyPrepares EarlyPrepares { get; }
+
     public TransactionHomes Homes { get; }
 
     public TransactionalCalls Methods { get; }
@@ -59,7 +61,7 @@ sealed class NodeTransactions
     /// <summary>Gets the deadline of a step of the commit protocol, which continues even if the transaction's caller no longer waits.</summary>
     public CancellationToken StepDeadline => Shared.Deadlines.After(Shared.Options.RequestTimeout);
 
-    bool IsSimulated => Shared.Awaiting is not null;
+    public bool IsSimulated => Shared.Awaiting is not null;
 
     /// <summary>Admits a request for the leader of a key's partition.</summary>
     public AdmissionResult Admit(string key) => Dispatcher.CheckLevel(Capabilities.GrainTransactions, "grain transactions") is { } unsupported
@@ -80,12 +82,13 @@ sealed class NodeTransactions
     /// <summary>Releases the holds of an attempt that will not commit. If a message is lost, its holds time out.</summary>
     public void Release(ulong attempt, TransactionReport report)
     {
+        if (report.Prepared is { } prepared) EarlyPrepares.Abort(prepared);
         foreach (var host in report.Participants.Select(participant => participant.Host).Distinct(StringComparer.Ordinal))
             _ = CallHostAsync(host, new CommitRequest { Attempt = attempt, Abort = true }).AsTask();
     }
 
     /// <summary>Sends a step to the leader of its partition. Any failure is returned as the rejection.</summary>
-    /// <remarks>The first attempt goes straight to the known leader. The caller may continue on the thread of a replica.</remarks>
+    /// <remarks>The first attempt goes straight to the known leader. The caller may continue on the thread of a replica or a link.</remarks>
     public async Task<CommitReply> CallLeaderAsync(CommitRequest step)
     {
         // A hold is sealed only once, so a retry after a timeout would abort a transaction that is merely slow.
@@ -95,7 +98,7 @@ sealed class NodeTransactions
             null => null,
             var leader when leader == Shared.State.Address => await Shares.ExecuteAsync(step).ConfigureAwait(false),
             var leader =>
-                (await Shared.Links.AskAsync(leader, new() { CommitRequest = step }, timeout, default).ConfigureAwait(false)).Message?.CommitReply,
+                (await Shared.Links.AskInlineAsync(leader, new() { CommitRequest = step }, timeout).ConfigureAwait(false)).Message?.CommitReply,
         };
         return reply is { Failure: null } ? reply : await FindLeaderAndCallAsync(step, timeout, StepDeadline).ConfigureAwait(false);
     }

@@ -7,19 +7,23 @@ using ActorCluster.Protocol.Keyspace;
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>
-/// Executes the steps of the commit protocol on a partition's leader. Invariant: a sealed hold is ended only by the code that sealed it, or by the
-/// entry that resolves its lock. This class is thread-safe.
+/// Executes the steps of the commit protocol on a partition's leader. Invariant: a sealed hold is ended only by the code that sealed it, or after
+/// its transaction is decided. This class is thread-safe.
 /// </summary>
 sealed class ShareService(NodeTransactions node)
 {
+    readonly DeferredResolutions _deferred = new(
+        node.Shared.Time, (replica, resolutions) => _ = node.Shares.ResolveAsync(replica, new CommitRequest { Resolve = resolutions }).AsTask());
+
     public ValueTask<CommitReply> ExecuteAsync(CommitRequest step)
     {
         var admission = node.Admit(step.Key);
         if (admission.IsRejected) return new(new CommitReply { Failure = admission.Failure });
         return step.StepCase switch
         {
-            CommitRequest.StepOneofCase.Prepare => PrepareAsync(admission.Replica, step),
+            CommitRequest.StepOneofCase.Prepare => PrepareAsync(admission.Replica, step.Attempt, step.Prepare),
             CommitRequest.StepOneofCase.Validate => ValidateAsync(admission.Replica, step),
+            CommitRequest.StepOneofCase.Resolve when step.EarlyEnd is not null => new(EndEarly(admission.Replica, step)),
             CommitRequest.StepOneofCase.Resolve => ResolveAsync(admission.Replica, step),
             _ => node.Reservations.ExecuteAsync(admission.Replica, step),
         };
@@ -30,7 +34,7 @@ sealed class ShareService(NodeTransactions node)
     {
         var command = new TransactionCommand { Transaction = share.Transaction, Items = { share.Items } };
         if (!discards && node.Reservations.Check(attempt, share.Items) is { } reserved) return (command, reserved);
-        long bytes = command.CalculateSize();
+        long bytes = share.Items.Count > 0 ? command.CalculateSize() : 0;
         for (var i = 0; i < share.Participants.Count; i++)
         {
             var participant = share.Participants[i];
@@ -50,19 +54,23 @@ sealed class ShareService(NodeTransactions node)
         return (command, null);
     }
 
-    /// <summary>Proposes a step. If it fails, its holds end. The caller continues on the thread of the replica.</summary>
-    /// <returns>The reply and the command's version, or the failure.</returns>
-    public async ValueTask<(CommandReply? Reply, Failure? Failure, ulong Version)> ProposeAsync(
+    /// <summary>Proposes a step. The caller continues on the thread of the replica, and must call <see cref="Conclude"/>.</summary>
+    public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Version)> ProposeAsync(
         PartitionReplica replica, TransactionCommand command, CommitAnchor? anchor = null)
     {
         var payload = new GrainCommand { Transaction = command }.Serialize();
         ulong? place = anchor is null ? null : StableHash.Of(anchor.Key);
         var entry = Commands.Of(GrainStatePart.PartName, payload, anchor?.Session, anchor?.Hash ?? 0, replica.NowMs, place);
-        var (reply, failure, version) = CheckCapacity(replica, command) is { } full
-            ? (null, full, 0)
-            : await replica.ProposeSharedAsync(entry, node.StepDeadline, continuesInline: true).ConfigureAwait(false);
+        return CheckCapacity(replica, command) is { } full
+            ? new((null, full, 0))
+            : replica.ProposeSharedAsync(entry, node.StepDeadline, continuesInline: true);
+    }
+
+    /// <summary>Returns why a proposal or its command has failed, or null. After a failure, the holds of the command end.</summary>
+    public Failure? Conclude(TransactionCommand command, CommandReply? reply, Failure? failure)
+    {
         if ((failure ??= reply!.Failure) is not null) End(command, failure);
-        return (reply, failure, version);
+        return failure;
     }
 
     /// <summary>Ends the holds of a command.</summary>
@@ -92,7 +100,7 @@ sealed class ShareService(NodeTransactions node)
 
     static Failure? CheckCapacity(PartitionReplica replica, TransactionCommand command)
     {
-        foreach (var locked in command.Grains)
+        foreach (var locked in command.Grains.AsSpan())
         {
             replica.Asked(locked.Turn.Identity);
             if (replica.Part<GrainStatePart>().Delays.Reject(locked.Turn) is { } delayed) return delayed;
@@ -101,13 +109,30 @@ sealed class ShareService(NodeTransactions node)
         return command.Grains.Count + command.Items.Count > 0 ? replica.Full() : null;
     }
 
-    async ValueTask<CommitReply> PrepareAsync(PartitionReplica replica, CommitRequest step)
+    /// <summary>Seals and locks a share. The caller continues on the thread of the replica.</summary>
+    public async ValueTask<CommitReply> PrepareAsync(PartitionReplica replica, ulong attempt, TransactionShare share)
     {
-        var (command, rejection) = await SealAsync(step.Attempt, step.Prepare, discards: false).ConfigureAwait(false);
+        var (command, rejection) = await SealAsync(attempt, share, discards: false).ConfigureAwait(false);
         if (rejection is not null) return new CommitReply { Rejection = rejection };
-        var (reply, failure, _) = await ProposeAsync(replica, command).ConfigureAwait(false);
-        if (failure is not null || reply!.PartReply.IsEmpty) return new CommitReply { Rejection = failure };
+        var (reply, failure, version) = await ProposeAsync(replica, command).ConfigureAwait(false);
+        if (Conclude(command, reply, failure) is { } failed) return new CommitReply { Rejection = failed };
+        foreach (var locked in command.Grains.AsSpan()) node.Attempts.Find(attempt, locked.Hold)?.PreparedAs = command.Transaction;
+        if (reply!.PartReply.IsEmpty) return new CommitReply { Version = CanEndEarly(replica, command) ? version : 0 };
         return new CommitReply { ClockMs = TransactionApplied.Parser.ParseFrom(reply.PartReply).ClockMs };
+    }
+
+    /// <summary>
+    /// An activation knows its state, whereas other changes are visible only after the lock is resolved. Several grains must be resolved by one
+    /// command, because a query reads one snapshot of the partition.
+    /// </summary>
+    bool CanEndEarly(PartitionReplica replica, TransactionCommand command) => command is { Grains: [var locked], Items.Count: 0 }
+        && locked.ChangesOnlyState() && locked.Host == node.Shared.State.Address && !replica.Part<GrainStatePart>().Locks.NeedsGaps;
+
+    CommitReply EndEarly(PartitionReplica replica, CommitRequest step)
+    {
+        node.Attempts.Find(step.Attempt, step.EarlyEnd.Hold)?.End(HoldPhase.Sealed, step.EarlyEnd.Version);
+        _deferred.Add(replica, step.Resolve);
+        return new CommitReply();
     }
 
     async ValueTask<CommitReply> ValidateAsync(PartitionReplica replica, CommitRequest step)
@@ -131,9 +156,9 @@ sealed class ShareService(NodeTransactions node)
         }
 
         var (reply, failure, version) = await ProposeAsync(replica, new TransactionCommand { Resolve = step.Resolve }).ConfigureAwait(false);
-        if (failure is not null) return reply is null ? new CommitReply { Failure = failure } : new CommitReply { Rejection = failure };
-        foreach (var released in TransactionApplied.Parser.ParseFrom(reply!.PartReply.Span).Released)
-            End(released, released.Committed ? version : 0);
+        if (reply is not { Failure: null }) return new CommitReply { Failure = failure, Rejection = reply?.Failure };
+        foreach (var released in TransactionApplied.Parser.ParseFrom(reply.PartReply.Span).Released.AsSpan())
+            End(released, !released.Committed ? 0 : released.Version > 0 ? released.Version : version);
         return new CommitReply();
     }
 }

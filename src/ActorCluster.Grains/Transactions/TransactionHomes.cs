@@ -22,6 +22,7 @@ sealed class TransactionHomes(NodeTransactions node)
     const ulong Routes = 1 << 26;
 
     readonly ConcurrentDictionary<uint, (HashRange Range, ulong Route, ulong TimeMs, long ReadMs)> _homes = new();
+    ulong _lastNumber;
 
     public async ValueTask<(TransactionId? Id, Failure? Failure)> CreateAsync(PartitionReplica replica, HashRange range)
     {
@@ -36,8 +37,15 @@ sealed class TransactionHomes(NodeTransactions node)
         }
 
         return home.Route < Routes
-            ? (new TransactionId { UntilMs = home.TimeMs + RetainedMs, Home = home.Route, Number = node.Caller.DrawNumber() }, null)
+            ? (new TransactionId { UntilMs = home.TimeMs + RetainedMs, Home = home.Route, Number = NextNumber() }, null)
             : (null, TransactionFailures.Invalid($"the hash range of partition {partition} is too narrow to decide transactions; merge it"));
+    }
+
+    /// <summary>The numbers ascend from a random one, so that consecutive decisions are stored in adjacent rows.</summary>
+    public ulong NextNumber()
+    {
+        if (Volatile.Read(ref _lastNumber) == 0) Interlocked.CompareExchange(ref _lastNumber, node.Caller.DrawNumber(), 0);
+        return Interlocked.Increment(ref _lastNumber);
     }
 
     static ulong RouteTo(HashRange range)

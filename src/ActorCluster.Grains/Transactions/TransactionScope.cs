@@ -10,12 +10,16 @@ namespace ActorCluster.Grains.Transactions;
 sealed class TransactionScope : ITransactionScope
 {
     static readonly Failure Aborted = TransactionFailures.Conflict("it lost a conflict, or waited for too long");
+    static readonly Failure Mispredicted = TransactionFailures.Conflict("it makes more calls than in its earlier runs");
 
     readonly TransactionLedger _ledger = new();
     readonly NodeTransactions _node;
     readonly TransactionContext _context;
     readonly long _expiresMs;
     int _inFlight;
+    uint _calls;
+    bool _isLastCallAlone;
+    long _repliedMs;
     bool _isClosed;
 
     public TransactionScope(NodeTransactions node, TransactionContext context, long expiresMs)
@@ -39,8 +43,14 @@ sealed class TransactionScope : ITransactionScope
         lock (_ledger)
         {
             if (WhyNot() is { } failure) return new GrainReply { Failure = failure };
+            (_calls, _isLastCallAlone) = (_calls + 1, _inFlight == 0);
+            // A prepared grain can neither take another call nor give way to an older transaction.
+            if (_calls > _context.LastCall && _context.LastCall > 0 && (_inFlight > 0 || _ledger.Report.Prepared is not null))
+                return Add(new GrainReply { Failure = Mispredicted });
             if (!_node.Attempts.TryBeginCall(Attempt, request)) return Add(new GrainReply { Failure = Aborted });
             request.Call.Transaction = ContextWith(_ledger.Items);
+            if (_calls == _context.LastCall && _isLastCallAlone && _node.EarlyPrepares.Suits(request, _ledger.Report))
+                request.Call.Transaction.PreparesFor = _context.PreparesFor;
             _inFlight++;
         }
 
@@ -49,7 +59,7 @@ sealed class TransactionScope : ITransactionScope
         if (reply.Failure is { Outcome: OutcomeKind.Unknown, Code: not ErrorCode.GrainFailed }) _node.Participants.AbortAt(Attempt, request);
         lock (_ledger)
         {
-            _inFlight--;
+            (_inFlight, _repliedMs) = (_inFlight - 1, _node.Shared.NowMs);
             if (!_isClosed) return Add(reply);
         }
 
@@ -111,6 +121,7 @@ sealed class TransactionScope : ITransactionScope
             if (_node.Attempts.IsAborted(Attempt)) _ledger.Fail(Aborted, AttemptHealth.Conflict);
             if (_inFlight > 0 && _ledger.Health == AttemptHealth.Sound)
                 _ledger.Fail(_ledger.FirstFailure ?? TransactionFailures.NotAwaited(), AttemptHealth.Invalid);
+            if (_isLastCallAlone && _node.Shared.NowMs - _repliedMs <= TransactionLimits.AfterLastCallMs) _ledger.Report.LastCall = _calls;
             return _ledger.Report;
         }
     }

@@ -11,36 +11,41 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
 {
     const int MaxKnownMethods = 64;
 
+    /// <summary>A prediction creates the transaction's ID before the method runs, so a much longer method would outlive that ID.</summary>
+    static readonly TimeSpan LongestPredicted = TimeSpan.FromSeconds(10);
+
     readonly ConcurrentDictionary<(string Kind, string Identity, CallKey Call), Running> _running = new();
 
     /// <summary>The methods of this node's build whose activations have asked for a transaction. A lost update only costs another probe.</summary>
-    volatile (string Kind, string Method)[] _known = [];
+    volatile (string Kind, string Method, CallPattern Calls)[] _known = [];
 
     /// <summary>Returns whether a call is known to start a transaction. During a deployment, only the activation's build decides.</summary>
-    public bool StartsOne(CallGrain request)
-    {
-        if (request.Call.Transaction is not null) return false;
-        foreach (var (kind, method) in _known)
-            if (method == request.Call.MessageType && kind == request.Kind) return !node.Shared.Hosts.Catalog.IsMixed;
-        return false;
-    }
+    public bool StartsOne(CallGrain request) =>
+        request.Call.Transaction is null && PatternOf(request) is not null && !node.Shared.Hosts.Catalog.IsMixed;
 
     /// <summary>Runs a call until it commits or fails, or attaches a retry to its original.</summary>
-    public async ValueTask<GrainReply> RunAsync(CallGrain request)
+    /// <param name="request">The call.</param>
+    /// <param name="isRemote">Whether the reply goes to a link instead of application code.</param>
+    public async ValueTask<GrainReply> RunAsync(CallGrain request, bool isRemote = false)
     {
         var call = request.Call;
+        // A simulation predicts from a single run, so that its short scenarios see right and wrong predictions.
         if (_known.Length < MaxKnownMethods && !node.Shared.Hosts.Catalog.IsMixed && !StartsOne(request))
-            _known = [.. _known, (request.Kind, call.MessageType)];
+            _known = [.. _known, (request.Kind, call.MessageType, new(node.IsSimulated ? 1 : TransactionLimits.Repetitions))];
         var running = new Running(request, new CommitAnchor(request.Identity, call.Session, GrainTurns.HashOf(request.Kind, request.Identity, call)));
-        if (call.Session is null) return await RetryAsync(running).ConfigureAwait(false);
+        if (call.Session is null) return await RetryAsync(running, isRemote).ConfigureAwait(false);
         var key = KeyOf(request);
         var original = _running.GetOrAdd(key, running);
         if (original != running && original.Anchor.Hash == running.Anchor.Hash)
-            return await original.Reply.Task.JoinAsync().ConfigureAwait(false);
+        {
+            var joined = await original.Reply.Task.JoinAsync().ConfigureAwait(false);
+            await node.YieldAsync();
+            return joined;
+        }
         GrainReply? reply = null;
         try
         {
-            reply = await RetryAsync(running).ConfigureAwait(false);
+            reply = await RetryAsync(running, isRemote).ConfigureAwait(false);
             reply.ForAllAttempts = reply.Failure is not null && !call.Repeated;
             return reply;
         }
@@ -60,20 +65,37 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
         node.Attempts.Abort(running.Attempt);
     }
 
-    async ValueTask<GrainReply> RetryAsync(Running running)
+    CallPattern? PatternOf(CallGrain request)
+    {
+        foreach (var (kind, method, calls) in _known)
+            if (method == request.Call.MessageType && kind == request.Kind) return calls;
+        return null;
+    }
+
+    async ValueTask<GrainReply> RetryAsync(Running running, bool isRemote)
     {
         var (shared, call) = (node.Shared, running.Request.Call);
         var (began, expiresMs) = (shared.Time.GetTimestamp(), node.ExpiryOf(call));
-        var (attempts, last) = (0, default(Failure));
+        var (attempts, last, pattern) = (0, default(Failure), PatternOf(running.Request));
         while (shared.NowMs < expiresMs && !running.IsCanceled)
         {
-            if (node.Admit(running.Anchor.Key) is { IsRejected: true } admission) return Fail(admission.Failure);
+            var home = node.Admit(running.Anchor.Key);
+            if (home.IsRejected) return Fail(home.Failure);
             if (call.Repeated && await FindStoredAsync(running.Anchor).ConfigureAwait(false) is { } stored) return stored;
             var context = node.NewAttempt(shared.Time.GetElapsedTime(began), isRetry: attempts > 0);
+            context.LastCall = context.IsRetry ? 0 : pattern?.LastCall ?? 0;
+            if (context.LastCall > 0)
+                (context.PreparesFor, _) = await node.Homes.CreateAsync(home.Replica, home.Map.RangeOf(home.Partition)).ConfigureAwait(false);
             var reply = await CallAsync(running, context, expiresMs).ConfigureAwait(false);
             var report = ReportOf(ref reply, context, expiresMs);
-            var end = await new AttemptCommit(node, context.Attempt, report, running.Anchor) { HasReservations = context.IsRetry }
-                .RunAsync(new StoredGrainReply { ReplyType = reply.MessageType, Reply = reply.Message }.Serialize()).ConfigureAwait(false);
+            if (report.FirstFailure is null) pattern?.Record(shared.Time.GetElapsedTime(began) < LongestPredicted ? report.LastCall : 0);
+            var commit = new AttemptCommit(node, context.Attempt, report, running.Anchor)
+            {
+                HasReservations = context.IsRetry,
+                ContinuesInline = isRemote,
+            };
+            var result = new StoredGrainReply { ReplyType = reply.MessageType, Reply = reply.Message };
+            var end = await commit.RunAsync(result.Serialize()).ConfigureAwait(false);
             if (end.Failure is not null && (reply.Failure is null || report.Health == AttemptHealth.Invalid)) reply = Fail(end.Failure);
             if (end.Stored is not null) return CallResponse.Of(end.Stored).Reply;
             if (end.IsInDoubt) return Fail(end.Failure!);

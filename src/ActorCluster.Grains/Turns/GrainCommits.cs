@@ -64,7 +64,7 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
 
     void Run(ActivationContext context, GrainTurnCall call)
     {
-        call.ContinueAfterHandler();
+        call.ContinueAfterHandler(call.Execution!);
         TurnRunner.Post(context, turns, call);
     }
 
@@ -121,7 +121,7 @@ readonly struct GrainCommits(Activation activation, GrainTurns turns, IGrainLog 
         if (report.Failure is { } failure) return Failed(failure);
         if (report.Applied is var (reply, index)) return Applied(report.Turn!, reply, index);
         if (report.GrainVersionRead is { Stored: { } stored }) return new TurnOutcome(CallResponse.Of(stored));
-        if (report.GrainVersionRead is { Version: var version } && (version < seen || version > turns.Version))
+        if (report.GrainVersionRead is { Version: var version } read && !read.IsBetween(seen, turns.Version))
             return Failed(
                 Failures.NotExecuted(
                     ErrorCode.StaleEpoch,

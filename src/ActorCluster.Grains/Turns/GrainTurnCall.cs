@@ -36,6 +36,7 @@ sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarg
 
     /// <summary>Counts <see cref="Complete"/> and <see cref="ContinueAfterHandler"/>. The later of the two continues the execution.</summary>
     int _arrivals;
+    IHandlerContinuation? _continuation;
 
     long _expiresMs = nowMs + (long)patience.TotalMilliseconds;
     List<ReplyTarget>? _retries;
@@ -114,12 +115,16 @@ sealed class GrainTurnCall(GrainRequest request, GrainHandler handler, ReplyTarg
         if (_result.TrySet(result, brokenInvariant)) Arrive();
     }
 
-    /// <summary>Has <see cref="Execution"/> continue as soon as the call has a result. This is safe from any thread.</summary>
-    public void ContinueAfterHandler() => Arrive();
+    /// <summary>Continues as soon as the call has a result. This is safe from any thread.</summary>
+    public void ContinueAfterHandler(IHandlerContinuation continuation)
+    {
+        _continuation = continuation;
+        Arrive();
+    }
 
     void Arrive()
     {
-        if (Interlocked.Increment(ref _arrivals) == 2) Execution!.HandlerEnded(this);
+        if (Interlocked.Increment(ref _arrivals) == 2) _continuation!.HandlerEnded(this);
     }
 
     /// <summary>Keeps its handler from starting. This is safe from any thread.</summary>

@@ -10,7 +10,14 @@ namespace ActorCluster.Grains.Actors;
 /// <summary>The result of reading a grain's version and a call's session record from the state machine.</summary>
 /// <param name="Version">The version of the grain's state.</param>
 /// <param name="Stored">The call's earlier reply or its rejection, or null if the call must be executed.</param>
-readonly record struct GrainVersionRead(ulong Version, CommandReply? Stored);
+readonly record struct GrainVersionRead(ulong Version, CommandReply? Stored)
+{
+    /// <summary>The version in the activation's own lock, or 0. The activation has that version if it knows of the commit.</summary>
+    public ulong Locked { get; init; }
+
+    /// <summary>Returns whether the grain's newest version is among those that an activation has had since a turn began.</summary>
+    public bool IsBetween(ulong seen, ulong current) => (Version >= seen && Version <= current) || (Locked > 0 && Locked == seen);
+}
 
 /// <summary>An activation's access to the log of its partition, whose leader is either this node or a remote one.</summary>
 interface IGrainLog
@@ -51,13 +58,13 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
             activation.Identity,
             machine => (VersionIn(machine), BatchedCalls.AreNew(machine.Sessions, batch.Calls)),
             deadline);
-        return (new GrainVersionRead(version, null), failure ?? (areNew ? null : BatchedCalls.Conflict()));
+        return (version, failure ?? (areNew ? null : BatchedCalls.Conflict()));
     }
 
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
         replica.ReadSharedAsync(
             activation.Identity,
-            m => new GrainVersionRead(VersionIn(m), session is null ? null : m.Look(session, hash)),
+            m => VersionIn(m) with { Stored = session is null ? null : m.Look(session, hash) },
             continuesInline: true,
             deadline);
 
@@ -70,10 +77,11 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
     }
 
     /// <summary>A lock of another activation may belong to a commit, so it counts as a version that this one does not have.</summary>
-    ulong VersionIn(PartitionStateMachine machine)
+    GrainVersionRead VersionIn(PartitionStateMachine machine)
     {
         var (part, kind, identity) = (machine.Part<GrainStatePart>(), activation.Kind, activation.Identity);
-        var isSuperseded = part.Locks.Find(kind, identity) is { } locked && Epoch.From(locked.Turn.Epoch) != activation.Epoch;
-        return isSuperseded ? ulong.MaxValue : part.Find(kind, identity).ConfirmedVersion;
+        var locked = part.Locks.Find(kind, identity);
+        if (locked is not null && Epoch.From(locked.Turn.Epoch) != activation.Epoch) return new(ulong.MaxValue, null);
+        return new(part.Find(kind, identity).ConfirmedVersion, null) { Locked = locked?.Version ?? 0 };
     }
 }

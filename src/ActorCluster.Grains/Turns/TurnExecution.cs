@@ -11,7 +11,7 @@ namespace ActorCluster.Grains.Actors;
 /// <param name="commits">Commits or confirms the turn.</param>
 /// <param name="root">Sends the message.</param>
 /// <param name="activation">The activation's actor.</param>
-sealed class TurnExecution(object subject, GrainCommits commits, IRootContext root, PID activation) : IIgnoreDeadLetterLogging
+sealed class TurnExecution(object subject, GrainCommits commits, IRootContext root, PID activation) : IHandlerContinuation, IIgnoreDeadLetterLogging
 {
     LazyTask<TurnReport> _report;
 

@@ -42,6 +42,7 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
         var begun = command.Calls.Where(call => call is { HasPartReply: true, Record: not CallRecord.Final, Session.IdempotencyKey: "" });
         if (command.Calls.Any(call => call.Record == CallRecord.Final)) coverage.Count("reentrant call committed in several entries");
         SessionRef[] sessions = command.Session is { } own ? [own] : [.. begun.Select(call => call.Session)];
+        if (Transactions.Applied(turn) is { } locked) Applied(group, entry, command, locked, [], reply, state);
         if (turn.Transaction is not { } transaction) return Applied(group, entry, command, turn, sessions, reply, state);
         foreach (var written in Transactions.Applied(transaction, reply)) Applied(group, entry, command, written, [], reply, state);
         foreach (var session in sessions)

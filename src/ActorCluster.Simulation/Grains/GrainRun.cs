@@ -406,7 +406,7 @@ sealed class GrainRun : GroupSimulation
     bool HasBegun(GroupId group) => Nodes.Any(n => n.Replica(group) is not null);
 
     /// <summary>Returns the group that holds a grain. Until a partition that was split off has a replica, its parent holds its grains.</summary>
-    GroupId GroupOfGrain(string identity)
+    public GroupId GroupOfGrain(string identity)
     {
         var partition = _coordinator.Map.Find(identity);
         return partition.CarriedBy is { } parent && !HasBegun(partition.Group) ? parent : partition.Group;

@@ -32,6 +32,7 @@ sealed class TransactionOracle(Coverage coverage)
     public List<GrainCommand> Applied(TransactionCommand command, CommandReply reply)
     {
         List<GrainLock> written = [];
+        foreach (var locked in command.Grains) ResolveBaseOf(locked.Turn, written);
         if (command.Commit is not null)
         {
             if (command.Transaction is { } id && !_outcomes.TryAdd(id, true)) throw Torn("committed after one of its turns was discarded");
@@ -48,6 +49,24 @@ sealed class TransactionOracle(Coverage coverage)
         }
 
         return [.. written.Where(locked => locked.Writes()).Select(locked => locked.Turn)];
+    }
+
+    /// <summary>Records a plain turn that succeeded.</summary>
+    /// <returns>The prepared turn that was written before it, or null.</returns>
+    public GrainCommand? Applied(GrainCommand turn)
+    {
+        List<GrainLock> written = [];
+        ResolveBaseOf(turn, written);
+        return written.SingleOrDefault()?.Turn;
+    }
+
+    /// <summary>A turn that is accepted for a locked grain implies the commit of that lock.</summary>
+    void ResolveBaseOf(GrainCommand turn, List<GrainLock> written)
+    {
+        var key = GrainStatePart.KeyOf(turn.Kind, turn.Identity);
+        if (_prepared.Values.FirstOrDefault(prepared => prepared.Lock.Key() == key).Lock is not { } locked) return;
+        coverage.Count("lock resolved by the next turn");
+        Resolved(new GrainLock { Hold = locked.Hold, Committed = true }, written);
     }
 
     void Resolved(GrainLock released, List<GrainLock> written)

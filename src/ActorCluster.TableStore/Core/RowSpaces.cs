@@ -143,8 +143,15 @@ static class RowSpaces
     /// <summary>Returns the transaction ID in a row's key.</summary>
     public static TransactionId TransactionOf(ReadOnlySpan<byte> key) => TransactionRows.TransactionOf(key);
 
-    static byte[] Of(byte space, TransactionId transaction) =>
-        new KeyWriter().Add(space).Add(transaction.UntilMs).Add(transaction.Home).Add(transaction.Number).ToArray();
+    static byte[] Of(byte space, TransactionId transaction)
+    {
+        var key = new byte[1 + (3 * sizeof(ulong))];
+        key[0] = space;
+        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(1), transaction.UntilMs);
+        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(9), transaction.Home);
+        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(17), transaction.Number);
+        return key;
+    }
 
     public static byte[] Entry(string name) => new KeyWriter().Add(Catalog).AddRaw(System.Text.Encoding.UTF8.GetBytes(name)).ToArray();
 

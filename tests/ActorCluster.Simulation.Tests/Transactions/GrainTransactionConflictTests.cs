@@ -1,8 +1,11 @@
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Links;
 using ActorCluster.Simulation.Grains;
 using ActorCluster.Tables.Typed;
 using ActorCluster.Testing.Transactions;
+using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Tests.Transactions;
 
@@ -124,7 +127,7 @@ public sealed class GrainTransactionConflictTests
     public void A_coordinator_that_dies_after_a_prepare_leaves_nothing_locked()
     {
         Action? prepared = null;
-        Run(Calm with { Tamper = (request, _) => (request.CommitRequest?.Prepare is null ? null : prepared)?.Invoke() }, async cluster =>
+        Run(Calm with { Tamper = (request, response) => (Prepares(request, response) ? prepared : null)?.Invoke() }, async cluster =>
         {
             prepared = () =>
             {
@@ -159,6 +162,33 @@ public sealed class GrainTransactionConflictTests
         },
         Math.Max(2, GrainTransactionSeedTests.Seeds / 4),
         GrainTransactionSeedTests.Options);
+
+    [Fact]
+    public void A_committed_block_does_not_run_again_if_its_reply_is_lost_and_its_session_has_expired()
+    {
+        var commits = 0;
+        Run(Calm with { Nodes = 1, Tamper = LoseFirstReply, TamperCommand = ExpireSession }, async cluster =>
+        {
+            var error = await Record.ExceptionAsync(() => cluster.Client().RunTransactionAsync(() => cluster.Client().Purse("ann").Add(1)));
+            Assert.Equal((101, OutcomeKind.Unknown), (await cluster.Client().Purse("ann").Balance(), (error as RequestFailedException)?.Outcome));
+        });
+
+        void LoseFirstReply(LinkMessage request, LinkMessage response)
+        {
+            if (request.BlockRequest is { Commit: true } && ++commits == 1)
+                response.BlockReply.Failure = Failures.Unknown(ErrorCode.NotLeader, "the reply was lost");
+        }
+
+        ByteString ExpireSession(ByteString bytes)
+        {
+            var command = PartitionCommand.Parser.ParseFrom(bytes);
+            if (commits == 1) command.Session?.SessionId += 1_000;
+            return command.ToByteString();
+        }
+    }
+
+    static bool Prepares(LinkMessage request, LinkMessage response) =>
+        (request.CommitRequest?.Prepare ?? response.GrainReply?.Transaction?.Prepared) is not null;
 
     static async Task UntilAvailableAsync(Func<Task> call)
     {

@@ -39,7 +39,27 @@ public sealed class GrainTransactionLockTests
 
         var commit = new Resolution { Outcome = new() { Transaction = Id, Commit = true }, Grains = { "k/a" } };
         Apply(new() { Transaction = new() { Resolve = new() { Transactions = { commit } } } });
-        Assert.Equal("new", StateOf(_part));
+        Assert.Equal(("new", 2UL), (StateOf(_part), _part.Find("k", "a").Version));
+    }
+
+    [Fact]
+    public void Only_the_next_turn_of_the_same_activation_resolves_a_lock()
+    {
+        Assert.NotNull(Apply(new GrainCommand(TurnTo("other", baseVersion: 2)) { Epoch = new() { Term = 1 } }));
+        Assert.Equal(1, LocksInSnapshot());
+
+        Assert.Null(Apply(new GrainCommand(TurnTo("er", baseVersion: 2)) { Appends = true }));
+        Assert.Equal(("newer", 0), (StateOf(_part), LocksInSnapshot()));
+
+        int LocksInSnapshot() => _part.Capture().Sum(chunk => GrainStates.Parser.ParseFrom(chunk).Locks.Count);
+    }
+
+    [Fact]
+    public void A_snapshot_that_saves_rows_instead_of_chunks_contains_the_lock()
+    {
+        IPartitionPart part = _part;
+        part.BeginKeeping();
+        Assert.Single(_part.Capture(part.Rows!.Capture()).SelectMany(chunk => GrainStates.Parser.ParseFrom(chunk).Locks));
     }
 
     [Theory]

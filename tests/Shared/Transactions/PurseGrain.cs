@@ -2,13 +2,16 @@ using ActorCluster.Grains;
 
 namespace ActorCluster.Testing.Transactions;
 
-/// <summary>A balance in the state and a list in a durable collection.</summary>
+/// <summary>A balance and a list. Every third purse keeps its list in a durable collection, and the others keep it in their state.</summary>
 public interface IPurse : IGrain
 {
     Task Add(int amount);
 
     [Transaction]
     Task Pay(string to, int amount);
+
+    [Transaction]
+    Task PayEach(string[] payees, int amount);
 
     [ReadOnly]
     Task<int> Balance();
@@ -32,6 +35,8 @@ public sealed class PurseState
 
     [Indexed]
     public int Balance { get; set; } = Opening;
+
+    public List<long> Values { get; init; } = [];
 }
 
 [GrainException]
@@ -48,15 +53,21 @@ public sealed class PurseGrain : Grain<PurseState>, IPurse
         await Add(-amount);
     }
 
+    public async Task PayEach(string[] payees, int amount)
+    {
+        foreach (var payee in payees) await Pay(payee, amount);
+    }
+
     public Task<int> Balance() => Task.FromResult(State.Balance);
 
     public Task Append(long value)
     {
-        GetList<long>("values").Add(value);
+        if (Identity[^1] % 3 == 0) GetList<long>("values").Add(value);
+        else State.Values.Add(value);
         return Task.CompletedTask;
     }
 
-    public Task<long[]> Values() => Task.FromResult(GetList<long>("values").ToArray());
+    public Task<long[]> Values() => Task.FromResult(GetList<long>("values").Concat(State.Values).ToArray());
 
     public async Task<long[]> ReadAndAppend(string read, string[] others, long value)
     {

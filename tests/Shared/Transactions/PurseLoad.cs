@@ -20,11 +20,12 @@ sealed class PurseLoad(int purses, Func<int, int> random)
     {
         var (names, amount) = (Draw(2), 1 + random(60));
         var (from, to) = (grains.Purse(names[0]), grains.Purse(names[1]));
-        return random(6) switch
+        return random(8) switch
         {
             0 or 1 => CountAsync("method", () => from.Pay(names[1], amount)),
             2 or 3 => CountAsync("block", () => grains.RunTransactionAsync(() => Task.WhenAll(from.Add(-amount), to.Add(amount)))),
             4 => CountAsync("later", () => grains.RunTransactionAsync(() => Task.WhenAll(to.Balance(), from.PayLater(names[1], 0)))),
+            5 or 6 => CountAsync("method", () => from.PayEach(Draw(1 + (amount % 4 / 3)), amount)),
             _ => CountAsync("audit", () => AuditAsync(grains)),
         };
     }

@@ -115,6 +115,7 @@ public sealed class GrainStatePart : IPartitionPart
         var row = GrainRows.Of(key);
         var known = _store.TryGet(row, out var grain);
         if (Check(command, key, grain, context) is { } failure) return new CommandReply { Failure = failure };
+        if (Transactions.ResolveBaseOf(command, context)) known = _store.TryGet(row, out grain);
         var version = Write(command, key, row, grain, context);
         return new CommandReply
         {
@@ -155,13 +156,15 @@ public sealed class GrainStatePart : IPartitionPart
         if (epoch < grain.Epoch) return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{key}: epoch {epoch} was superseded by {grain.Epoch}");
         if (command.OnlyInTerm && epoch.Term != context.Term)
             return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{key}: epoch {epoch} ended before term {context.Term}");
-        if (command.BaseVersion != grain.Version)
+        var locked = _store.Locks.Find(key);
+        var followsLock = locked?.IsBaseOf(command) == true;
+        if (command.BaseVersion != grain.Version && !followsLock)
             return Failures.NotExecuted(
                 ErrorCode.StaleEpoch,
                 $"{key}: the turn was computed from version {command.BaseVersion}, the applied one is {grain.Version}");
         if (command.Effects?.Tick is { } tick && !grain.Reminders.IsDue(tick))
             return Failures.NotExecuted(ErrorCode.Conflict, $"{key}: reminder '{tick.Name}' is not due at {tick.DueMs} any more");
-        return _store.Locks.Check(key);
+        return locked is null || followsLock ? null : _store.Locks.Check(key);
     }
 
     /// <returns>The grain's version after the turn.</returns>
@@ -270,7 +273,7 @@ public sealed class GrainStatePart : IPartitionPart
         if (sent.Count > 0 || earliest != ulong.MaxValue) _watch?.Invoke(new EffectsApplied(sent, earliest));
     }
 
-    public IEnumerable<ByteString> Capture() => Capture(_store.Rows.Capture());
+    public IEnumerable<ByteString> Capture() => Capture(_store.WithLocks().Capture());
 
     public IEnumerable<ByteString> Capture(IRowView rows) => GrainChunks.Of(rows, _range, new OutboxView(rows));
 
@@ -312,6 +315,8 @@ public sealed class GrainStatePart : IPartitionPart
         Publish();
     });
 
+    IRowFiles? IPartitionPart.BeginKeeping() => _store.WithLocks().BeginKeeping();
+
     void IPartitionPart.EndKeeping()
     {
         _store.Rows.EndKeeping();
@@ -322,7 +327,7 @@ public sealed class GrainStatePart : IPartitionPart
     public IEnumerable<ByteString> Divide(Division division)
     {
         _tidied = GrainRows.AllGrains.From;
-        var gone = GrainChunks.Of(_store.Rows.Capture(), division.Gone, _store.Outbox.Divide(division));
+        var gone = GrainChunks.Of(_store.WithLocks().Capture(), division.Gone, _store.Outbox.Divide(division));
         _store.Letters.Remove(division.Gone);
         _store.Locks.Remove(division.Gone);
         return gone;

@@ -25,6 +25,13 @@ sealed class GrainStore(IRowStore rows)
 
     public GrainLocks Locks { get; } = new(rows);
 
+    /// <summary>Returns the rows with all current locks, for a snapshot or a split.</summary>
+    public IRowStore WithLocks()
+    {
+        Locks.WriteRows();
+        return rows;
+    }
+
     public bool TryGet(string key, out StoredGrain grain) => TryGet(GrainRows.Of(key), out grain);
 
     public bool TryGet(byte[] rowKey, out StoredGrain grain)

@@ -46,5 +46,5 @@ sealed class ProgressApplier(GrainStore store, HashRange range, Action<EffectsAp
 
     bool TryGetDue(GrainRef reference, ReminderTick tick, out string key, out StoredGrain grain) =>
         store.TryGet(key = KeyOf(reference.Kind, reference.Identity), out grain) && range.Contains(reference.Identity)
-        && grain.Reminders.IsDue(tick) && store.Locks.Find(key) is null;
+        && grain.Reminders.IsDue(tick) && store.Locks.Check(key) is null;
 }

@@ -9,7 +9,7 @@ namespace ActorCluster.Grains.Transactions;
 
 /// <summary>
 /// Applies the steps of grain transactions to a partition. Serializability rests on these checks alone: a turn is accepted only if its grain still
-/// has the version that it read and is not locked. A rejected step changes no grain and no item.
+/// has the version that it read and no lock on a later one. A rejected step changes no grain and no item.
 /// </summary>
 readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tables, HashRange range)
 {
@@ -26,16 +26,25 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
     {
         if (command is { Commit: not null, Transaction: { } id } && !range.IsAll && !range.Contains(TransactionRows.RouteOf(id.Home)))
             return Elsewhere();
-        foreach (var locked in command.Grains)
+        foreach (var locked in command.Grains.AsSpan())
             if (grains.CheckTurn(locked.Turn, context) is { } failure) return failure;
         return command.Items.Count > 0 ? tables.Validate(command.Items) : null;
+    }
+
+    /// <summary>Writes the locked turn that an accepted turn was computed from.</summary>
+    /// <returns>Whether the grain was locked.</returns>
+    public bool ResolveBaseOf(GrainCommand turn, in ApplyContext context)
+    {
+        if (grains.Locks.Find(turn.Kind, turn.Identity) is not { } locked) return false;
+        Unlock(locked.Key(), locked, commits: true, context);
+        return true;
     }
 
     /// <summary>Returns whether all grains are in this partition, and none is locked by the transaction that names it.</summary>
     public bool IsResolved(Resolutions resolutions)
     {
-        foreach (var resolution in resolutions.Transactions)
-            foreach (var key in resolution.Grains)
+        foreach (var resolution in resolutions.Transactions.AsSpan())
+            foreach (var key in resolution.Grains.AsSpan())
                 if (LockOf(resolution, key) is not null) return false;
         return HasAll(resolutions);
     }
@@ -52,8 +61,9 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
 
     CommandReply Lock(TransactionCommand command, in ApplyContext context)
     {
-        foreach (var locked in command.Grains)
+        foreach (var locked in command.Grains.AsSpan())
         {
+            ResolveBaseOf(locked.Turn, context);
             // The lock holds the whole state, because a restore writes it without knowing what it replaces.
             if (locked.Turn is ({ Appends: true } or { Pieces.Count: > 0 }) and var turn)
             {
@@ -61,7 +71,7 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
                 turn.Pieces.Clear();
             }
 
-            locked.Transaction = command.Transaction;
+            (locked.Transaction, locked.Version) = (command.Transaction, locked.ChangesOnlyState() ? context.Index : 0);
             grains.Locks.Add(locked);
         }
 
@@ -73,7 +83,12 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
     {
         if ((command.Transaction is { } id ? tables.Commit(id, command.Commit, context) : 0) is not { } commitMs)
             return new CommandReply { Failure = TransactionFailures.Conflict("a participant stopped waiting for its decision") };
-        foreach (var locked in command.Grains) grains.WriteTurn(locked.Turn, context);
+        foreach (var locked in command.Grains.AsSpan())
+        {
+            ResolveBaseOf(locked.Turn, context);
+            grains.WriteTurn(locked.Turn, context);
+        }
+
         return new CommandReply { Version = context.Index, Number = (long)commitMs, PartReply = command.Commit.Reply };
     }
 
@@ -81,20 +96,32 @@ readonly struct TransactionApplier(GrainStatePart grains, ITransactionTables tab
     {
         if (!HasAll(resolutions)) return new CommandReply { Failure = Elsewhere() };
         var applied = new TransactionApplied();
-        foreach (var resolution in resolutions.Transactions)
+        foreach (var resolution in resolutions.Transactions.AsSpan())
         {
             var commits = resolution.Outcome.Commit;
             if (resolution.HasItems) tables.Resolve(resolution.Outcome, context);
-            foreach (var key in resolution.Grains)
+            foreach (var key in resolution.Grains.AsSpan())
             {
                 if (LockOf(resolution, key) is not { } locked) continue;
-                grains.Locks.Remove(key);
-                if (commits) grains.WriteTurn(locked.Turn, context);
-                applied.Released.Add(new GrainLock { Host = locked.Host, Attempt = locked.Attempt, Hold = locked.Hold, Committed = commits });
+                Unlock(key, locked, commits, context);
+                applied.Released.Add(new GrainLock
+                {
+                    Host = locked.Host,
+                    Attempt = locked.Attempt,
+                    Hold = locked.Hold,
+                    Committed = commits,
+                    Version = locked.Version,
+                });
             }
         }
 
         return new CommandReply { Version = context.Index, PartReply = applied.Serialize() };
+    }
+
+    void Unlock(string key, GrainLock locked, bool commits, in ApplyContext context)
+    {
+        grains.Locks.Remove(key);
+        if (commits) grains.WriteTurn(locked.Turn, locked.Version > 0 ? context with { Index = locked.Version } : context);
     }
 
     GrainLock? LockOf(Resolution resolution, string key) =>

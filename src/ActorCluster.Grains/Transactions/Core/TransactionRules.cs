@@ -29,6 +29,15 @@ static class TransactionRules
 
     public static bool Writes(this GrainLock locked) => locked.Turn.HasState || locked.Turn.Effects is not null;
 
+    public static bool ChangesOnlyState(this GrainLock locked) => locked.Turn is { HasState: true, Effects: null };
+
+    /// <summary>
+    /// Returns whether a turn was computed from the state in a lock. That proves the commit of the lock's transaction, because an activation gets
+    /// the lock's version only after the decision.
+    /// </summary>
+    public static bool IsBaseOf(this GrainLock locked, GrainCommand turn) =>
+        locked.Version > 0 && locked.Version == turn.BaseVersion && locked.Turn.Epoch.Equals(turn.Epoch);
+
     public static string Key(this GrainLock locked) => GrainStatePart.KeyOf(locked.Turn.Kind, locked.Turn.Identity);
 
     public static string Key(this Participant participant) => GrainStatePart.KeyOf(participant.Kind, participant.Identity);

@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Reentrancy;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains;
@@ -78,7 +79,7 @@ public sealed class Turn
     internal TurnWork Work => _segments?.CurrentWork ?? _work;
 
     /// <summary>The turns that wait for a call that this turn makes, outermost first.</summary>
-    internal IEnumerable<TurnRef> Chain => (_request.Call?.Chain ?? []).Append(Reference);
+    internal TurnRef[] Chain => _request.Call is { } call ? [.. call.Chain.AsSpan(), Reference] : [Reference];
 
     /// <summary>The turn as call chains name it.</summary>
     internal TurnRef Reference =>

@@ -121,6 +121,9 @@ public interface IPartitionPart
     {
     }
 
+    /// <summary>Returns the files that a snapshot saves instead of chunks, or null.</summary>
+    IRowFiles? BeginKeeping() => Rows?.BeginKeeping();
+
     /// <summary>Called when a snapshot has been saved or has failed.</summary>
     void EndKeeping() => Rows?.EndKeeping();
 }

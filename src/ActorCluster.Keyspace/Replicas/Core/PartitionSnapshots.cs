@@ -38,7 +38,7 @@ public static class PartitionSnapshots
         var keys = machine.Store.Rows?.BeginKeeping();
         CapturedPart[] captured =
         [
-            .. parts.Select(p => p.Rows?.BeginKeeping() is { } files ? new CapturedPart(p.Name, p.Capture(files), files) : new(p.Name, p.Capture())),
+            .. parts.Select(p => p.BeginKeeping() is { } files ? new CapturedPart(p.Name, p.Capture(files), files) : new(p.Name, p.Capture())),
         ];
         var state = Capture(machine, machine.Place, machine.Carried, captured, keys);
         return keys is not null || captured.Any(p => p.Files is not null) ? new CapturedInFiles(state) : state;

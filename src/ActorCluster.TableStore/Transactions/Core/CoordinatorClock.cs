@@ -1,5 +1,6 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Keys;
 
@@ -25,7 +26,7 @@ static class CoordinatorClock
     public static ulong Of(HomeClock clock, TransactionId transaction)
     {
         var now = clock.PassedMs;
-        foreach (var slower in clock.Slower)
+        foreach (var slower in clock.Slower.AsSpan())
             if (new HashRange(slower.FirstHash, slower.LastHash).Contains(TableKeys.RouteOf(transaction.Home))) now -= slower.ByMs;
         return now;
     }

@@ -1,5 +1,6 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Keys;
 using Google.Protobuf;
@@ -29,11 +30,14 @@ sealed class Decisions
     readonly IRowStore _rows;
     readonly FirstRows _decisionRows;
     readonly FirstRows _unfinishedRows;
+
+    /// <summary>The stored clock, which only this class writes.</summary>
+    readonly HomeClock _clock;
     int _unfinished;
 
     public Decisions(IRowStore rows)
     {
-        _rows = rows;
+        (_rows, _clock) = (rows, CoordinatorClock.Read(rows));
         _decisionRows = new FirstRows(rows, RowSpaces.AllDecisions, KeyWriter.After(RowSpaces.AllDecisions)!);
         _unfinishedRows = new FirstRows(rows, RowSpaces.AllUnfinished, KeyWriter.After(RowSpaces.AllUnfinished)!);
         _unfinished = Unfinished.Count();
@@ -45,7 +49,7 @@ sealed class Decisions
     /// <summary>The unfinished commits with the locations of their locks, ordered by transaction deadline.</summary>
     public IEnumerable<(TransactionId Transaction, UnfinishedTransaction Locks)> Unfinished => _rows
         .Read(RowSpaces.AllUnfinished, KeyWriter.After(RowSpaces.AllUnfinished))
-        .Select(row => (RowSpaces.TransactionOf(row.Key), UnfinishedTransaction.Parser.ParseFrom(row.Value)));
+        .Select(row => (RowSpaces.TransactionOf(row.Key), UnfinishedTransaction.Parser.ParseFrom(row.Value.Span)));
 
     /// <summary>Decides a transaction, unless it is already decided.</summary>
     /// <param name="request">The proposed decision.</param>
@@ -55,9 +59,9 @@ sealed class Decisions
     /// <returns>The state of the transaction, which is final.</returns>
     public TransactionState Decide(DecideTransaction request, ulong timeMs, ulong commitMs, IEnumerable<string>? grains = null)
     {
-        var clock = Pass(timeMs);
-        Forget(clock);
-        var state = State(request.Transaction, request.Token, clock);
+        Pass(timeMs);
+        Forget();
+        var state = State(request.Transaction, request.Token);
         if (state.Standing != TransactionStanding.Undecided) return state;
         var commits = request.Commit && !state.HasFirstRequestHash;
         var decision = new TransactionDecision { Commit = commits };
@@ -85,16 +89,20 @@ sealed class Decisions
     /// </summary>
     public bool TryCommit(TransactionId transaction, IEnumerable<string> grains, ulong timeMs)
     {
-        var clock = CoordinatorClock.Read(_rows);
-        if (timeMs >= clock.TimeMs + MinGrainStepMs) Forget(clock = Pass(timeMs));
-        if (IsOver(transaction, clock) || _decisionRows.Contains(RowSpaces.Decision(transaction))) return false;
-        _unfinishedRows.Set(RowSpaces.UnfinishedOf(transaction), new UnfinishedTransaction { Grains = { grains } }.ToByteString());
+        if (timeMs >= _clock.TimeMs + MinGrainStepMs)
+        {
+            Pass(timeMs);
+            Forget();
+        }
+
+        if (IsOver(transaction) || _decisionRows.Contains(RowSpaces.Decision(transaction))) return false;
+        _unfinishedRows.Set(RowSpaces.UnfinishedOf(transaction), new UnfinishedTransaction { Grains = { grains } }.Serialize());
         Volatile.Write(ref _unfinished, _unfinished + 1);
         return true;
     }
 
     /// <summary>Returns the known state of a transaction and of a token.</summary>
-    public TransactionState Ask(AskTransaction request) => State(request.Transaction, request.Token, CoordinatorClock.Read(_rows));
+    public TransactionState Ask(AskTransaction request) => State(request.Transaction, request.Token);
 
     /// <summary>Records that no partition holds the transaction's locks anymore.</summary>
     public void Finish(TransactionId transaction)
@@ -105,9 +113,9 @@ sealed class Decisions
         Volatile.Write(ref _unfinished, _unfinished - 1);
     }
 
-    TransactionState State(TransactionId? transaction, string token, HomeClock clock)
+    TransactionState State(TransactionId? transaction, string token)
     {
-        var state = new TransactionState { HomeMs = clock.PassedMs };
+        var state = new TransactionState { HomeMs = _clock.PassedMs };
         if (transaction is not null)
         {
             if (_rows.TryGet(RowSpaces.Decision(transaction), out var row))
@@ -119,14 +127,14 @@ sealed class Decisions
             {
                 state.Standing = TransactionStanding.Committed;
             }
-            else if (IsOver(transaction, clock))
+            else if (IsOver(transaction))
             {
                 state.Standing = TransactionStanding.Aborted;
             }
         }
 
         if (token.Length > 0 && (Use(token) ?? UnboundUse(token)) is { } use
-            && !IsOver(use.Transaction, clock) && !use.Transaction.Equals(transaction))
+            && !IsOver(use.Transaction) && !use.Transaction.Equals(transaction))
             state.FirstRequestHash = use.RequestHash;
         return state;
     }
@@ -137,25 +145,23 @@ sealed class Decisions
     TokenUse? UnboundUse(string token) =>
         token is ['\u0001', ..] && token.Length > BindingLength && token[BindingLength] != '\u0001' ? Use(token[BindingLength..]) : null;
 
-    static bool IsOver(TransactionId transaction, HomeClock clock) => transaction.UntilMs <= CoordinatorClock.Of(clock, transaction);
+    bool IsOver(TransactionId transaction) => transaction.UntilMs <= CoordinatorClock.Of(_clock, transaction);
 
-    HomeClock Pass(ulong timeMs)
+    void Pass(ulong timeMs)
     {
-        var clock = CoordinatorClock.Read(_rows);
-        if (timeMs <= clock.TimeMs) return clock;
-        CoordinatorClock.Pass(clock, Math.Min(timeMs - clock.TimeMs, MaxStepMs));
-        clock.TimeMs = timeMs;
-        _rows.Set(RowSpaces.HomeClock, clock.ToByteString());
-        return clock;
+        if (timeMs <= _clock.TimeMs) return;
+        CoordinatorClock.Pass(_clock, Math.Min(timeMs - _clock.TimeMs, MaxStepMs));
+        _clock.TimeMs = timeMs;
+        _rows.Set(RowSpaces.HomeClock, _clock.ToByteString());
     }
 
-    void Forget(HomeClock clock)
+    void Forget()
     {
-        var end = RowSpaces.DecisionsAfter(clock.PassedMs);
+        var end = RowSpaces.DecisionsAfter(_clock.PassedMs);
         foreach (var (key, value) in _decisionRows.Take(LookedAt).TakeWhile(row => BytesOrder.Compare(row.Key, end) < 0).ToArray())
         {
             var transaction = RowSpaces.TransactionOf(key);
-            if (!IsOver(transaction, clock)) continue;
+            if (!IsOver(transaction)) continue;
             if (_unfinishedRows.Contains(RowSpaces.UnfinishedOf(transaction))) continue;
             _decisionRows.Remove(key);
             var token = TransactionDecision.Parser.ParseFrom(value).Token;
