@@ -8,8 +8,9 @@ namespace ActorCluster.Links;
 /// <param name="pending">The link's pending requests. The request is among them from <see cref="Begin"/> until it ends.</param>
 /// <param name="continuesInline">Whether the caller resumes on the thread that reads the link, which it must then not block.</param>
 sealed class PendingRequest(uint number, ConcurrentDictionary<uint, PendingRequest> pending, bool continuesInline = false)
-    : TaskCompletionSource<LinkAnswer>(continuesInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously)
+    : TaskCompletionSource<LinkAnswer>, IThreadPoolWorkItem
 {
+    LinkAnswer _answer;
     RequestState _state;
     CancellationTokenRegistration _timeout;
     CancellationTokenRegistration _cancellation;
@@ -50,9 +51,15 @@ sealed class PendingRequest(uint number, ConcurrentDictionary<uint, PendingReque
 
     void End(in LinkAnswer answer)
     {
-        pending.TryRemove(number, out _);
-        if (TrySetResult(answer)) FinishStep();
+        if (!pending.TryRemove(number, out _)) return;
+        _answer = answer;
+        FinishStep();
+        // In the global queue, all callers of a frame resume before the writer that the first of them wakes, so their next requests share a frame.
+        if (continuesInline) SetResult(answer);
+        else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
+
+    void IThreadPoolWorkItem.Execute() => SetResult(_answer);
 
     void FinishStep()
     {
