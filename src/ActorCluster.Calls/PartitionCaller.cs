@@ -144,7 +144,14 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                 if (refused is not null) return (null, refused);
                 try
                 {
-                    var (answer, failure, mayHaveHappened) = await TryAsync(request, partition, session, ticket, ct).ConfigureAwait(false);
+                    // Almost every first attempt succeeds, and awaiting it here saves an async method.
+                    if (ct.IsCancellationRequested) return (null, DeadlineFailure(null, mayHaveHappened: false));
+                    var first = Send(request, partition, session?.Reference(ticket), request.EarlierAttempts, mayHaveHappened: false, ct);
+                    var response = await first.Response.ConfigureAwait(false);
+                    if (first.To is not null && ResultOf(response) is (var result, null)) return (result, null);
+
+                    var (answer, failure, mayHaveHappened) =
+                        await RetryAsync(request, partition, session, ticket, first with { Response = new(response) }, ct).ConfigureAwait(false);
                     if (session is null || failure?.Code != ErrorCode.SessionExpired) return (answer, failure);
                     session.Expired(ticket.Session);
 
@@ -188,21 +195,29 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             : (0, Failures.NotExecuted(failure.Code, $"no session with partition {partition}: {failure.Message}"));
     }
 
-    /// <summary>Sends attempts until there is a response or the deadline passes.</summary>
+    /// <summary>Sends one attempt, unless the partition has no known leader.</summary>
+    SentAttempt Send(PartitionRequest request, uint partition, SessionRef? session, int attempt, bool mayHaveHappened, CancellationToken ct)
+    {
+        // Subscribe before the attempt, because a leader that is discovered during the attempt may be too late for it.
+        var heard = leaders.HearAsync(partition);
+        if (leaders.Whom(partition, request.Effect == Effect.None, attempt) is not { } to) return new(heard, null, default);
+        return new(heard, to, links.AskAsync(to, Attempt(request, session, mayHaveHappened), request.AttemptTimeout ?? options.AttemptTimeout, ct));
+    }
+
+    /// <summary>Handles a failed first attempt, and sends further ones until there is a response or the deadline passes.</summary>
     /// <returns>The response or the failure, and whether an attempt may have taken effect.</returns>
-    async ValueTask<(LinkMessage? Answer, Failure? Failure, bool MayHaveHappened)> TryAsync(
-        PartitionRequest request, uint partition, PartitionSession? session, SessionTicket ticket, CancellationToken ct)
+    async ValueTask<(LinkMessage? Answer, Failure? Failure, bool MayHaveHappened)> RetryAsync(
+        PartitionRequest request, uint partition, PartitionSession? session, SessionTicket ticket, SentAttempt first, CancellationToken ct)
     {
         var mayHaveHappened = false;
         var pause = options.MinRetryPause;
         var hints = 0;
         Failure? last = null;
         string? unanswered = null;
-        for (var attempt = request.EarlierAttempts; !ct.IsCancellationRequested; attempt++)
+        for (var attempt = request.EarlierAttempts; attempt == request.EarlierAttempts || !ct.IsCancellationRequested; attempt++)
         {
-            // Subscribe before the attempt, because a leader that is discovered during the attempt may be too late for it.
-            var heard = leaders.HearAsync(partition);
-            var to = leaders.Whom(partition, request.Effect == Effect.None, attempt);
+            var (heard, to, response) =
+                attempt == request.EarlierAttempts ? first : Send(request, partition, session?.Reference(ticket), attempt, mayHaveHappened, ct);
             if (to is null && leaders.HasEnded(partition))
             {
                 // The merged partition has taken over the callers' sessions, so the sequence number is valid there too.
@@ -216,11 +231,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
 
             var (answer, failure) = to is null
                 ? (null, Failures.NotExecuted(ErrorCode.NoQuorum, $"the partition of '{request.Key}' has no known leader"))
-                : ResultOf(await links.AskAsync(
-                    to,
-                    Attempt(request, session?.Reference(ticket), mayHaveHappened),
-                    request.AttemptTimeout ?? options.AttemptTimeout,
-                    ct).ConfigureAwait(false));
+                : ResultOf(await response.ConfigureAwait(false));
             if (mayHaveHappened && answer?.GrainReply is { } reply) reply.WroteNothing = false; // An earlier attempt may have written.
             if (failure is null) return (answer, null, mayHaveHappened);
             if (failure.Outcome == OutcomeKind.Unknown) unanswered = to;
@@ -331,4 +342,9 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                 last?.Code is ErrorCode.NoQuorum or ErrorCode.NotLeader ? ErrorCode.NoQuorum : ErrorCode.DeadlineExceeded,
                 $"not executed before the deadline{why}");
     }
+
+    /// <param name="Heard">Completes when another leader is discovered.</param>
+    /// <param name="To">The node, or null if nothing was sent.</param>
+    /// <param name="Response">The node's response.</param>
+    readonly record struct SentAttempt(Task Heard, string? To, ValueTask<LinkAnswer> Response);
 }

@@ -163,8 +163,8 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
 
     void Take(IContext context, IMessage message, bool isConfirmed = false)
     {
-        var asker = ReplyTarget.Of(context);
-        activation.Used(shared.NowMs);
+        var (asker, nowMs) = (ReplyTarget.Of(context), shared.NowMs);
+        activation.Used(nowMs);
         ReleaseMessage(context);
         if (message is GrainCall { Session: not null } cancellation && cancellation.IsCancellation())
         {
@@ -196,7 +196,7 @@ sealed partial class ReplicatedGrainActor(Activation activation, GrainTurns turn
 
         var interleaves = ReentrancyRules.Interleaves(turns.Grain, request, turns.Find(request)!);
         if (_filters is not null && request.Call?.Tick is null) request = _filters.Around(request, turns.Find(request)!);
-        var call = new GrainTurnCall(request, turns.Find(request)!, asker, shared.NowMs, shared.CallTimeouts.Of(request.Call));
+        var call = new GrainTurnCall(request, turns.Find(request)!, asker, nowMs, shared.CallTimeouts.Of(request.Call));
         call.Interleaves = interleaves;
         if ((log as InMemoryLog)?.Accept(call, isConfirmed) is { } known) asker.Answer(known);
         else Admit(context, call, asker);

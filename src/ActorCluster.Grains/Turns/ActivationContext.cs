@@ -8,8 +8,8 @@ namespace ActorCluster.Grains.Actors;
 /// </summary>
 sealed class ActivationContext(Activation activation, GrainHost.Shared shared) : GrainContext
 {
-    // These change under the lock of this object. An idle activation has no queue.
-    Queue<(SendOrPostCallback Run, object? State)>? _queue;
+    // These change under the lock of this object. The queue is a ring in which the last item refers to the first, so it needs one field.
+    WorkItem? _last;
     bool _isScheduled;
     long _itemsStarted;
     long _runningItem;
@@ -19,9 +19,12 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
 
     public override void Post(SendOrPostCallback d, object? state)
     {
+        var item = new WorkItem(d, state);
         lock (this)
         {
-            (_queue ??= new(1)).Enqueue((d, state));
+            item.Next = _last?.Next ?? item;
+            _last?.Next = item;
+            _last = item;
             if (_isScheduled) return;
             _isScheduled = true;
         }
@@ -49,7 +52,7 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
         {
             if (item == 0 || _runningItem != item) return;
             _runningItem = 0;
-            _isScheduled = _queue is not null;
+            _isScheduled = _last is not null;
             if (!_isScheduled) return;
         }
 
@@ -58,12 +61,13 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
 
     void RunNext()
     {
-        (SendOrPostCallback Run, object? State) next;
+        WorkItem next;
         long item;
         lock (this)
         {
-            next = _queue!.Dequeue();
-            if (_queue.Count == 0) _queue = null;
+            next = _last!.Next;
+            if (next == _last) _last = null;
+            else _last.Next = next.Next;
             _runningItem = item = ++_itemsStarted;
         }
 
@@ -71,7 +75,7 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
         SetSynchronizationContext(this);
         try
         {
-            next.Run(next.State);
+            next.Run();
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
@@ -83,5 +87,12 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
         }
 
         ContinueWithout(item);
+    }
+
+    sealed class WorkItem(SendOrPostCallback callback, object? state)
+    {
+        public WorkItem Next { get; set; } = null!;
+
+        public void Run() => callback(state);
     }
 }

@@ -6,9 +6,12 @@ static class InterfaceCall
     /// <summary>Returns a handler that calls the grain of the current turn, and records in the reply whether the caller discards it.</summary>
     public static Func<object, CancellationToken, ValueTask<object?>> For<TInterface, TMessage, TReply>(
         Func<TInterface, TMessage, CancellationToken, Task<TReply>> call)
-        where TInterface : class => async (argument, deadline) =>
+        where TInterface : class => (argument, deadline) =>
     {
         var message = (Box<TMessage>)argument;
-        return new Box<TReply>(await call((TInterface)(object)Turn.Current!.Work.Grain, message.Value, deadline), message.DiscardsReply);
+        var reply = call((TInterface)(object)Turn.Current!.Work.Grain, message.Value, deadline);
+        return reply.IsCompletedSuccessfully ? new(new Box<TReply>(reply.Result, message.DiscardsReply)) : BoxAsync(reply, message.DiscardsReply);
+
+        static async ValueTask<object?> BoxAsync(Task<TReply> reply, bool isDiscarded) => new Box<TReply>(await reply, isDiscarded);
     };
 }
