@@ -130,7 +130,7 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
         }
     }
 
-    /// <summary>Requests the decision for a lock that its home has given up on, because the home may never have learned of it.</summary>
+    /// <summary>Requests the decision for a lock that its home has abandoned, because the home may never have learned of it.</summary>
     void Settle(Hold hold, TransactionId transaction)
     {
         hold.PreparedAs = null;
