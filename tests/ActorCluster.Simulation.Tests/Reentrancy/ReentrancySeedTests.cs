@@ -25,8 +25,8 @@ public sealed class ReentrancySeedTests
         Faults = [NemesisMove.Kill, NemesisMove.PowerLoss, NemesisMove.IsolateLeader, NemesisMove.StallLeader, NemesisMove.TransferLeadership],
     };
 
-    readonly Scripts _scripts = new();
     readonly HashSet<ErrorCode> _seen = [];
+    Scripts _scripts = new();
     bool _skipsHold;
 
     [Theory]
@@ -84,6 +84,7 @@ public sealed class ReentrancySeedTests
 
     async Task ScenarioAsync(GrainCluster cluster)
     {
+        _scripts = new(); // The scripts of a seed keep its whole cluster in memory.
         var outcomes = new Dictionary<string, OutcomeKind>(StringComparer.Ordinal);
         await Task.WhenAll(Enumerable.Range(0, 8).Select(async caller =>
         {
