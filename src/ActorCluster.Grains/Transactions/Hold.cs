@@ -59,6 +59,9 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
     /// <summary>Gets or sets the transaction under which this node has locked its grain, or null.</summary>
     public TransactionId? PreparedAs { get; set; }
 
+    /// <summary>Gets or sets when the periodic check first found it sealed.</summary>
+    public long? SeenSealedMs { get; set; }
+
     public long ExpiresMs => expiresMs;
 
     /// <summary>Returns whether no call has arrived or ended for as long as the attempt may keep others waiting.</summary>

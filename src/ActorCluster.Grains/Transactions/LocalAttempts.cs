@@ -123,7 +123,8 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
         var nowMs = shared.NowMs;
         foreach (var hold in holds)
         {
-            if (nowMs >= hold.ExpiresMs + shared.Options.RequestTimeout.TotalMilliseconds) hold.End(HoldPhase.Sealed, null);
+            if (hold.Phase == HoldPhase.Sealed && nowMs - (hold.SeenSealedMs ??= nowMs) >= TransactionLimits.SealedMs)
+                hold.End(HoldPhase.Sealed, null);
             if (nowMs >= hold.ExpiresMs) Abort(hold.Context.Attempt);
             else if (hold.IsStalled(nowMs)) hold.Wake();
             if (hold is { Phase: HoldPhase.Sealed, PreparedAs: { } id } && IsAborted(hold.Context.Attempt)) Settle(hold, id);

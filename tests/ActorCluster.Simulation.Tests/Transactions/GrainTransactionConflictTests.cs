@@ -187,6 +187,25 @@ public sealed class GrainTransactionConflictTests
         }
     }
 
+    /// <summary>The leader takes the seal for failed, so it never ends the hold.</summary>
+    [Fact]
+    public void A_placed_grain_that_never_learns_its_outcome_is_released_before_the_deadline()
+    {
+        var seals = 0;
+        var kinds = new GrainKinds().Add<PurseGrain>("purse", new() { Placement = GrainPlacement.Local });
+        GrainSimulation.Run(seed: 1, _ => kinds, async cluster =>
+        {
+            var paid = 0;
+            for (; seals == 0; paid++) await cluster.Client().Purse("ann").Pay($"{paid}", 1);
+            Assert.Equal(101, await cluster.Client().Purse($"{paid - 1}").Balance());
+        }, Calm with { Tamper = LoseFirstSeal });
+
+        void LoseFirstSeal(LinkMessage request, LinkMessage response)
+        {
+            if (request.CommitRequest?.Seal is not null && ++seals == 1) response.Failure = Failures.Unknown(ErrorCode.NotLeader, "lost");
+        }
+    }
+
     static bool Prepares(LinkMessage request, LinkMessage response) =>
         (request.CommitRequest?.Prepare ?? response.GrainReply?.Transaction?.Prepared) is not null;
 

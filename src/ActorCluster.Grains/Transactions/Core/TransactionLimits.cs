@@ -38,4 +38,7 @@ static class TransactionLimits
 
     /// <summary>The age at which a leader asks for the transaction of a lock to be aborted, in milliseconds.</summary>
     public const int LockMs = 1_500;
+
+    /// <summary>How long a sealed hold waits for its outcome, which may be lost, before its activation ends, in milliseconds.</summary>
+    public const int SealedMs = 2 * LockMs;
 }
