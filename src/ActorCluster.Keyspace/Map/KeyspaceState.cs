@@ -28,7 +28,8 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <summary>The feature that a capability failure names by default.</summary>
     internal const string AnyFeature = "this request";
 
-    static readonly Task Never = new TaskCompletionSource().Task;
+    /// <summary>A static task would keep its waiters in memory after their simulated clock has stopped.</summary>
+    readonly Task _never = new TaskCompletionSource().Task;
 
     readonly ConcurrentDictionary<GroupId, PartitionReplica> _replicas = new();
     readonly ConcurrentDictionary<uint, (string Address, ulong Term)> _hints = new();
@@ -135,7 +136,7 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
         else if (_hints.TryGetValue(partition, out var hint) && hint.Address == address) _hints.TryRemove(KeyValuePair.Create(partition, hint));
     }
 
-    public Task HearAsync(uint partition) => _map?.ById(partition) is { } view ? LeaderHeardAsync(view.Group) : Never;
+    public Task HearAsync(uint partition) => _map?.ById(partition) is { } view ? LeaderHeardAsync(view.Group) : _never;
 
     /// <summary>Creates the failure for a request that this node cannot serve as leader. It includes the leader's address, if known.</summary>
     public Failure NotLeader(PartitionView partition)

@@ -51,7 +51,8 @@ static class SimCaller
     /// </summary>
     sealed class Leaders(KeyspaceState state) : ILeaders
     {
-        static readonly Task Never = new TaskCompletionSource().Task;
+        /// <summary>A static task would keep its waiters in memory after their simulated clock has stopped.</summary>
+        readonly Task _never = new TaskCompletionSource().Task;
 
         public ValueTask<(uint Partition, Failure? Failure)> FindAsync(string key, CancellationToken ct) => state.FindAsync(key, ct);
 
@@ -61,6 +62,6 @@ static class SimCaller
 
         public void Refused(uint partition, string address, Failure failure) => state.Refused(partition, address, failure);
 
-        public Task HearAsync(uint partition) => Never;
+        public Task HearAsync(uint partition) => _never;
     }
 }

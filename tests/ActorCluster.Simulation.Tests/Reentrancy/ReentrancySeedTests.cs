@@ -46,6 +46,25 @@ public sealed class ReentrancySeedTests
     }
 
     [Fact]
+    public async Task A_run_whose_nodes_were_killed_during_retries_is_garbage_afterward()
+    {
+        var runs = new List<WeakReference>();
+        GrainSimulation.Check(time => Kinds(time, isPlaced: false), cluster =>
+        {
+            runs.Add(new WeakReference(cluster.Run));
+            return ScenarioAsync(cluster);
+        }, seeds: 4, LeadersLost);
+
+        // The test still refers to the last run. The actor systems of the others shut down in the background.
+        using var patience = new CancellationTokenSource(WaitTimeout);
+        while (runs[..^1].Exists(run => run.IsAlive))
+        {
+            GC.Collect();
+            await Task.Delay(TimeSpan.FromMilliseconds(500), patience.Token);
+        }
+    }
+
+    [Fact]
     public void A_change_without_a_record_is_found() => AssertFound("was applied twice", LeadersLost with { TamperCommand = DropFirstRecords });
 
     [Fact]
