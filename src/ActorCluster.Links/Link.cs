@@ -70,9 +70,9 @@ sealed class Link
         var question = new PendingRequest(Interlocked.Increment(ref _lastNumber), _pendingRequests, continuesInline);
         message.Question = question.Number;
         question.Begin(attempt, ct);
-        if (!_outgoing.TryAdd(message, question)) question.Abandon($"the send queue for {_address} is full");
+        if (!_outgoing.TryAdd(message, question)) question.Reject($"the send queue for {_address} is full");
         // The link may have gone down since the check above, in which case nothing else would end this request.
-        else if (_down is { } now) question.Abandon(now);
+        else if (_down is { } now) question.Reject(now);
         return new(question.Task);
     }
 

@@ -44,18 +44,23 @@ sealed class PendingRequest(uint number, ConcurrentDictionary<uint, PendingReque
     /// <returns>False if the request was abandoned and must not be sent.</returns>
     public bool TrySend() => Become(RequestState.Sent) == RequestState.Waiting;
 
-    public void Answer(LinkMessage answer) => End(new LinkAnswer(LinkOutcome.Answered, answer, ""));
+    public void Answer(LinkMessage answer) => End(new LinkAnswer(LinkOutcome.Answered, answer, ""), continuesInline);
 
-    public void Abandon(string why) =>
-        End(new LinkAnswer(Become(RequestState.Withdrawn) == RequestState.Sent ? LinkOutcome.Unknown : LinkOutcome.NotSent, null, why));
+    public void Abandon(string why) => End(Withdraw(why), continuesInline);
 
-    void End(in LinkAnswer answer)
+    /// <summary>Abandons a request whose task no caller has yet, so that the caller sees the failure synchronously.</summary>
+    public void Reject(string why) => End(Withdraw(why), isInline: true);
+
+    LinkAnswer Withdraw(string why) =>
+        new(Become(RequestState.Withdrawn) == RequestState.Sent ? LinkOutcome.Unknown : LinkOutcome.NotSent, null, why);
+
+    void End(in LinkAnswer answer, bool isInline)
     {
         if (!pending.TryRemove(number, out _)) return;
         _answer = answer;
         FinishStep();
         // In the global queue, all callers of a frame resume before the writer that the first of them wakes, so their next requests share a frame.
-        if (continuesInline) SetResult(answer);
+        if (isInline) SetResult(answer);
         else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
