@@ -90,6 +90,8 @@ public static class RequestValidation
 
     static Failure? CheckNumbers(SessionRef session)
     {
+        if (session.MessageKey.Length > 0 && !SessionTable.IsChannel(session.SessionId))
+            return Invalid("session.message_key is reserved for the messages of grains; use idempotency_key");
         if (session.SessionId == 0) return Invalid("session_id is 0; open a session first");
         if (session.Sequence == 0) return Invalid("sequence is 0; sequence numbers start at 1");
         if (session.LowestPending > session.Sequence)

@@ -297,7 +297,9 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         if (session.IdempotencyKey.Length > 0) return ApplyOnce(command, session.IdempotencyKey);
         session.Principal = command.Principal;
         if (_sessions.Begin(session, command.RequestHash, TimeMs, out var reply) != SessionVerdict.Execute) return reply!;
-        reply = Execute(command);
+        reply = session.MessageKey.Length == 0
+            ? Execute(command)
+            : _answered.FindMessage(session, command.RequestHash) ?? ApplyOnce(command, session.MessageKey);
         // A NotExecuted reply guarantees that nothing changed. It is not stored, so the same sequence number can be retried.
         if (reply.Failure?.Outcome != OutcomeKind.NotExecuted) _sessions.Store(session, reply, command.RequestHash);
         return reply;
@@ -311,7 +313,8 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     {
         if (session.IdempotencyKey.Length > 0) return _answered.Find(session.IdempotencyKey, requestHash, session.Principal);
         _sessions.Look(session, requestHash, out var reply);
-        return reply;
+        if (reply is not null || session.MessageKey.Length == 0) return reply;
+        return _answered.FindMessage(session, requestHash);
     }
 
     /// <summary>Applies a command that several calls share.</summary>

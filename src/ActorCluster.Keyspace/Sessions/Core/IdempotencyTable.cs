@@ -51,6 +51,14 @@ public sealed class IdempotencyTable
         };
     }
 
+    /// <summary>Finds a sent message by its key. A reused key is not reported as a conflict, because an outbox would retry that forever.</summary>
+    internal CommandReply? FindMessage(SessionRef session, ulong requestHash)
+    {
+        var known = Find(session.MessageKey, requestHash, session.Principal);
+        if (known?.Failure is not { } reused) return known;
+        return new CommandReply { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, reused.Message) };
+    }
+
     /// <summary>Stores a caller's reply, or replaces it. A replaced reply keeps its time of expiry.</summary>
     internal void Replace(string id, ulong requestHash, ulong principal, CommandReply reply)
     {

@@ -11,7 +11,7 @@ namespace ActorCluster.Membership;
 public static class Capabilities
 {
     /// <summary>The level of this build. Increment it for every new kind of command and for every new meaning of an existing command.</summary>
-    public const uint Current = DeadLetters;
+    public const uint Current = MessageKeys;
 
     /// <summary>The level that introduced <c>RenewDecision</c>. The first level was 1.</summary>
     public const uint Renewal = 2;
@@ -66,6 +66,9 @@ public static class Capabilities
 
     /// <summary>The level from which a call can commit in several entries, and grains detect deadlocks.</summary>
     public const uint Reentrancy = 6;
+
+    /// <summary>The level from which a message that a grain sends can have an idempotency key.</summary>
+    public const uint MessageKeys = 7;
 
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
