@@ -16,7 +16,13 @@ readonly record struct SessionTicket(SessionWindow Session, ulong Sequence);
 /// </param>
 sealed class PartitionSession(int window, Func<string, Task<(ulong Id, Failure? Failure)>> open)
 {
+    const int MaxStalled = 64;
+
     readonly Lock _gate = new();
+
+    /// <summary>Earlier sessions whose windows a few slow requests have stalled. They are reused when those requests end.</summary>
+    readonly List<SessionWindow> _stalled = [];
+
     SessionWindow? _session;
     Task<(ulong Id, Failure? Failure)>? _opening;
     TaskCompletionSource? _room;
@@ -42,6 +48,7 @@ sealed class PartitionSession(int window, Func<string, Task<(ulong Id, Failure? 
             TaskCompletionSource<(ulong Id, Failure? Failure)>? mine = null;
             lock (_gate)
             {
+                ReplaceIfStalled();
                 if (_session is not { } session) waiting = _opening ??= (mine = new TaskCompletionSource<(ulong Id, Failure? Failure)>()).Task;
                 else if (session.TryBegin(out var sequence)) return (new SessionTicket(session, sequence), null);
                 else waiting = (_room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
@@ -78,8 +85,22 @@ sealed class PartitionSession(int window, Func<string, Task<(ulong Id, Failure? 
         lock (_gate)
         {
             if (ReferenceEquals(_session, session)) _session = null;
+            _stalled.Remove(session);
         }
     }
+
+    /// <summary>A call can run for minutes, and must not block all later requests to its partition for that long.</summary>
+    void ReplaceIfStalled()
+    {
+        if (_session is not { } current || HasCapacity(current) || 4 * current.InFlight >= window) return;
+        var recovered = _stalled.Find(HasCapacity);
+        if (recovered is not null) _stalled.Remove(recovered);
+        if (_stalled.Count == MaxStalled) return;
+        _stalled.Add(current);
+        _session = recovered;
+    }
+
+    bool HasCapacity(SessionWindow session) => session.Next - session.LowestPending < (ulong)window;
 
     async Task OpenAsync(string key, TaskCompletionSource<(ulong Id, Failure? Failure)> result)
     {

@@ -28,12 +28,16 @@ public sealed class SessionWindow(ulong sessionId, int window = SessionWindow.La
 
     public bool IsIdle => LowestPending == Next;
 
+    /// <summary>Gets the number of requests that have not ended.</summary>
+    internal int InFlight { get; private set; }
+
     /// <summary>Begins a request. Returns false if the window is full because the oldest request has been pending for too long.</summary>
     public bool TryBegin(out ulong sequence)
     {
         sequence = Next;
         if (Next - LowestPending >= (ulong)_ended.Length) return false;
         Next++;
+        InFlight++;
         return true;
     }
 
@@ -49,6 +53,7 @@ public sealed class SessionWindow(ulong sessionId, int window = SessionWindow.La
             throw new InvalidOperationException(
                 $"session {sessionId} cannot end sequence number {sequence}, which is not in flight: [{LowestPending}, {Next})");
         _ended[Slot(sequence)] = true;
+        InFlight--;
         while (LowestPending < Next && _ended[Slot(LowestPending)])
         {
             _ended[Slot(LowestPending)] = false;
