@@ -27,8 +27,15 @@ sealed class CallScope(object owner)
     /// <summary>The transaction that the code belongs to, or null. It is set before the code starts.</summary>
     public ITransactionScope? Transaction { get; set; }
 
-    /// <summary>The hold on the requests of a turn that runs in a batch, or null. It is set before the handler starts.</summary>
-    public RequestHold? Hold { get; set; }
+    /// <summary>The scope of the handler that runs this transaction block, or null.</summary>
+    public CallScope? Outer { get; init; }
+
+    /// <summary>The hold on the requests of a turn that has seen uncommitted data, or null.</summary>
+    public RequestHold? Hold
+    {
+        get => field ?? Outer?.Hold;
+        set;
+    }
 
     /// <summary>Whether a request that may write has not ended yet.</summary>
     public bool HasRequestsInFlight => Volatile.Read(ref _inFlight) > 0;

@@ -254,6 +254,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             mayHaveHappened |= request.Effect is not (Effect.None or Effect.Harmless) && failure.Outcome == OutcomeKind.Unknown;
             // An attempt that the deadline interrupted is less informative than the previous one.
             if (last is null || answer is not null || !ct.IsCancellationRequested) last = failure;
+            if (!mayHaveHappened && request.AcceptedBy.IsCancellationRequested) break;
             // A split has moved the key to another partition. The callers' sessions were copied, so the sequence number is valid there too.
             if (request.Partition is null && failure.HasPartition) partition = failure.Partition;
             if (to is not null && RetryRules.IsWrongTarget(failure.Code)) leaders.Refused(partition, to, failure);

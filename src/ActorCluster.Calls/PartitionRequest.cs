@@ -30,6 +30,9 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>When this token ends a grain call whose attempt has no response yet, the node is asked to cancel the call.</summary>
     internal CancellationToken CanceledBy { get; init; }
 
+    /// <summary>Ends the retries before the deadline, unless an attempt may have reached its handler.</summary>
+    internal CancellationToken AcceptedBy { get; init; }
+
     /// <summary>Whether it changes nothing that an application can see, although it must go to the leader.</summary>
     internal bool OnlyReads { get; init; }
 

@@ -10,19 +10,14 @@ sealed class RequestHold(Action onHeld, Action<Action> resume)
     readonly Lock _gate = new();
     readonly List<TaskCompletionSource<Failure?>> _waiting = [];
     bool? _isCommitted;
-    volatile RequestHold? _followed;
 
-    /// <summary>Creates a hold that rejects all requests, except while it follows another one.</summary>
-    public static RequestHold Rejecting() => new(static () => { }, static _ => { }) { _isCommitted = false };
-
-    /// <summary>Passes later requests to another hold, or with null, stops doing so. A reentrant call follows its latest segment.</summary>
-    public void Follow(RequestHold? hold) => _followed = hold;
+    /// <summary>Gets a hold that rejects all requests.</summary>
+    public static RequestHold Rejecting { get; } = new(static () => { }, static _ => { }) { _isCommitted = false };
 
     /// <summary>Waits until a request may be sent.</summary>
     /// <returns>Null, or the failure that the request gets instead.</returns>
     public Task<Failure?> PassAsync()
     {
-        if (_followed is { } followed) return followed.PassAsync();
         var request = new TaskCompletionSource<Failure?>();
         lock (_gate)
         {

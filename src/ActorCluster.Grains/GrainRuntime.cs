@@ -41,17 +41,9 @@ public sealed class GrainRuntime
     readonly TimeProvider _time;
     readonly IRandomSource _random;
     ActorSystem? _system;
-    PID? _grainHost;
-    PID? _effects;
-    ExpirySweeper? _expiry;
-    PID? _guests;
-    NodeLossTokens? _lives;
+    GrainFeatures? _features;
     PID? _partitionHost;
-    GrainService? _service;
-    GrainStateReader? _states;
     CutService? _cuts;
-    DeadLetterService? _letters;
-    ObserverPolls? _polls;
 
     /// <param name="self">This node's uid.</param>
     /// <param name="nodeName">The human-readable name of this node.</param>
@@ -79,19 +71,19 @@ public sealed class GrainRuntime
     internal ObserverRegistry Observers { get => field ??= new(Log.GetLoggerFactory(), _time); init; }
 
     /// <summary>Gets the nodes that have each kind. It is available after <see cref="Start"/>.</summary>
-    internal KindHosts Hosts { get; private set; } = null!;
+    internal KindHosts Hosts => Features.Hosts;
 
     /// <summary>Gets the client that calls grains by method name. It is available after <see cref="Start"/>.</summary>
-    internal NamedCalls NamedCalls { get; private set; } = null!;
+    internal NamedCalls NamedCalls => Features.NamedCalls;
 
     /// <summary>Gets the monitor of the deployed versions. It is available after <see cref="Start"/>.</summary>
-    internal DeploymentMonitor Deployment { get; private set; } = null!;
+    internal DeploymentMonitor Deployment => Features.Deployment;
 
     /// <summary>Gets the identity lookup for the cluster's configuration.</summary>
     public ReplicatedIdentityLookup Lookup { get; }
 
     /// <summary>Gets the builders of the grains' indexes. It is available after <see cref="Start"/>.</summary>
-    internal IndexBuilders IndexBuilders { get; private set; } = null!;
+    internal IndexBuilders IndexBuilders => Features.IndexBuilders;
 
     /// <summary>Gets this node's key-value API. It is available after <see cref="Start"/>.</summary>
     public KvRouter Kv { get; private set; } = null!;
@@ -103,7 +95,7 @@ public sealed class GrainRuntime
     public DeadLetterClient DeadLetters { get; private set; } = null!;
 
     /// <summary>Gets the dead letters and the delayed deliveries of the partitions that this node leads, without I/O.</summary>
-    internal DeliverySummary LocalDeliveries => _letters?.LocalSummary() ?? new DeliverySummary();
+    internal DeliverySummary LocalDeliveries => _features?.DeadLetters.LocalSummary() ?? new DeliverySummary();
 
     /// <summary>Gets the client that inspects and repairs grains. It is available after <see cref="Start"/>.</summary>
     internal GrainRepairClient Repair { get; private set; } = null!;
@@ -121,7 +113,9 @@ public sealed class GrainRuntime
     internal StatisticsReporter Statistics { get; private set; } = null!;
 
     /// <summary>Gets the keeper of the grains that transactions have locked. It is available after <see cref="Start"/>.</summary>
-    internal IGrainLockKeeper? LockKeeper { get; private set; }
+    internal IGrainLockKeeper? LockKeeper => _features?.LockKeeper;
+
+    GrainFeatures Features => _features ?? throw new InvalidOperationException("The node has not started.");
 
     /// <summary>Gets the factory for the parts of a partition's state machine other than grains. It must be the same on every node.</summary>
     public Func<PartitionView, IReadOnlyList<IPartitionPart>> OtherParts { get; init; } = static _ => [];
@@ -152,62 +146,33 @@ public sealed class GrainRuntime
         _system = system;
         foreach (var kind in _kinds.Names) GrainMetrics.Of(kind); // Report 0 until the kind is used.
         State.Address = system.Address;
-        var caller = Caller = new PartitionCaller(links, State, CallSettings(), _time, NextRandomDouble);
-        var service = new KvService(State, _keyspace, links.Deadlines);
-        Kv = new KvRouter(
-            State,
-            caller,
-            new PartitionCaller(links, State, CallSettings() with { RequestTimeout = KeyOperations.WaitingTimeout }, _time, NextRandomDouble),
-            service);
-        Grains = new GrainClient(caller, OutgoingFilters.Of(_kinds.OutgoingFilters));
-        (Grains.Observers = new ObserverHub(Observers)).Serve(links.Handlers);
-        (_polls = new ObserverPolls(Observers, links)).Start();
-        DeadLetters = DeadLetterService.ClientOf(caller);
+        Caller = NewCaller(CallSettings());
+        var keys = new KvService(State, _keyspace, links.Deadlines);
+        Kv = new KvRouter(State, Caller, NewCaller(CallSettings() with { RequestTimeout = KeyOperations.WaitingTimeout }), keys);
+        Grains = new GrainClient(Caller, OutgoingFilters.Of(_kinds.OutgoingFilters));
+        DeadLetters = DeadLetterService.ClientOf(Caller);
+        Repair = new GrainRepairClient(Caller, static failure => new GrainCallException(failure));
+
         var shared = new GrainHost.Shared(State, links, _kinds, _grains, _time, _nodeName) { Grains = Grains, Application = Application };
-        Hosts = shared.Hosts;
-        _lives = shared.Lives;
-        _grainHost = GrainHost.Spawn(system, shared);
-        _guests = RemoteActivationHost.Spawn(system, shared);
-        var grains = _service = new GrainService(system, shared, Lookup);
-        shared.Transactions = new NodeTransactions(shared, grains, new PartitionCaller(links, State, CallSettings(), _time, NextRandomDouble));
-        LockKeeper = shared.Transactions.Keeper;
-        if (_kinds.HasWorkers) Grains.UseWorkers(grains);
-        // Use a separate caller, so that application requests and grain messages do not compete for the same in-flight limit.
-        _effects = EffectsActor.Spawn(system, new EffectsActor.Services(
-            State,
-            new PartitionCaller(links, State, CallSettings(), _time, NextRandomDouble),
-            grains,
-            _kinds.HandlesUndelivered,
-            _grains.ToDeliveryLimits(),
-            _grains, links.Deadlines, _time));
-        IndexBuilders = new IndexBuilders(shared);
+        var environment = new GrainEnvironment(_keyspace, NewCaller(CallSettings()), NewCaller(CallSettings()), Observers) { Audit = Audit };
+        _features = new GrainFeatures(system, shared, Lookup, environment);
         system.EventStream.Subscribe<PartitionLeadership>(_ => IndexBuilders.Update());
-        _partitionHost = PartitionHost.Spawn(
-            system,
-            new PartitionHost.Services(State, replicas, report, service, Kv, PartsOf, _keyspace, _time) { KeyRows = KeyRows });
+        GrainMetrics.Watch(this, _features.DeadLetters.LocalSummary);
         Statistics = new StatisticsReporter(shared, _keyspace.History!);
-        service.Serve(links.Handlers);
-        (_cuts = new CutService(State, _keyspace, links.Deadlines, _time)).Serve(links.Handlers);
-        new ChannelService(State, _keyspace, links.Deadlines).Serve(links.Handlers);
-        new QueryService(shared).Serve();
-        grains.Serve(links.Handlers);
-        var activations = new ActivationControl(system.Root, _grainHost);
-        new TransferService(shared, activations).Serve(links.Handlers);
-        new RepairService(shared, activations, Audit).Serve(links.Handlers);
-        Repair = new GrainRepairClient(caller, static failure => new GrainCallException(failure));
-        _expiry = new ExpirySweeper(shared, activations);
-        (NamedCalls, Deployment) = (new(shared, new JsonCalls(_kinds, Grains, system)), new(shared, () => LocalDeliveries));
-        new DeploymentService(shared, grains, NamedCalls, Deployment).Serve(links.Handlers);
-        (_letters = new DeadLetterService(State, _kinds, _grains, links.Deadlines)).Serve(links.Handlers);
-        GrainMetrics.Watch(_letters);
-        new PlacedGrainService(system, shared).Serve(links.Handlers);
-        (_states = new GrainStateReader(shared)).Serve();
+
+        _partitionHost = PartitionHost.Spawn(
+            system, new PartitionHost.Services(State, replicas, report, keys, Kv, PartsOf, _keyspace, _time) { KeyRows = KeyRows });
+        keys.Serve(links.Handlers);
+        _cuts = new CutService(State, _keyspace, links.Deadlines, _time);
+        _cuts.Serve(links.Handlers);
+
+        PartitionCaller NewCaller(CallOptions options) => new(links, State, options, _time, NextRandomDouble);
     }
 
     IReadOnlyList<IPartitionPart> PartsOf(PartitionView partition) => [new GrainStatePart(GrainRows(partition)), .. OtherParts(partition)];
 
     /// <summary>Reads the committed state of a grain in human-readable form. This method is available after <see cref="Start"/>.</summary>
-    public ValueTask<GrainStateTold> ReadStateAsync(string kind, string identity, CancellationToken ct) => _states!.ReadAsync(kind, identity, ct);
+    public ValueTask<GrainStateTold> ReadStateAsync(string kind, string identity, CancellationToken ct) => Features.States.ReadAsync(kind, identity, ct);
 
     CallOptions CallSettings() => new()
     {
@@ -230,9 +195,7 @@ public sealed class GrainRuntime
     public void Update(MembershipSnapshot members)
     {
         Lookup.Update(members);
-        _lives?.Update(members);
-        _polls?.Update(members.Members.Values.Where(m => m.Uid != State.Self && m.State != MemberState.Removed).Select(m => m.Address));
-        Hosts?.Exchange.Update(members);
+        _features?.Update(members);
         if (_partitionHost is { } host) _system!.Root.Send(host, members);
     }
 
@@ -240,17 +203,10 @@ public sealed class GrainRuntime
     public async Task StopAsync()
     {
         if (_system is not { } system) return;
-        IndexBuilders.Dispose();
-        _cuts!.Dispose();
-        GrainMetrics.Forget(_letters!);
-        await system.Root.StopAsync(_effects!);
-        await _expiry!.DisposeAsync();
-        await system.Root.StopAsync(_guests!);
-        await system.Root.StopAsync(_grainHost!);
-        await Deployment.StopAsync();
-        await system.Root.StopAsync(_partitionHost!);
-        await _service!.DisposeAsync();
-        await Task.WhenAll(Grains.Observers!.StopAsync(), _polls!.DisposeAsync().AsTask());
+        _cuts?.Dispose();
+        GrainMetrics.Forget(this);
+        await Features.StopAsync();
+        if (_partitionHost is { } host) await system.Root.StopAsync(host);
     }
 
     static Props NeverSpawned(string kind) => Props.FromProducer(

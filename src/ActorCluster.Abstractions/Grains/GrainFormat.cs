@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Serialization;
 using Google.Protobuf;
@@ -12,7 +13,11 @@ namespace ActorCluster;
 /// <param name="Read">
 /// Deserializes a value. It throws <see cref="InvalidDataException"/> or <see cref="InvalidProtocolBufferException"/> if the bytes are invalid.
 /// </param>
-public sealed record GrainFormat<T>(string Name, Func<T, ByteString> Write, Func<ByteString, T> Read);
+public sealed record GrainFormat<T>(string Name, Func<T, ByteString> Write, Func<ByteString, T> Read)
+{
+    /// <summary>Gets the interface method whose arguments have this format, or null.</summary>
+    internal MethodInfo? Method { get; init; }
+}
 
 /// <summary>Provides the built-in serialization formats.</summary>
 public static class GrainFormat

@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace ActorCluster;
 
 /// <summary>Describes a grain method by its wire name and the formats of its message and reply. Callers and hosts use the same description.</summary>
@@ -9,6 +11,9 @@ public sealed record GrainMethod<TMessage, TReply>(string Name, GrainFormat<TMes
 {
     /// <summary>Gets a value that indicates whether callers do not wait for the method (see <see cref="OneWayAttribute"/>).</summary>
     public bool IsOneWay { get; init; }
+
+    /// <summary>Gets the timeout that the grain interface declares, or null.</summary>
+    internal TimeSpan? Timeout { get; } = Message.Method?.GetCustomAttribute<GrainTimeoutAttribute>()?.Timeout;
 
     /// <summary>Returns whether a reply has this method's type. The package is ignored, because the message can have moved.</summary>
     internal bool IsReply(string type) => type.AsSpan(type.LastIndexOf('.') + 1).SequenceEqual(Reply.Name.AsSpan(Reply.Name.LastIndexOf('.') + 1));

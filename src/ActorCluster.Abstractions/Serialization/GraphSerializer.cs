@@ -57,17 +57,17 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     /// <param name="value">The value.</param>
     /// <param name="unknown">The unknown properties that were read with the value, or with the value that it replaces.</param>
     /// <param name="plain">Whether the JSON is never read back as this type, so that <c>object</c> members may hold anything.</param>
-    /// <param name="checksTransparency">Whether to determine <see cref="WalkFindings.IsTransparent"/>, which is false otherwise.</param>
     /// <exception cref="NotSupportedException">The value cannot be serialized.</exception>
-    public Encoded Encode(Type type, object? value, UnknownProperties? unknown = null, bool plain = false, bool checksTransparency = false)
+    public Encoded Encode(Type type, object? value, UnknownProperties? unknown = null, bool plain = false)
     {
         var catalog = Catalog;
-        var walk = new WalkFindings { IsPlain = plain, TracksAllObjects = unknown is not null, IsTransparent = checksTransparency };
+        var walk = new WalkFindings { IsPlain = plain, TracksAllObjects = unknown is not null };
         var json = Pass(catalog, type, value, walk, null);
         // Only a complete pass shows which objects occur twice, and which of the objects that were read still exist.
         if (walk.Shared is not null || unknown is not null)
         {
             walk.IsComplete = true;
+            walk.Computed = null;
             json = Pass(catalog, type, value, walk, unknown is null ? null : new OriginMatcher(unknown, walk.Seen));
         }
 
@@ -114,21 +114,6 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         return comparer.HasFilledCaches ? Decode(encoded.Type, stored) : copy;
     }
 
-    /// <summary>Returns whether a value has been changed since it was serialized.</summary>
-    public bool HasChanged(Encoded encoded)
-    {
-        try
-        {
-            new GraphComparer(Catalog, encoded.Findings) { IgnoresCaches = true }
-                .Require(encoded.Type, encoded.Value, Read(encoded.Type, encoded.Json));
-            return false;
-        }
-        catch (Exception e) when (e is NotSupportedException or JsonException)
-        {
-            return true;
-        }
-    }
-
     bool IsPrimitive(Type type) => PrimitiveJson.Covers(type) && Catalog.HasDefaultPrimitives;
 
     static byte[] Pass(CodecCatalog catalog, Type type, object? value, WalkFindings walk, OriginMatcher? origins)
@@ -142,4 +127,21 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
 }
 
 /// <summary>A value, its JSON, and what the writer learned about its graph.</summary>
-sealed record Encoded(Type Type, object? Value, byte[] Json, WalkFindings Findings);
+sealed record Encoded(Type Type, object? Value, byte[] Json, WalkFindings Findings)
+{
+    /// <summary>Returns the JSON without computed properties, whose values can change although the data has not. It is only for comparisons.</summary>
+    public byte[] StoredMembers()
+    {
+        if (Findings.Computed is null) return Json;
+        var stored = new List<byte>(Json.Length);
+        var position = 0;
+        foreach (var computed in Findings.Computed)
+        {
+            if (computed.Start.Value > position) stored.AddRange(Json.AsSpan(position..computed.Start));
+            position = computed.End.Value;
+        }
+
+        stored.AddRange(Json.AsSpan(position));
+        return [.. stored];
+    }
+}

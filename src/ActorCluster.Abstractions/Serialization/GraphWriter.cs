@@ -21,11 +21,8 @@ sealed class WalkFindings
     /// <summary>Gets or sets whether the graph has a collection that may enumerate in another order after it was read back.</summary>
     public bool HasUnstableOrder { get; set; }
 
-    /// <summary>
-    /// Gets or sets whether the JSON shows everything that the comparison of two graphs would examine. A copy that serializes to the same JSON is
-    /// then known to be equal, even if the original no longer exists.
-    /// </summary>
-    public bool IsTransparent { get; set; }
+    /// <summary>Gets or sets the positions of computed properties in the JSON, in order, or null if it has none.</summary>
+    public List<Range>? Computed { get; set; }
 
     public HashSet<object> Seen { get; } = new(ReferenceEqualityComparer.Instance);
 
@@ -50,6 +47,9 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     public Utf8JsonWriter Json => json;
 
     public WalkFindings Findings => findings;
+
+    /// <summary>Gets the number of bytes written so far.</summary>
+    public int Position => (int)json.BytesCommitted + json.BytesPending;
 
     public Purpose Purpose => catalog.Purpose;
 
@@ -106,10 +106,12 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     /// <summary>Writes a value at the current location.</summary>
     public void Write(Codec codec, object? value, object? initial, Origin? origin)
     {
-        if (findings.IsTransparent && value is not null) findings.IsTransparent = codec.IsTransparent(value);
         if (value is null) codec.WriteNull(this);
         else codec.Write(this, value, initial, origin);
     }
+
+    /// <summary>Records that the JSON since a position belongs to a computed property.</summary>
+    public void MarkComputed(int start) => (findings.Computed ??= []).Add(start..Position);
 
     /// <summary>Records a note about the value at the current location.</summary>
     public void Note(string name, string value) => ((_notes ??= [])[_path.PointerFrom(_notesDepth)] ??= new JsonObject())[name] = value;

@@ -28,6 +28,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>The one-way calls that are in flight.</summary>
     public OneWayCalls OneWay { get; } = new(partitions.Time);
 
+    CallTiming UntypedTiming => new(profile.UntypedToken);
+
     /// <inheritdoc cref="IGrainQueryProvider.QueryAsync"/>
     public Task<GrainQueryResult> QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) => CallScope.Current?.Transaction is null
         ? QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct)
@@ -40,18 +42,20 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     /// <summary>Sends a protobuf message and returns the reply. A failure is thrown.</summary>
     public Task<TReply> CallAsync<TReply>(GrainTarget target, IMessage message, CancellationToken ct) where TReply : IMessage<TReply>, new() =>
-        filters is null
+        FailTransactionWith(filters is null
             ? SendAsync<TReply>(target, message, null, ct)
             : filters.RunAsync(
-                target.Kind, target.Identity, message.Descriptor.FullName, message, add => SendAsync<TReply>(target, message, add, ct));
+                target.Kind, target.Identity, message.Descriptor.FullName, message, add => SendAsync<TReply>(target, message, add, ct)));
 
     /// <summary>Calls a typed method and returns its result. A failure is thrown.</summary>
     public Task<TReply> CallAsync<TMessage, TReply>(
-        GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct) =>
-        method.IsOneWay ? CallOneWay(target, method, message, ct)
-        : message is StreamCall step ? CallStreamAsync(target, method, message, step, ct)
-        : filters is null ? SendAsync(target, method, message, null, ct)
-        : FilterAsync(target, method, message, message, ct);
+        GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct)
+    {
+        if (method.IsOneWay) return CallOneWay(target, method, message, ct);
+        if (message is StreamCall step) return CallStreamAsync(target, method, message, step, ct);
+        return FailTransactionWith(
+            filters is null ? SendAsync(target, method, message, null, ct) : FilterAsync(target, method, message, message, ct));
+    }
 
     /// <summary>Waits for the one-way calls that are in flight, for at most the request timeout.</summary>
     public Task DrainAsync() => OneWay.DrainAsync(partitions.RequestTimeout);
@@ -59,9 +63,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>Sends the bytes of a message that is already serialized. A failure is returned in the reply.</summary>
     public ValueTask<GrainReply> ExecuteAsync(GrainTarget target, string method, object? message, ByteString bytes, CancellationToken ct) =>
         filters is null
-            ? SendAsync(target, method, bytes, null, profile.UntypedToken, ct)
+            ? SendAsync(target, method, bytes, null, UntypedTiming, ct)
             : new ValueTask<GrainReply>(filters.RunAsync(
-                target.Kind, target.Identity, method, message, add => SendAsync(target, method, bytes, add, profile.UntypedToken, ct).AsTask()));
+                target.Kind, target.Identity, method, message, add => SendAsync(target, method, bytes, add, UntypedTiming, ct).AsTask()));
 
     Task<TReply> FilterAsync<TMessage, TReply>(
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, object? arguments, CancellationToken ct) =>
@@ -85,7 +89,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         if (scope?.Transaction is not null) throw Invalid($"{method.Name} is one-way, so it cannot be part of a transaction; use Send in a grain");
         var bytes = method.Message.Write(message);
         if (Validate(target, bytes, isWorker: false, chainLength: 0) is { } invalid) throw profile.FailureException(invalid);
-        var (grain, hold) = (profile.CurrentTurn?.Invoke()?.Grain, scope?.Hold);
+        var grain = profile.CurrentTurn?.Grain;
+        var hold = scope?.Hold;
+        var timing = new CallTiming(TokenRole.Cancellation, OneWayCalls.LongestWait + method.Timeout.GetValueOrDefault(), IsOneWay: true);
         scope?.NoteWrite();
         // A turn never waits, because the receiver may be waiting for that turn.
         return ReplyAsync(OneWay.Start(target, method.Name, bytes.Length, mayWait: grain is null, () => filters is null
@@ -97,7 +103,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         {
             CallScope.Current = hold is null ? null : new CallScope(this) { Hold = hold };
             add += call => call.Caller = grain;
-            ThrowIfFailed(await SendAsync(target, method.Name, bytes, add, TokenRole.Cancellation, ct).ConfigureAwait(false));
+            add += call => call.OneWay = true;
+            ThrowIfFailed(await SendAsync(target, method.Name, bytes, add, timing, ct).ConfigureAwait(false));
             return default!;
         }
 
@@ -108,13 +115,40 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         }
     }
 
-    RequestFailedException Invalid(string message) => profile.FailureException(Failures.NotExecuted(ErrorCode.InvalidArgument, message));
+    RequestFailedException Invalid(string message) =>
+        profile.FailureException(Reject(Failures.NotExecuted(ErrorCode.InvalidArgument, message)).Failure);
+
+    /// <summary>Rejects a call in this process. Like any failed call, it aborts its transaction even if the caller catches the failure.</summary>
+    static GrainReply Reject(Failure failure)
+    {
+        CallScope.Current?.Transaction?.Fail(failure);
+        return new GrainReply { Failure = failure };
+    }
+
+    /// <summary>Aborts the current transaction if a filter or a serializer fails the call.</summary>
+    static Task<T> FailTransactionWith<T>(Task<T> call)
+    {
+        return CallScope.Current?.Transaction is { } transaction ? ObserveAsync(call, transaction) : call;
+
+        static async Task<T> ObserveAsync(Task<T> call, ITransactionScope transaction)
+        {
+            try
+            {
+                return await call.ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is not RequestFailedException && e.InnerException is not RequestFailedException)
+            {
+                transaction.Fail(TransactionFailures.Invalid($"a call of the transaction failed: {e.GetType().Name}: {e.Message}"));
+                throw;
+            }
+        }
+    }
 
     async Task<TReply> SendAsync<TReply>(GrainTarget target, IMessage message, Action<GrainCall>? add, CancellationToken ct)
         where TReply : IMessage<TReply>, new()
     {
         var method = message.Descriptor.FullName;
-        var reply = await SendAsync(target, method, ProtobufRoundTrip.Write(message), add, profile.UntypedToken, ct).ConfigureAwait(false);
+        var reply = await SendAsync(target, method, ProtobufRoundTrip.Write(message), add, UntypedTiming, ct).ConfigureAwait(false);
         ThrowIfFailed(reply);
         var result = new TReply();
         if (reply.MessageType != result.Descriptor.FullName) throw WrongReply(target, method, reply, result.Descriptor.FullName);
@@ -127,10 +161,10 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     {
         var role = message is TopicWait ? profile.TopicReaderToken : TokenRole.Cancellation;
         var bytes = method.Message.Write(message);
-        var reply = IsPlain(target, bytes, ct)
-            ? ReplyOf(await partitions.CallAsync(PartitionRequestOf(target, method.Name, bytes, null, GrainTracing.Inject(add), ct), ct)
+        var reply = method.Timeout is null && IsPlain(target, bytes, ct)
+            ? ReplyOf(await partitions.CallAsync(PartitionRequestOf(target, method.Name, bytes, default, GrainTracing.Inject(add), ct), ct)
                 .ConfigureAwait(false))
-            : await SendAsync(target, method.Name, bytes, add, role, ct).ConfigureAwait(false);
+            : await SendAsync(target, method.Name, bytes, add, new CallTiming(role, method.Timeout), ct).ConfigureAwait(false);
         ThrowIfFailed(reply);
         return method.IsReply(reply.MessageType)
             ? ReferenceCodec.ReadReply(method.Reply, reply.Message, ReferenceCaller)
@@ -138,48 +172,71 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     }
 
     async ValueTask<GrainReply> SendAsync(
-        GrainTarget target, string method, ByteString bytes, Action<GrainCall>? add, TokenRole role, CancellationToken ct)
+        GrainTarget target, string method, ByteString bytes, Action<GrainCall>? add, CallTiming timing, CancellationToken ct)
     {
-        var workers = Workers is { } local && local.HasKind(target.Kind) ? local : null;
-        var turn = profile.CurrentTurn?.Invoke();
-        if (Validate(target, bytes, workers is not null, turn?.Chain.Length ?? 0) is { } invalid) return new GrainReply { Failure = invalid };
+        var scope = CallScope.Current;
+        var turn = profile.CurrentTurn;
+        var grain = turn?.Grain;
+        if (turn is not null && scope is { Transaction: null })
+        {
+            // A handler that returns without an await does not wait for this call, which is then a new call with a chain of its own.
+            scope.BeginRequest();
+            await turn.SliceEndedAsync().ConfigureAwait(false);
+            if (!turn.IsRunning) turn = null;
+            if (turn is null) scope.NoteWrite();
+            scope.EndRequest(mayHaveWritten: false);
+        }
 
-        // A token that only cancels ends the call in addition to the turn's deadline, or to the request timeout outside a turn.
-        var onlyCancels = role == TokenRole.Cancellation && ct.CanBeCanceled;
-        using var linked = onlyCancels && turn is not null && ct != turn.Value.Deadline
-            ? CancellationTokenSource.CreateLinkedTokenSource(ct, turn.Value.Expired)
-            : null;
-        ct = linked?.Token ?? (turn is null || ct.CanBeCanceled ? ct : turn.Value.Expired);
-        var needsTimeout = onlyCancels && turn is null;
+        var source = new CallSource(grain, turn?.Chain);
+        var workers = Workers is { } local && local.HasKind(target.Kind) ? local : null;
+        if (Validate(target, bytes, workers is not null, source.Chain?.Length ?? 0) is { } invalid) return Reject(invalid);
+
+        var needsTimeout = timing is { Token: TokenRole.Cancellation, Timeout: null } && ct.CanBeCanceled && turn is null;
+        using var linked = LinkDeadlines(turn, timing, ct);
+        ct = linked?.Token ?? (turn is null || ct.CanBeCanceled ? ct : turn.Expired);
 
         using var activity = GrainTracing.Call(target.Kind, target.Identity, method);
         add = GrainTracing.Inject(add);
         GrainReply? reply = null;
-        var transaction = CallScope.Current?.Transaction;
-        if (transaction is not null)
+        if (scope?.Transaction is { } transaction)
         {
-            reply = await CallWithinAsync(transaction, target, RequestOf(target, method, bytes, turn, add), ct).ConfigureAwait(false);
+            reply = await CallWithinAsync(transaction, target, RequestOf(target, method, bytes, source, add), ct).ConfigureAwait(false);
         }
         else if (workers is not null)
         {
             using var timeout = needsTimeout || !ct.CanBeCanceled ? partitions.InTime(ct) : null;
-            reply = await workers.CallAsync(RequestOf(target, method, bytes, turn, add), timeout?.Token ?? ct).ConfigureAwait(false);
+            reply = await workers.CallAsync(RequestOf(target, method, bytes, source, add), timeout?.Token ?? ct).ConfigureAwait(false);
+            if (NeedsLeader(reply.Failure)) reply = null;
         }
 
-        // A worker's transaction starts at a partition's leader, whose log makes it commit once. That leader also finds a node whose workers
-        // have a method that this node's workers lack.
-        if (transaction is null
-            && reply is null or { Failure: { NeedsTransaction: true } or { AwaitsDeployment: true, Code: ErrorCode.InvalidArgument } })
+        if (reply is null)
         {
-            var request = PartitionRequestOf(target, method, bytes, turn, add, ct);
+            var request = PartitionRequestOf(target, method, bytes, source, add, ct);
+            if (timing.IsOneWay) request = request with { AcceptedBy = partitions.Links.Deadlines.After(partitions.RequestTimeout) };
             reply = ReplyOf(needsTimeout
                 ? await partitions.CallInTimeAsync(request, ct).ConfigureAwait(false)
                 : await partitions.CallAsync(request, ct).ConfigureAwait(false));
         }
 
-        activity?.End(reply!.Failure);
-        return reply!;
+        activity?.End(reply.Failure);
+        return reply;
     }
+
+    /// <summary>Combines the caller's token with the turn's deadline and the method's timeout, or returns null if one token suffices.</summary>
+    CancellationTokenSource? LinkDeadlines(ICallingTurn? turn, CallTiming timing, CancellationToken ct)
+    {
+        if (timing.Timeout is { } timeout)
+            return CancellationTokenSource.CreateLinkedTokenSource(ct, turn?.Expired ?? default, partitions.Links.Deadlines.After(timeout));
+        var onlyCancels = timing.Token == TokenRole.Cancellation && ct.CanBeCanceled;
+        return onlyCancels && turn is not null && ct != turn.Deadline ? CancellationTokenSource.CreateLinkedTokenSource(ct, turn.Expired) : null;
+    }
+
+    /// <summary>
+    /// A worker's transaction starts at a partition's leader, whose log makes it commit once. That leader also finds a node whose workers have a
+    /// method that this node's workers lack.
+    /// </summary>
+    static bool NeedsLeader(Failure? ofLocalWorker) =>
+        ofLocalWorker is { NeedsTransaction: true } or { AwaitsDeployment: true, Code: ErrorCode.InvalidArgument };
 
     /// <summary>Returns whether a call is valid and has no turn, transaction, token, span or local worker, so that it only needs sending.</summary>
     bool IsPlain(GrainTarget target, ByteString bytes, CancellationToken ct) =>
@@ -187,9 +244,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         && Validate(target, bytes, isWorker: false, chainLength: 0) is null;
 
     static PartitionRequest PartitionRequestOf(
-        GrainTarget target, string method, ByteString bytes, CallingTurn? turn, Action<GrainCall>? add, CancellationToken ct)
+        GrainTarget target, string method, ByteString bytes, CallSource source, Action<GrainCall>? add, CancellationToken ct)
     {
-        var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, turn?.Grain, turn?.Chain, add);
+        var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, source.Grain, source.Chain, add);
         if (ct.CanBeCanceled) request = request with { CanceledBy = ct };
         // A long poll takes no sequence number, because it would stall its session's window.
         if (StreamCall.IsWait(bytes)) request = request with { Effect = Effect.Harmless };
@@ -198,17 +255,17 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     static GrainReply ReplyOf((LinkMessage? Response, Failure? Failure) result) => result.Response?.GrainReply ?? new() { Failure = result.Failure };
 
-    static CallGrain RequestOf(GrainTarget target, string method, ByteString bytes, CallingTurn? turn, Action<GrainCall>? add)
+    static CallGrain RequestOf(GrainTarget target, string method, ByteString bytes, CallSource source, Action<GrainCall>? add)
     {
-        var call = new GrainCall { MessageType = method, Message = bytes, Caller = turn?.Grain, Chain = { turn?.Chain ?? [] } };
+        var call = new GrainCall { MessageType = method, Message = bytes, Caller = source.Grain, Chain = { source.Chain ?? [] } };
         add?.Invoke(call);
         return new CallGrain { Kind = target.Kind, Identity = target.Identity, Call = call };
     }
 
     ValueTask<GrainReply> CallWithinAsync(ITransactionScope transaction, GrainTarget target, CallGrain request, CancellationToken ct)
     {
-        if (target.IdempotencyKey.Length > 0) return new(new GrainReply { Failure = TransactionFailures.IdempotencyKey() });
-        if (transaction.Links != partitions.Links) return new(new GrainReply { Failure = TransactionFailures.OtherCluster() });
+        if (target.IdempotencyKey.Length > 0) return new(Reject(TransactionFailures.IdempotencyKey()));
+        if (transaction.Links != partitions.Links) return new(Reject(TransactionFailures.OtherCluster()));
         return transaction.CallAsync(request, ct);
     }
 
@@ -231,6 +288,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     Exception WrongReply(GrainTarget target, string method, GrainReply reply, string expected) =>
         profile.WrongReplyException($"{target.Kind}/{target.Identity} replied to {method} with {reply.MessageType}; expected {expected}");
+
+    /// <summary>The grain that makes a call, and the turns that wait for it.</summary>
+    readonly record struct CallSource(GrainRef? Grain, TurnRef[]? Chain);
 }
 
 /// <summary>The grain that a call goes to, and the call's idempotency key, which is empty if it has none.</summary>

@@ -14,8 +14,11 @@ sealed record GrainCallerProfile(Func<Failure, RequestFailedException> FailureEx
     /// <summary>What the token of a topic's reader means. With a deadline, the reader keeps polling while the cluster has no quorum.</summary>
     public TokenRole TopicReaderToken { get; init; }
 
-    /// <summary>Returns the turn that makes the call, if any. Without this function, no call is part of a turn.</summary>
-    public Func<CallingTurn?>? CurrentTurn { get; init; }
+    /// <summary>Whether a call from a handler is a part of that handler's turn.</summary>
+    public bool JoinsTurns { get; init; }
+
+    /// <summary>The turn that makes the call, or null.</summary>
+    public ICallingTurn? CurrentTurn => JoinsTurns ? ICallingTurn.Current : null;
 
     /// <summary>The maximum number of nested turns that can wait for a call.</summary>
     public int MaxChain { get; init; }
@@ -31,9 +34,8 @@ enum TokenRole
     Deadline,
 }
 
-/// <summary>The turn whose handler makes a call.</summary>
-/// <param name="Grain">The grain that runs the turn.</param>
-/// <param name="Chain">The turns that wait for the call, outermost first.</param>
-/// <param name="Deadline">Is canceled when the turn expires or its caller cancels it.</param>
-/// <param name="Expired">Is canceled only when the turn expires.</param>
-readonly record struct CallingTurn(GrainRef Grain, TurnRef[] Chain, CancellationToken Deadline, CancellationToken Expired);
+/// <summary>Determines how long a caller waits.</summary>
+/// <param name="Token">What the caller's token means.</param>
+/// <param name="Timeout">The time that replaces the request timeout, or null.</param>
+/// <param name="IsOneWay">Whether the call is one-way. The request timeout still limits its attempts to reach the grain.</param>
+readonly record struct CallTiming(TokenRole Token, TimeSpan? Timeout = null, bool IsOneWay = false);

@@ -10,6 +10,9 @@ sealed partial class OneWayCalls(TimeProvider time)
     public const int MaxCalls = 1024;
     public const int MaxBytes = 16 * 1024 * 1024;
 
+    /// <summary>How long a call may stay in the queue of its grain and run, in addition to the timeout that its method declares.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(15);
+
     static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
 
     static readonly Counter<long> Failed = new Meter("ActorCluster.Grains").CreateCounter<long>(

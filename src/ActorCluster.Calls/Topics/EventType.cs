@@ -18,6 +18,11 @@ sealed class EventType
     readonly MessageParser? _parser;
     readonly GraphSerializer _serializer;
 
+    /// <summary>Empty for a protobuf message and for a type with an explicit wire name, because those names are unambiguous.</summary>
+    readonly byte[] _discriminator;
+
+    byte[][]? _namesakes;
+
     EventType(Type type)
     {
         if (type == typeof(object) || type.Name.StartsWith('<') || (type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable))))
@@ -25,9 +30,13 @@ sealed class EventType
         var descriptor = type.IsAssignableTo(typeof(IMessage)) ? ((IMessage)Activator.CreateInstance(type)!).Descriptor : null;
         (Type, _parser, _serializer) = (type, descriptor?.Parser, GrainJsonAttribute.SerializerOf(type));
         Names = descriptor is null ? [.. NamesOf(type).Distinct().Select(name => Prefix + name)] : [descriptor.FullName];
+        _discriminator = descriptor is null && !type.IsDefined(typeof(WireNameAttribute)) ? EventDiscriminator.Of(type) : [];
     }
 
     public Type Type { get; }
+
+    /// <summary>Gets whether its events can be distinguished from those of another type with the same name.</summary>
+    public bool HasDiscriminator => _discriminator.Length > 0;
 
     /// <summary>Gets the name that publishers send, followed by its aliases.</summary>
     public string[] Names { get; }
@@ -55,7 +64,25 @@ sealed class EventType
 
     /// <exception cref="NotSupportedException">The event cannot be read back unchanged.</exception>
     public ByteString Write(object value) =>
-        value is IMessage message ? ProtobufRoundTrip.Write(message) : UnsafeByteOperations.UnsafeWrap(_serializer.Write(Type, value));
+        value is IMessage message
+            ? ProtobufRoundTrip.Write(message)
+            : UnsafeByteOperations.UnsafeWrap((byte[])[.. _serializer.Write(Type, value), .. _discriminator]);
+
+    /// <summary>
+    /// Returns whether an event with one of this type's names is of this type. If the publisher's type does not exist in this process, it is taken
+    /// to be this type before or after a move.
+    /// </summary>
+    public bool Accepts(ByteString bytes)
+    {
+        var published = EventDiscriminator.In(bytes.Span);
+        if (_discriminator.Length == 0 || published.IsEmpty || published.SequenceEqual(_discriminator)) return true;
+        foreach (var namesake in _namesakes ??= EventDiscriminator.OfNamesakes(Type))
+        {
+            if (published.SequenceEqual(namesake)) return false;
+        }
+
+        return true;
+    }
 
     /// <exception cref="InvalidDataException">The bytes are not an event of this type.</exception>
     /// <exception cref="NotDeployedException">A property was renamed, so its value would be lost.</exception>

@@ -24,7 +24,7 @@ public static class GrainTopics
     /// <summary>The maximum size of an event, in bytes.</summary>
     public const int MaxEventBytes = 64 * 1024;
 
-    const string Kind = "topic";
+    internal const string Kind = "topic";
 
     /// <summary>Publishes an event. Every grain that has subscribed to the topic receives the message once and in order.</summary>
     /// <param name="caller">The grain caller.</param>

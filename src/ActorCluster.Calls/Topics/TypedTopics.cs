@@ -61,7 +61,7 @@ public static class TypedTopics
     public static bool TryRead<T>(this TopicEvent found, [MaybeNullWhen(false)] out T value, IGrainCaller? caller = null)
     {
         value = default;
-        if (!EventType.AcceptedAs(typeof(T)).TryGetValue(found.MessageType, out var type)) return false;
+        if (!EventType.AcceptedAs(typeof(T)).TryGetValue(found.MessageType, out var type) || !type.Accepts(found.Message)) return false;
         value = (T)ReferenceCodec.ReadReply(new GrainFormat<object>(found.MessageType, type.Write, type.Read), found.Message, caller);
         return true;
     }

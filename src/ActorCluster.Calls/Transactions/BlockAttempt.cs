@@ -10,10 +10,10 @@ namespace ActorCluster.Calls;
 /// what its calls did.
 /// </summary>
 /// <param name="partitions">Sends the steps.</param>
-/// <param name="began">The timestamp at which the first attempt began.</param>
+/// <param name="run">What all attempts of the block share.</param>
 /// <param name="isRetry">Whether an earlier attempt was aborted.</param>
 /// <param name="deadline">The transaction's deadline.</param>
-sealed class BlockAttempt(PartitionCaller partitions, long began, bool isRetry, CancellationToken deadline) : ITransactionScope
+sealed class BlockAttempt(PartitionCaller partitions, BlockRun run, bool isRetry, CancellationToken deadline) : ITransactionScope
 {
     readonly Lock _gate = new();
     readonly ulong _block = partitions.DrawNumber();
@@ -94,10 +94,11 @@ sealed class BlockAttempt(PartitionCaller partitions, long began, bool isRetry, 
 
     async Task<BlockReply> SendAsync(BlockRequest step, CancellationToken ct)
     {
-        var elapsed = partitions.Time.GetElapsedTime(began);
+        var elapsed = partitions.Time.GetElapsedTime(run.Began);
         lock (_gate) (step.Anchor, step.Block, step.Attempt) = (_anchor!, _block, _attempt);
         (step.ElapsedMs, step.IsRetry) = ((uint)elapsed.TotalMilliseconds, isRetry);
-        step.RemainingMs = (uint)Math.Clamp((partitions.RequestTimeout - elapsed).TotalMilliseconds, 1, uint.MaxValue);
+        step.Transaction = run.Id;
+        step.RemainingMs = (uint)Math.Clamp((run.Timeout - elapsed).TotalMilliseconds, 1, uint.MaxValue);
         var request = new PartitionRequest(step.Anchor, Effect.Once, session => new LinkMessage { BlockRequest = new(step) { Session = session } })
         {
             OnlyReads = !step.Commit,
@@ -110,3 +111,6 @@ sealed class BlockAttempt(PartitionCaller partitions, long began, bool isRetry, 
     static BlockReply Rejected(Failure failure) =>
         new() { Rejection = TransactionFailures.Discarded(failure), Retry = TransactionFailures.IsRetryable(failure) };
 }
+
+/// <summary>The random ID, the starting timestamp and the timeout that all attempts of a transaction block share.</summary>
+readonly record struct BlockRun(ulong Id, long Began, TimeSpan Timeout);

@@ -10,15 +10,19 @@ static class TransactionBlock
     public static async Task<T> RunAsync<T>(PartitionCaller partitions, GrainCallerProfile profile, Func<Task<T>> block, CancellationToken ct)
     {
         if (CallScope.Current?.Transaction is { } outer) return await JoinAsync(outer, block);
+        var turn = ICallingTurn.Current;
+        var timeout = turn?.Timeout > partitions.RequestTimeout ? turn.Timeout : partitions.RequestTimeout;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(
-            ct, profile.CurrentTurn?.Invoke()?.Expired ?? default, partitions.Links.Deadlines.After(partitions.RequestTimeout));
-        var began = partitions.Time.GetTimestamp();
+            ct, profile.CurrentTurn?.Expired ?? default, partitions.Links.Deadlines.After(timeout));
+        var run = new BlockRun(partitions.DrawNumber(), partitions.Time.GetTimestamp(), timeout);
         var (attempts, last) = (0, default(Failure));
         while (!deadline.IsCancellationRequested)
         {
-            var attempt = new BlockAttempt(partitions, began, isRetry: attempts > 0, deadline.Token);
-            var (result, error) = await InvokeAsync(attempt, block);
+            var attempt = new BlockAttempt(partitions, run, isRetry: attempts > 0, deadline.Token);
+            var changes = turn?.BeginBlock();
+            var (result, error) = await InvokeAsync(attempt, changes is null ? block : () => changes.RunAsync(block));
             var end = await attempt.EndAsync(commits: error is null);
+            changes?.End(isCommitted: error is null && end.Rejection is null);
             if (!end.Retry)
             {
                 error?.Throw();
@@ -48,7 +52,7 @@ static class TransactionBlock
     static async Task<(T? Result, ExceptionDispatchInfo? Error)> InvokeAsync<T>(BlockAttempt attempt, Func<Task<T>> block)
     {
         var outer = CallScope.Current;
-        var scope = CallScope.Current = new CallScope(outer?.Owner ?? attempt) { Transaction = attempt, Hold = outer?.Hold };
+        var scope = CallScope.Current = new CallScope(outer?.Owner ?? attempt) { Transaction = attempt, Outer = outer };
         try
         {
             return (await block(), null);

@@ -17,7 +17,8 @@ static class NodeFlags
         "ReplicaCheckInterval", "LeaveTimeout", "LeaderBalanceAfter", "SplitMegabytes", "SplitRequestsPerSecond", "MergeMegabytes", "MergeAfter",
         "SnapshotMegabytesPerSecond", "PlacementInterval", "GracePeriod", "Removal", "Tick", "HeartbeatTicks", "ElectionTicksMin", "LeaseReads",
         "MaxClockDriftPercent", "LeaderPriority", "ProbeInterval", "ProbeMisses", "GossipInterval", "Quarantine", "Metrics", "RequestTimeout",
-        "GrainIdle", "MaxActivations", "DeadLetterAfter", "DeploymentWait", "DeadLetterMegabytes", "BacklogMegabytes", "ShutdownTimeout", "OnStop",
+        "GrainIdle", "MaxActivations", "BackgroundTimeout",
+        "DeadLetterAfter", "DeploymentWait", "DeadLetterMegabytes", "BacklogMegabytes", "ShutdownTimeout", "OnStop",
         "StopDelay",
     ];
 

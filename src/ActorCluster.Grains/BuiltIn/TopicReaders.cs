@@ -16,7 +16,7 @@ sealed class TopicReaders
     public TopicReaders(TopicGrain topic)
     {
         _topic = topic;
-        Handler = GrainHandler.Of<TopicWait>() with { RunAsync = Waiting.For<TopicWait, IMessage>(WaitAsync), IsReadOnly = true };
+        Handler = GrainHandler.Of<TopicWait>().Awaiting<TopicWait>(WaitAsync) with { IsReadOnly = true };
     }
 
     public GrainHandler Handler { get; }

@@ -17,7 +17,7 @@ static class GrainMetrics
     static readonly ConcurrentDictionary<string, Counts> Kinds = new(StringComparer.Ordinal);
 
     /// <summary>The nodes of this process. A node that ends without being stopped is not kept alive.</summary>
-    static readonly ConditionalWeakTable<DeadLetterService, object?> Nodes = [];
+    static readonly ConditionalWeakTable<object, Func<DeliverySummary>> Nodes = [];
 
     static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
         "actorcluster.grains.call.duration", "s", "Duration of calls on the node that hosts the grain, including queueing and the commit, by `kind`");
@@ -62,11 +62,11 @@ static class GrainMetrics
 
     public static void CountAttempt(string outcome) => Attempts.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
-    public static void Watch(DeadLetterService node) => Nodes.Add(node, null);
+    public static void Watch(object node, Func<DeliverySummary> deliveries) => Nodes.Add(node, deliveries);
 
-    public static void Forget(DeadLetterService node) => Nodes.Remove(node);
+    public static void Forget(object node) => Nodes.Remove(node);
 
-    static IEnumerable<DeliverySummary> Summaries() => Nodes.Select(node => node.Key.LocalSummary());
+    static IEnumerable<DeliverySummary> Summaries() => Nodes.Select(node => node.Value());
 
     static IEnumerable<Measurement<long>> ObserveDelays()
     {

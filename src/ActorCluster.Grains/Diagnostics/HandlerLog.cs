@@ -24,6 +24,8 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     /// <summary>Gets the latest faults, including those that the log left out.</summary>
     public RecentFaults Recent { get; } = new(node, time);
 
+    public bool LogsWaits => logger.IsEnabled(LogLevel.Debug);
+
     /// <summary>Logs an exception of a grain's code and records it on the turn's span.</summary>
     public void Threw(string kind, string identity, string method, Exception error, Activity? span = null, ExceptionDetail? described = null)
     {
@@ -87,6 +89,23 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         if (IsDue("", "", nameof(CancellationCallbackThrew), out var suppressed)) LogCancellationCallbackThrew(logger, error, suppressed);
     }
 
+    public void KeyIgnored(string kind, string method, string reason)
+    {
+        if (IsDue(kind, method, nameof(KeyIgnored), out var suppressed)) LogKeyIgnored(logger, kind, method, reason, suppressed);
+    }
+
+    public void Unsubscribed(string kind, string identity, string topic)
+    {
+        if (IsDue(kind, "", nameof(Unsubscribed), out var suppressed))
+            LogUnsubscribed(logger, kind, Printable.Of(identity), Printable.Of(topic), suppressed);
+    }
+
+    /// <summary>Logs an attribute or an option of a kind that cannot take effect.</summary>
+    public void Ineffective(string kind, string problem) => LogIneffective(logger, kind, problem);
+
+    public void Waits(string kind, string identity, string method, string cause, int queued) =>
+        LogWaits(logger, Printable.Of(method), kind, Printable.Of(identity), Printable.Of(cause), queued);
+
     bool IsDue(string kind, string method, string fault, out int suppressed)
     {
         var (key, now) = ((kind, method, fault), time.GetTimestamp());
@@ -144,4 +163,20 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         Level = LogLevel.Warning,
         Message = "A callback that a grain registered on its cancellation token threw an exception ({Suppressed} similar entries were suppressed)")]
     static partial void LogCancellationCallbackThrew(ILogger logger, Exception error, int suppressed);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Kind {GrainKind} gives {Method} an idempotency key that has no effect: {Reason} ({Suppressed} similar entries were suppressed)")]
+    static partial void LogKeyIgnored(ILogger logger, string grainKind, string method, string reason, int suppressed);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Grain {GrainKind}/{GrainIdentity} is not stored, so it leaves topic {Topic} ({Suppressed} similar entries were suppressed)")]
+    static partial void LogUnsubscribed(ILogger logger, string grainKind, string grainIdentity, string topic, int suppressed);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Kind {GrainKind}: {Problem}")]
+    static partial void LogIneffective(ILogger logger, string grainKind, string problem);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "{Method} of grain {GrainKind}/{GrainIdentity} waits for {Cause}; the queue has {Queued} calls")]
+    static partial void LogWaits(ILogger logger, string method, string grainKind, string grainIdentity, string cause, int queued);
 }

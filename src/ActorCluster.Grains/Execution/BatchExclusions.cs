@@ -9,18 +9,12 @@ namespace ActorCluster.Grains.Actors;
 sealed class BatchExclusions
 {
     readonly ConcurrentDictionary<(string Kind, string Method), bool> _waitingMethods = new();
-    readonly ConcurrentDictionary<string, bool> _verifiedEachTurn = new(StringComparer.Ordinal);
     readonly ConcurrentDictionary<(string Kind, uint Partition), long> _pausedUntilMs = new();
 
     /// <summary>Notes that a handler has waited in a batch.</summary>
     public void Exclude(string kind, string method) => _waitingMethods[(kind, method)] = true;
 
     public bool IsExcluded(string kind, string method) => _waitingMethods.ContainsKey((kind, method));
-
-    /// <summary>Notes that a state of a kind has failed a deferred verification.</summary>
-    public void StopDeferring(string kind) => _verifiedEachTurn[kind] = true;
-
-    public bool MayDefer(string kind) => !_verifiedEachTurn.ContainsKey(kind);
 
     /// <summary>Notes that the log has rejected a batch. Its calls must be retried one by one, so that only the offending call fails.</summary>
     public void Pause(Activation activation, long nowMs) =>

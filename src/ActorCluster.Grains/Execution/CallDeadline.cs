@@ -19,28 +19,29 @@ sealed class CallDeadline
     /// <summary>The time before the deadline at which the shared token is due. It may fire one slice late.</summary>
     const int LeadMs = 2 * DeadlineTokens.GranularityMs;
 
-    readonly GrainHost.Shared _shared;
+    readonly ExecutionServices _services;
     readonly Action<Lateness> _report;
     readonly CancellationTokenSource _signal = new();
     readonly CancellationTokenSource _expired = new();
     readonly CancellationTokenRegistration _approach;
     readonly long _latestMs;
+    CancellationTokenRegistration _cancellation;
     ITimer? _timer;
     long _expiresMs;
     bool _hasExpired;
     bool _isStopped;
 
-    /// <param name="shared">The node's time and options.</param>
+    /// <param name="services">The node's time and options.</param>
     /// <param name="expiresMs">The deadline, by the node's own clock.</param>
     /// <param name="report">Called from a timer when the call becomes late.</param>
-    public CallDeadline(GrainHost.Shared shared, long expiresMs, Action<Lateness> report)
+    public CallDeadline(ExecutionServices services, long expiresMs, Action<Lateness> report)
     {
-        var nowMs = shared.NowMs;
-        (_shared, _report, _expiresMs) = (shared, report, expiresMs);
+        var nowMs = services.NowMs;
+        (_services, _report, _expiresMs) = (services, report, expiresMs);
         _latestMs = nowMs + (long)CallTimeouts.Longest.TotalMilliseconds;
         if (expiresMs - nowMs > LeadMs)
         {
-            _approach = shared.TurnDeadlines.After(Until(expiresMs - LeadMs, nowMs))
+            _approach = services.TurnDeadlines.After(Until(expiresMs - LeadMs, nowMs))
                 .UnsafeRegister(static self => ((CallDeadline)self!).Approach(), this);
             return;
         }
@@ -72,17 +73,24 @@ sealed class CallDeadline
         {
             if (_isStopped) return;
             IsCanceled = true;
-            if (!_hasExpired && expiresMs < _expiresMs) CheckAfter(Until(_expiresMs = expiresMs, _shared.NowMs));
+            if (!_hasExpired && expiresMs < _expiresMs) CheckAfter(Until(_expiresMs = expiresMs, _services.NowMs));
         }
 
-        _shared.Background(() => Trigger(_signal));
+        _services.Scheduler.Schedule(() => Trigger(_signal));
+    }
+
+    /// <summary>Follows the token of a local caller. That token is also its deadline, so the grace period must start at some time after it.</summary>
+    public void CancelWith(CancellationToken caller)
+    {
+        var expiresMs = _services.NowMs + (long)_services.Options.RequestTimeout.TotalMilliseconds;
+        _cancellation = caller.UnsafeRegister(_ => Cancel(expiresMs), null);
     }
 
     /// <summary>Cancels both tokens and stops the timer, because the activation has ended.</summary>
     public void Abort()
     {
         Stop();
-        _shared.Background(TriggerBoth);
+        _services.Scheduler.Schedule(TriggerBoth);
     }
 
     public void Stop()
@@ -91,13 +99,14 @@ sealed class CallDeadline
         {
             _isStopped = true;
             _approach.Unregister();
+            _cancellation.Unregister();
             _timer?.Dispose();
         }
     }
 
     void CheckAfter(TimeSpan delay)
     {
-        if (_timer is null) _timer = _shared.Time.CreateTimer(static self => ((CallDeadline)self!).Check(), this, delay, Timeout.InfiniteTimeSpan);
+        if (_timer is null) _timer = _services.Time.CreateTimer(static self => ((CallDeadline)self!).Check(), this, delay, Timeout.InfiniteTimeSpan);
         else _timer.Change(delay, Timeout.InfiniteTimeSpan);
     }
 
@@ -105,7 +114,7 @@ sealed class CallDeadline
     void Approach()
     {
         lock (this)
-            if (!_isStopped && _timer is null) CheckAfter(TimeSpan.FromMilliseconds(Math.Max(0, _expiresMs - _shared.NowMs)));
+            if (!_isStopped && _timer is null) CheckAfter(TimeSpan.FromMilliseconds(Math.Max(0, _expiresMs - _services.NowMs)));
     }
 
     void Check()
@@ -114,14 +123,14 @@ sealed class CallDeadline
         lock (this)
         {
             if (_isStopped) return;
-            if (!_hasExpired && _shared.NowMs is var nowMs && nowMs < _expiresMs)
+            if (!_hasExpired && _services.NowMs is var nowMs && nowMs < _expiresMs)
             {
                 CheckAfter(Until(_expiresMs, nowMs));
                 return;
             }
 
             lateness = _hasExpired ? Lateness.Overdue : Lateness.Expired;
-            if (!_hasExpired) CheckAfter(_shared.Options.HandlerGrace);
+            if (!_hasExpired) CheckAfter(_services.Options.HandlerGrace);
             _hasExpired = true;
         }
 
@@ -143,7 +152,7 @@ sealed class CallDeadline
         }
         catch (AggregateException e)
         {
-            _shared.FaultLog.CancellationCallbackThrew(e);
+            _services.FaultLog.CancellationCallbackThrew(e);
         }
     }
 

@@ -8,7 +8,7 @@ namespace ActorCluster.Grains.Actors;
 readonly record struct CallTimeouts(TimeSpan DefaultTimeout, TimeProvider Time)
 {
     /// <summary>The maximum duration of a call.</summary>
-    public static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan Longest = GrainLimits.LongestCall;
 
     /// <summary>How long the caller waits for the response to this attempt before it sends the next one.</summary>
     TimeSpan OfAttempt(GrainCall? call)

@@ -15,6 +15,12 @@ sealed record CheckedCall(GrainCall Call, ulong? ConfirmedVersion = null) : IIgn
     /// <summary>Receives the reply, or null if the reply goes to the message's sender. Its continuation runs in the mailbox.</summary>
     public TaskCompletionSource<GrainReply>? Reply { get; init; }
 
+    /// <summary>The token of a caller in this process, which has no session through which it could cancel.</summary>
+    public CancellationToken Cancellation { get; init; }
+
+    /// <summary>Whether the call is a retry that extends the deadline of its original, and must not run if that has ended.</summary>
+    public bool OnlyAttaches { get; init; }
+
     /// <summary>Removes the unverified claims of a call that was sent directly. Its session belongs to the client that the headers name.</summary>
     public static GrainCall Strip(GrainCall call, MessageHeader headers)
     {

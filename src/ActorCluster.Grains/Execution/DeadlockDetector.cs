@@ -1,79 +1,72 @@
-using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Grains;
-using ActorCluster.Protocol.Links;
-using Google.Protobuf;
-using Proto;
-using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Reentrancy;
+namespace ActorCluster.Grains.Actors;
 
-/// <summary>Makes an activation check whether the same turn still blocks calls from other grains.</summary>
-/// <param name="Writer">The number of the writing turn at the previous check, if there was one.</param>
-/// <param name="Victim">The call that a search has found to be in a cycle with that turn, and its failure.</param>
-sealed record DeadlockCheck(ulong? Writer, (GrainTurnCall Call, Failure Failure)? Victim = null) : IIgnoreDeadLetterLogging;
-
-/// <summary>Runs an activation's <see cref="CycleSearch"/>, and responds to those of other grains. Only the actor uses it.</summary>
-/// <remarks>It has no state of its own, so it is a struct that an idle activation does not keep.</remarks>
-readonly struct DeadlockDetector(TurnOrder order, ReentrantCalls? reentrant, GrainHost.Shared shared)
+/// <summary>
+/// Fails a call that is in a cycle with the call that blocks it. One timer serves all blocked calls of an activation, and a search starts only if the
+/// same call blocks them from one check to the next.
+/// </summary>
+sealed class DeadlockDetector(CallDispatcher calls)
 {
-    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(GrainLimits.DeadlockCheckMs);
+    Invocation? Blocker => calls.Scheduler.Stack?.Innermost;
+
+    /// <summary>Returns a running detector, or null if the cluster cannot search for deadlocks yet.</summary>
+    public static DeadlockDetector? Start(CallDispatcher calls)
+    {
+        var detector = calls.Services.Capability >= Capabilities.Reentrancy ? new DeadlockDetector(calls) : null;
+        detector?.CheckLater();
+        return detector;
+    }
+
+    void CheckLater()
+    {
+        var before = Blocker;
+        calls.PostAfter(TimeSpan.FromMilliseconds(GrainLimits.DeadlockCheckMs), () => Check(before));
+    }
+
+    void Check(Invocation? before)
+    {
+        var blocked = WaitForGraph.BlockedIn(calls, Blocker?.Turn.Number).ToList();
+        if (blocked.Count == 0) calls.Deadlocks = null;
+        else if (before is not null && before == Blocker && IsAboutToTimeOut()) _ = SearchAsync(before.Turn, blocked);
+        else CheckLater();
+    }
 
     /// <summary>
-    /// Whether the writing turn is about to time out. The runtime cannot see whether a turn awaits a call that it has started, so an earlier
-    /// search could fail a call that would have succeeded.
+    /// The runtime cannot see whether a turn awaits a call that it has started, so an earlier search could fail a call that would have succeeded.
     /// </summary>
-    public bool IsSearchDue => order.Writer is GrainTurnCall writer && shared.NowMs >= writer.FirstDeadlineMs - (3 * GrainLimits.DeadlockCheckMs);
-
-    /// <summary>Returns the calls of other turns that cannot end before the writing turn does, up to a limit in bytes.</summary>
-    public IEnumerable<GrainTurnCall> Blocked()
+    bool IsAboutToTimeOut()
     {
-        var (nowMs, bytes) = (shared.NowMs, 0);
-        foreach (var call in order.Queued.Cast<GrainTurnCall>().Concat(reentrant?.Calls ?? []))
+        var outermost = calls.Scheduler.Writer?.Calls.FirstOrDefault() ?? Blocker;
+        return calls.Services.NowMs >= outermost?.FirstDeadlineMs - (3 * GrainLimits.DeadlockCheckMs);
+    }
+
+    async Task SearchAsync(Turn blocker, List<Invocation> blocked)
+    {
+        var search = new CycleSearch(blocker.Reference, blocked.ConvertAll(WaitForGraph.ChainOf));
+        await calls.Services.WaitForGraph.RunAsync(search, () => blocker.IsRunning).ConfigureAwait(false);
+        calls.Post(() =>
         {
-            if (call.Request.Call is not { Chain.Count: > 0 } || call.HasExpired(nowMs) || call.Deadline is { IsCanceled: true }) continue;
-            yield return call;
-            if ((bytes += ChainOf(call).CalculateSize()) >= GrainLimits.DeadlockChainBytes) break;
-        }
+            if (search.Found is not { } cycle || !blocker.IsRunning)
+            {
+                CheckLater();
+                return;
+            }
+
+            Fail(blocked[cycle.Victim], cycle, blocker);
+            Check(Blocker);
+        });
     }
 
-    /// <summary>Responds to the request of another grain's search.</summary>
-    public GrainReply ListWaiters(TurnRef turn)
+    void Fail(Invocation victim, WaitCycle cycle, Turn blocker)
     {
-        var call = order.InTurn.Concat(reentrant?.Calls ?? [])
-            .FirstOrDefault(call => call.Turn is { IsRunning: true } own && own.Number == turn.Turn && own.Reference.Equals(turn));
-        var waiters = new TurnWaiters { IsRunning = call is not null };
-        if (call is not null && call == order.Writer) waiters.Blocked.Add(Blocked().Select(ChainOf));
-        return new GrainReply { Message = waiters.ToByteString() };
+        if (victim.Position is null && victim.Segments is null) return;
+        var failure = Failures.NotExecuted(
+            ErrorCode.Deadlock,
+            $"deadlock: these grains wait for one another: {string.Join(" -> ", cycle.Turns.Select(CycleSearch.NameOf))}; " +
+            $"mark {blocker.Request.Handler.Key} with [Reentrant], or make one of the calls with Send");
+        calls.Services.FaultLog.Stopped(calls.Activation.Kind, calls.Activation.Identity, victim.Method, failure);
+        calls.Interleaving.Interrupt(victim, failure);
     }
-
-    /// <summary>Searches for a cycle through the writing turn. The search continues outside the mailbox.</summary>
-    public async Task<DeadlockCheck> SearchAsync(Turn writer)
-    {
-        CallScope.Leave();
-        var blocked = Blocked().ToList();
-        var search = new CycleSearch(writer.Reference, blocked.ConvertAll(ChainOf));
-        while (writer.IsRunning && search.Next() is { } turn) search.Add(await RequestWaitersAsync(turn).ConfigureAwait(false));
-        if (search.Found is not { } cycle) return new DeadlockCheck(writer.Number);
-        var message = $"deadlock: these grains wait for one another: {string.Join(" -> ", cycle.Turns.Select(CycleSearch.NameOf))}; "
-            + $"mark {writer.Work.Method} with [Reentrant], or make one of the calls with Send";
-        return new DeadlockCheck(writer.Number, (blocked[cycle.Victim], Failures.NotExecuted(ErrorCode.Deadlock, message)));
-    }
-
-    /// <summary>A turn that cannot be reached counts as ended. The next search tries it again.</summary>
-    async Task<TurnWaiters> RequestWaitersAsync(TurnRef turn)
-    {
-        // A stateless worker has no address and no queue of its own.
-        if (shared.Hosts.OptionsOf(turn.Kind).Workers > 0) return new TurnWaiters { IsRunning = true };
-        var call = new GrainCall { MessageType = CancelCall.Descriptor.FullName, ListsWaiters = true, Chain = { turn } };
-        var request = new PartitionRequest(
-            turn.Identity,
-            Effect.Harmless,
-            _ => new LinkMessage { GrainRequest = new CallGrain { Kind = turn.Kind, Identity = turn.Identity, Call = call.Clone() } });
-        var (response, _) = await shared.Transactions!.Caller.CallAsync(request, shared.Deadlines.After(2 * Interval)).ConfigureAwait(false);
-        return TurnWaiters.Parser.ParseFrom(response?.GrainReply.Message ?? ByteString.Empty);
-    }
-
-    static CallChain ChainOf(GrainTurnCall call) => new() { Turns = { call.Request.Call!.Chain } };
 }

@@ -1,124 +1,300 @@
 using ActorCluster.Calls;
 using ActorCluster.Protocol;
-using Google.Protobuf;
 
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
-/// Runs handlers in the activation's context, and serializes their replies and state there too, because that also executes application code.
-/// Invariant: a turn ends when its handler and all calls that joined it have returned, so none of them is committed halfway.
+/// Runs all handlers of an activation, in its context. It also serializes their replies and changes there, because that executes application code.
+/// Invariant: a turn ends only when all calls that joined it have returned, so none of them is committed halfway.
 /// </summary>
-static class TurnRunner
+sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServices services)
 {
-    /// <summary>Queues the handler of a call that has its turn. <see cref="GrainTurnCall.Result"/> reports how it ended.</summary>
-    public static void Post(ActivationContext context, GrainTurns turns, GrainTurnCall call) => context.Post(_ => _ = RunAsync(turns, call), null);
+    public ActivationContext Context { get; } = new(turns.Grain, services);
 
-    /// <summary>The failure is transient, so a caller that still waits retries.</summary>
-    public static Failure NotStarted(GrainTurns turns, string why) =>
-        Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"{turns.Grain.Kind}/{turns.Grain.Identity} did not start the call: {why}");
+    ReplicatedGrain Grain => turns.Grain;
 
-    /// <summary>Runs a turn of a batch, from within the activation's context.</summary>
-    /// <param name="turns">The activation's turns.</param>
-    /// <param name="call">The call, whose phase is <see cref="CallPhase.Running"/>.</param>
-    /// <param name="hold">The hold on the turn's requests.</param>
-    /// <returns>The result, or null if the handler awaited after all.</returns>
-    public static TurnResult? RunHeld(GrainTurns turns, GrainTurnCall call, RequestHold hold)
-    {
-        call.Turn!.Requests.Hold = hold;
-        var handler = ActivationContext.Run(call.Handler, call.Request.Argument, call.Turn, call.Trace);
-        if (!handler.IsCompleted)
+    /// <summary>Runs the turns of a batch, and then passes it to the commit pipeline.</summary>
+    public void Start(Batch batch) => Context.Post(_ => Advance(batch), null);
+
+    /// <summary>Runs a call within the open turn of a batch. If that turn has ended by then, the call does not start.</summary>
+    public void StartNested(Batch batch, Invocation call, Action ended) => Context.Post(_ => _ = RunNestedAsync(batch, call, ended), null);
+
+    /// <summary>Ends the turn of a transaction, and reports its changes, or null if it was abandoned.</summary>
+    public void Seal(Batch batch, Action<TurnResult?> sealedWith) => Context.Post(
+        _ =>
         {
-            call.Turn.Work.Seal();
-            return null;
-        }
+            const string Name = "a transaction";
+            var changes = batch.Work is { HasEnded: false } work ? turns.Complete(work, Name, TurnResult.Nothing) : null;
+            if (changes?.Error is { } error) services.FaultLog.Threw(Grain.Kind, Grain.Identity, Name, error);
+            if (changes is not null) batch.Add(changes);
+            sealedWith(changes);
+        },
+        null);
 
+    /// <summary>Runs the remaining continuations of a reentrant call that has replied.</summary>
+    public void Detach(Invocation call) => call.Segments?.Continuations.Detach(code => Context.Post(
+        _ =>
+        {
+            if (turns.SharedObjects is not { } shared) code();
+            else if (shared.RunOutsideTurns(code))
+                services.FaultLog.ChangeDiscarded(Grain.Kind, Grain.Identity, $"a task that outlived {call.Handler.Key}");
+        },
+        null));
+
+    /// <summary>Runs turns until one has to wait, or until the batch is complete.</summary>
+    void Advance(Batch batch)
+    {
         try
         {
-            call.Returned = (handler.GetAwaiter().GetResult(), null);
-        }
-        catch (Exception e) when (e is not Raft.InvariantViolationException)
-        {
-            call.Returned = (null, e);
-        }
-
-        return EndTurn(turns, call);
-    }
-
-    static async Task RunAsync(GrainTurns turns, GrainTurnCall call)
-    {
-        var outermost = (GrainTurnCall)call.Outermost;
-        if (outermost.Turn!.HasEnded) call.TryDrop(NotStarted(turns, "the turn that it was to join has ended"));
-        if (!call.TryMove(CallPhase.Queued, CallPhase.Running)) return;
-        try
-        {
-            outermost.RunningHandlers++;
-            var before = default((ByteString, int));
-            try
+            var endsMs = batch.HasCapacity ? services.NowMs + GrainLimits.BatchMs : 0;
+            var groupGate = batch.Kind == BatchKind.Group ? NewGroupGate(batch) : null;
+            while (TryEndTurn(batch))
             {
-                if (call != outermost && call.Handler.IsReadOnly) call.Turn!.Work.Basis = outermost.Turn.Work.Snapshot();
-                else if (call != outermost) before = outermost.Turn.Work.Mark();
-                call.Returned = (await ActivationContext.Run(call.Handler, call.Request.Argument, call.Turn!, call.Trace), null);
-            }
-            catch (Exception e) when (e is not Raft.InvariantViolationException)
-            {
-                call.Returned = (null, e);
-            }
+                if (NextOf(batch, endsMs) is not { } call)
+                {
+                    commits.Commit(batch);
+                    return;
+                }
 
-            if (call != outermost) Finish(call, EndPart(turns, call, before));
-            if (--outermost.RunningHandlers == 0) Finish(outermost, EndTurn(turns, outermost));
+                if (groupGate is not null) call.Turn.Requests.Hold = groupGate;
+                BeginTurn(batch, call);
+            }
         }
         catch (Exception e)
         {
-            // The actor rethrows it, and its supervisor ends the activation.
-            call.Complete(null, e);
-            outermost.Complete(null, e);
+            commits.Fail(batch, e);
         }
     }
 
-    static void Finish(GrainTurnCall call, TurnResult result)
+    Invocation? NextOf(Batch batch, long endsMs)
     {
-        call.TryMove(CallPhase.Running, CallPhase.Returned);
-        call.Complete(result);
+        if (batch.IsDiscarded) return null;
+        if (batch.Reached == 0) return batch.Calls[batch.Reached++];
+        if (!batch.HasCapacity || !Grain.Options.GroupCommit || services.NowMs >= endsMs) return null;
+        var last = batch.Calls[batch.Reached - 1];
+        if (last.Result is null && last.Segments?.Continuations.HasWork == true && !last.Turn.RunsBlock) return last;
+        return batch.Reached < batch.Calls.Count ? batch.Calls[batch.Reached++] : null;
     }
 
-    /// <summary>Computes the result of a turn whose handler has returned or thrown.</summary>
-    public static TurnResult EndTurn(GrainTurns turns, GrainTurnCall call)
+    void BeginTurn(Batch batch, Invocation call)
     {
-        if (call.Returned.Error is not { } error) return turns.End(call.Request, call.Turn!, call.Returned.Reply);
-        call.Turn!.Work.Seal();
-        // A handler that obeys its caller's cancellation has not failed.
-        return error is OperationCanceledException && call.Deadline!.IsCanceled
-            ? TurnResult.Of(Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"the call of {turns.Grain.Kind}/{turns.Grain.Identity} was canceled"))
-            : turns.Failed(call.Request, error);
+        var isFirst = call.TryMove(CallPhase.Queued, CallPhase.Running);
+        if (call.Phase != CallPhase.Running) return;
+        var work = batch.Work = turns.BeginWork(batch.Basis, batch.IsRead);
+        if (call.DiscardsChanges) work.Abandon();
+        call.Result = SkippedResultOf(call, work, isFirst);
+        if (call.Result is not null)
+        {
+            if (isFirst) call.Return(default);
+            work.Seal();
+            return;
+        }
+
+        batch.Current = call;
+        if (!batch.IsRead) GrainTurns.Consume(call.Request, work);
+        if (batch.Kind == BatchKind.Segments) call.Turn.Requests.Hold = batch.AddGate(new(static () => { }, services.Scheduler.Schedule));
+        Bind(call, work);
+        if (call.Segments is not { } segments) StartHandler(batch, call);
+        else if (isFirst) segments.Continuations.Run(_ => StartHandler(batch, call), null);
+        else Resume(segments);
     }
 
-    /// <summary>The reply to a call within a turn leaves immediately, because only the turn's own chain sees it.</summary>
-    static TurnResult EndPart(GrainTurns turns, GrainTurnCall call, (ByteString, int) before)
+    /// <summary>Returns the result of a call whose code must not run, or null.</summary>
+    static TurnResult? SkippedResultOf(Invocation call, UnitOfWork work, bool isFirst = true)
     {
-        if (call.Handler.IsReadOnly) return EndTurn(turns, call);
-        // The transaction runs again, so its caller never sees this exception, and its stack trace need not be formatted.
-        if (call.Returned.Error is GrainCallException { Failure: { Code: ErrorCode.Conflict } conflict }
-            && call.Turn!.Requests.Transaction is Transactions.TransactionScope { HasLost: true })
-            return TurnResult.Of(conflict);
-        var work = call.Turn!.Work;
-        var result = call.Returned.Error is { } error
-            ? turns.Failed(call.Request, error)
-            : turns.EndPart(call.Request, call.Turn, call.Returned.Reply);
-        // Its caller may catch the failure and continue, but what the call changed before it failed must not be committed.
-        if (result.Failure is { } failure && HasChanged(work, before)) work.Fault = result.Error ?? new InvalidOperationException(failure.Message);
-        return result;
+        if (isFirst && call.Timer is { IsOver: true }) return TurnResult.Nothing;
+        if (call.Request.Call?.Tick is { } tick && !work.Basis.Reminders.IsDue(tick))
+            return TurnResult.Of(Failures.NotExecuted(ErrorCode.Conflict, $"reminder '{tick.Name}' is no longer due"));
+        if (call.Segments?.Claim.IsOutdated == true)
+            return TurnResult.Of(Segments.Interrupted(call, "another call was undone by reloading the state, so references into it are outdated"));
+        if (call.Transaction is not null && work.DeletesState)
+            return TurnResult.Of(TransactionFailures.Invalid(
+                $"{work.Grain.Kind}/{work.Grain.Identity} cannot be called after the same transaction has deleted its state"));
+        return null;
     }
 
-    /// <summary>Returns whether a turn has changed anything since a <see cref="TurnWork.Mark"/>.</summary>
-    public static bool HasChanged(TurnWork work, (ByteString, int) before)
+    /// <summary>A read-only handler within a writing turn gets its own copy of the turn's data.</summary>
+    void Bind(Invocation call, UnitOfWork work)
+    {
+        call.Turn.Now = services.Time.GetUtcNow();
+        call.Turn.Bind(call.Handler.IsReadOnly && !work.IsReadOnly ? work.ReadOnlyView() : work, isConfined: call.Segments is not null);
+    }
+
+    void StartHandler(Batch batch, Invocation call)
+    {
+        var handler = HandlerOutcome.OfAsync(call.Turn, call.Trace);
+        if (handler.IsCompleted) call.Return(handler.Result);
+        else _ = AwaitHandlerAsync(batch, call, handler);
+    }
+
+    async Task AwaitHandlerAsync(Batch batch, Invocation call, ValueTask<HandlerOutcome> handler)
     {
         try
         {
-            return work.Mark() != before;
+            call.Return(await handler);
+            // The segment in which a reentrant method returns is followed by Advance in any case.
+            if (call.Segments is null && batch.Current == call) Advance(batch);
+        }
+        catch (Exception e)
+        {
+            commits.Fail(batch, e);
+        }
+    }
+
+    void Resume(Segments segments)
+    {
+        try
+        {
+            segments.Continuations.TryRunNext();
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
-            return true; // The state cannot be serialized as it is now.
+            services.FaultLog.Threw(Grain.Kind, Grain.Identity, "an async void method", e);
         }
+    }
+
+    /// <summary>Ends the open turn if its handler has returned or may yield. Otherwise, it arranges for the turn to continue.</summary>
+    bool TryEndTurn(Batch batch)
+    {
+        if (batch.Current is not { } call || batch.Work is not { } work) return true;
+        var canEnd = batch.NestedHandlers == 0 && (call.Outcome is not null || MayYield(batch, call, work));
+        if (!canEnd && batch.Kind != BatchKind.Group)
+        {
+            KeepTurn(batch, call, work);
+            return false;
+        }
+
+        if (canEnd) batch.Add(call.Segments is { } segments ? EndSegment(call, segments, work) : call.Result = EndCall(call, work));
+        else DiscardBecauseItWaits(batch);
+        work.Seal();
+        batch.Current = null;
+        call.Turn.Bind(null);
+        // The turn's requests must reach their own gate before the next turn replaces it.
+        if (batch.Kind == BatchKind.Segments) GrainContext.EndSlice();
+        return true;
+    }
+
+    static bool MayYield(Batch batch, Invocation call, UnitOfWork work) => call.Mode switch
+    {
+        CallMode.Interleaved => work.Blocks?.HasUndecidedChanges != true,
+        CallMode.InterleavedUntilChange => !batch.KeepsTurn && !work.HasChanged(),
+        _ => false,
+    };
+
+    /// <summary>Lets a reentrant call continue in its open turn. That turn began from committed data, so its requests need no gate.</summary>
+    void KeepTurn(Batch batch, Invocation call, UnitOfWork work)
+    {
+        if (call.Segments is not { } segments || batch.IsDiscarded) return;
+        batch.KeepsTurn = true;
+        call.Turn.Bind(work);
+        batch.OpenGates(isCommitted: true);
+        segments.Continuations.WhenReady(() => Context.Post(ResumeInTurn, null));
+
+        void ResumeInTurn(object? state)
+        {
+            if (batch.Current != call) return;
+            Resume(segments);
+            Advance(batch);
+        }
+    }
+
+    TurnResult EndCall(Invocation call, UnitOfWork work)
+    {
+        var reply = ReplyOf(call, work);
+        if (!call.DiscardsChanges) return turns.Complete(work, call.Method, reply);
+        if (work.HasChanged()) services.FaultLog.ChangeDiscarded(Grain.Kind, Grain.Identity, call.Method);
+        return reply;
+    }
+
+    TurnResult EndSegment(Invocation call, Segments segments, UnitOfWork work)
+    {
+        var hasReturned = call.Outcome is not null;
+        segments.DeletesState |= work.DeletesState;
+        if (segments.DeletesState) work.Effects.Recorded.DeleteState = hasReturned;
+        if (hasReturned) segments.Claim.Release();
+        else work.Yield(segments.Claim);
+
+        var result = turns.Complete(work, call.Method, hasReturned ? ReplyOf(call, work) : TurnResult.Nothing);
+        if (call.Mode == CallMode.Interleaved) segments.HasChanged |= result.ChangesSomething;
+        if (hasReturned || result.Failure is not null) call.Result = result;
+        if (result.Failure is not null) call.Turn.Requests.Hold?.Release(isCommitted: false);
+        return result;
+    }
+
+    TurnResult ReplyOf(Invocation call, UnitOfWork work)
+    {
+        var outcome = call.Outcome.GetValueOrDefault();
+        var reply = ExpectedFailureOf(call, outcome.Error) is { } expected ? TurnResult.Of(expected) : turns.ReplyOf(call.Turn, outcome);
+        return call.Turn.Work is { } view && view != work ? turns.Complete(view, call.Method, reply) : reply;
+    }
+
+    /// <summary>A handler has not failed if it obeys its caller's cancellation, or if its transaction runs again.</summary>
+    Failure? ExpectedFailureOf(Invocation call, Exception? error) => error switch
+    {
+        OperationCanceledException when call.Deadline?.IsCanceled == true =>
+            Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"the call of {Grain.Kind}/{Grain.Identity} was canceled"),
+        GrainCallException { Error: ErrorCode.Conflict } conflict when call.Transaction?.HasLost == true => conflict.Failure,
+        _ => null,
+    };
+
+    async Task RunNestedAsync(Batch batch, Invocation call, Action ended)
+    {
+        try
+        {
+            var work = batch.Work ??= turns.BeginWork(batch.Basis);
+            if (work.HasEnded || !call.TryMove(CallPhase.Queued, CallPhase.Running)) return;
+            batch.NestedHandlers++;
+            call.Result = SkippedResultOf(call, work) ?? await RunWithinAsync(call, work);
+            if (call.Outcome is null) call.Return(default);
+            batch.NestedHandlers--;
+            call.Turn.Bind(null);
+            ended();
+            if (batch.Current is not null) Advance(batch);
+        }
+        catch (Exception e)
+        {
+            commits.Fail(batch, e);
+        }
+    }
+
+    /// <summary>The reply of a nested call leaves before the commit, because only the turn's own chain sees it.</summary>
+    async ValueTask<TurnResult> RunWithinAsync(Invocation call, UnitOfWork work)
+    {
+        Revision? before = null;
+        try
+        {
+            if (call.Transaction is not null) GrainTurns.Consume(call.Request, work);
+            else if (!call.Handler.IsReadOnly) before = work.Save();
+            Bind(call, work);
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            return turns.Failed(call.Method, e);
+        }
+
+        call.Return(await HandlerOutcome.OfAsync(call.Turn, call.Trace));
+        var reply = ReplyOf(call, work);
+        if (before is not { } revision) return reply;
+        // The caller may catch the failure and continue, but what the callback changed before it failed must not be committed.
+        if (reply.Failure is { } failure && work.HasChangedSince(revision)) work.Fault = reply.Error ?? new InvalidOperationException(failure.Message);
+        return reply with { WroteNothing = false };
+    }
+
+    /// <summary>A handler that blocks on its own request would wait for a commit that waits for the handler.</summary>
+    RequestHold NewGroupGate(Batch batch)
+    {
+        var isWatched = false;
+        return batch.AddGate(new RequestHold(Watch, services.Scheduler.Schedule));
+
+        void Watch()
+        {
+            if (batch.Current is null || Interlocked.Exchange(ref isWatched, true)) return;
+            services.Deadlines.After(TimeSpan.FromMilliseconds(GrainLimits.BlockedBatchMs)).UnsafeRegister(_ => DiscardBecauseItWaits(batch), null);
+        }
+    }
+
+    void DiscardBecauseItWaits(Batch batch)
+    {
+        if (batch.Current is { } call && batch.TryDiscard()) services.BatchExclusions.Exclude(Grain.Kind, call.Handler.Key);
     }
 }

@@ -61,21 +61,17 @@ public sealed class GrainHost : IActor, IActivationHost
     /// <param name="NodeName">The human-readable name of this node.</param>
     public sealed record Shared(KeyspaceState State, NodeLinks Links, GrainKinds Kinds, GrainOptions Options, TimeProvider Time, string NodeName)
     {
-        readonly long _start = Time.GetTimestamp();
-
         /// <summary>Gets the client through which grains call other grains.</summary>
         public GrainClient? Grains { get; init; }
 
-        internal PendingDeactivations PendingDeactivations { get; } = new();
+        internal ExecutionServices Execution { get; } = new(State, Links.Deadlines, Options, Time, NodeName);
 
-        internal IndexService Indexes => field ??= new IndexService(this);
+        internal PendingDeactivations PendingDeactivations => Execution.PendingDeactivations;
 
         internal LocalActivations Active { get; } = new();
 
-        internal BatchExclusions BatchExclusions { get; } = new();
-
         /// <summary>Gets or sets the node's grain transactions. It is set before the first request is served.</summary>
-        internal NodeTransactions? Transactions { get; set; }
+        internal ITransactionHost Transactions { get => field ?? throw new InvalidOperationException("The node has not started."); set; }
 
         internal NodeLossTokens Lives { get; } = new();
 
@@ -98,27 +94,20 @@ public sealed class GrainHost : IActor, IActivationHost
         /// </summary>
         internal ConcurrentDictionary<string, PlacedActivation> Placed { get; } = new(StringComparer.Ordinal);
 
-        /// <summary>Runs application code, which never runs in a mailbox. A simulation, which has one thread, replaces it.</summary>
-        internal Action<Action> Background { get; init; } = GrainScheduler.Shared.Schedule;
+        /// <summary>Runs application code, which never runs in a mailbox.</summary>
+        internal Action<Action> Background => Execution.Scheduler.Schedule;
 
-        /// <summary>Is called with the task of each turn, so that a simulation can detect a handler that awaits real work.</summary>
-        internal Action<Task>? Awaiting { get; init; }
+        internal LiveStateBudget LiveStates { get; } = new(LiveStateBudget.DefaultBytes, Time);
 
-        /// <summary>The budget for deserialized states, or null if every turn is verified on its own copy.</summary>
-        internal LiveStateBudget? LiveStates { get; } = Options.VerifiesEveryRead ? null : new(LiveStateBudget.DefaultBytes, Time);
-
-        internal HandlerLog FaultLog { get; } = new(Log.CreateLogger("ActorCluster.Grains"), Time, NodeName);
+        internal HandlerLog FaultLog => Execution.FaultLog;
 
         internal GrainStatistics Statistics { get; } = new(Kinds, Time);
 
-        internal CallTimeouts CallTimeouts => new(Options.RequestTimeout, Time);
+        internal CallTimeouts CallTimeouts => Execution.CallTimeouts;
 
         internal DeadlineTokens Deadlines => Links.Deadlines;
 
-        /// <summary>Signals, by the clock of <see cref="NowMs"/>, that the deadlines of turns are near.</summary>
-        internal DeadlineTokens TurnDeadlines { get; } = new(Time);
-
-        internal long NowMs => (long)Time.GetElapsedTime(_start).TotalMilliseconds;
+        internal long NowMs => Execution.NowMs;
 
         internal EffectsScope Effects { get; } = new(
             identity => State.Map!.Find(identity).Root,
@@ -130,8 +119,6 @@ public sealed class GrainHost : IActor, IActivationHost
             Level = () => State.Members.Capability,
         };
     }
-
-    internal sealed record Ended(Activation Activation, GrainEventKind What, string Reason);
 
     /// <summary>The delay before a singleton that ended or failed to activate is activated again.</summary>
     static readonly TimeSpan SingletonPause = TimeSpan.FromSeconds(1);
@@ -170,7 +157,7 @@ public sealed class GrainHost : IActor, IActivationHost
             case RejoiningAfterRemoval removal:
                 EndAll(context, DeactivationReason.NodeRemoved, $"this node was removed from the cluster: {removal.Reason}");
                 break;
-            case Ended ended:
+            case ActivationEnded ended:
                 End(context, ended.Activation, ended.What, ended.Reason);
                 break;
             case ActivationControl.Deactivate deactivate:
@@ -189,8 +176,8 @@ public sealed class GrainHost : IActor, IActivationHost
                 if (_plainByPid.TryGetValue(terminated.Who.Id, out var gone))
                 {
                     context.Send(context.Self, _passivating.Contains(gone)
-                        ? new Ended(gone, GrainEventKind.Passivated, "idle")
-                        : new Ended(gone, GrainEventKind.Deactivated, "it stopped"));
+                        ? new ActivationEnded(gone, GrainEventKind.Passivated, "idle")
+                        : new ActivationEnded(gone, GrainEventKind.Deactivated, "it stopped"));
                 }
 
                 break;
@@ -451,7 +438,7 @@ public sealed class GrainHost : IActor, IActivationHost
             var idleMs = (long)options.IdleOr(_shared.Options.Idle).TotalMilliseconds / divisor;
             if (_shared.NowMs - activation.LastUsedMs < idleMs) continue;
             var pid = PidOf(context, activation);
-            if (activation.Pid is not null) context.Send(pid, new ReplicatedGrainActor.Passivate(idleMs, reason));
+            if (activation.Pid is not null) context.Send(pid, new Passivate(idleMs, reason));
             // A plain actor drains its queue. Its entry stays until it has stopped, so that two instances never run concurrently.
             else if (_passivating.Add(activation)) context.Poison(pid);
         }

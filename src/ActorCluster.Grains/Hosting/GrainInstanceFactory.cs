@@ -68,14 +68,16 @@ static class GrainInstanceFactory
         try
         {
             grain = shared.Kinds.Make(kind);
+            grain.Filters = shared.Kinds.FiltersOf(kind);
+            if (grain is IIncomingGrainFilter own && own.Covers(kind)) grain.Filters = [.. grain.Filters, own];
             grain.Client = shared.Grains;
             grain.FaultLog = shared.FaultLog;
             grain.Scope = shared.Effects;
             grain.LiveBudget = shared.LiveStates;
             if (grain is TopicGrain topic && shared.State.Map?.ById(activation.Partition) is { } partition)
                 topic.PositionFloor = shared.State.Replica(partition.Group)?.VersionFloor ?? 0;
-            activation.HasDeactivationWork = grain.Lease is not null || grain.DeactivateHook is not null;
-            var read = options.Read(stored);
+            activation.HasDeactivationWork = grain.Lease is not null || grain.Methods.Deactivate is not null;
+            var read = options.Read(stored, grain);
             return (new GrainTurns(grain, kind, identity, activation.Epoch, read)
             {
                 Partition = root,

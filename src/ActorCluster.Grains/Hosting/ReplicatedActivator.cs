@@ -35,13 +35,11 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
         }
 
         var (kind, identity) = (activation.Kind, activation.Identity);
-        // The grains of a kind with a placement have no collections even when they run here, so that they behave alike on every node.
-        var isLocal = shared.Kinds.OptionsOf(kind).Placement is null;
         var read = replica.ReadForUseAsync(
             kind,
             identity,
             m => (
-                isLocal ? m.Part<GrainStatePart>().Open(kind, identity) : m.Part<GrainStatePart>().Find(kind, identity),
+                m.Part<GrainStatePart>().Open(kind, identity),
                 (m.Part<GrainStatePart>().Locks.Find(kind, identity), _placer.FormerKind(m.Part<GrainStatePart>(), kind, identity))),
             shared.Deadlines.After(shared.Options.ActivationTimeout));
         context.ReenterAfter(read.AsTask(), async done =>
@@ -69,7 +67,7 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
     /// <summary>Resolves the lock that an earlier activation has left. No activation begins on a locked grain, whose state is not known.</summary>
     void BeginAfter(IContext context, Activation activation, Protocol.Grains.GrainLock locked, Action begin)
     {
-        var settled = shared.Transactions!.Keeper.SettleAsync([locked], aborts: true, shared.Deadlines.After(shared.Options.ActivationTimeout));
+        var settled = shared.Transactions.Locks.SettleAsync([locked], aborts: true, shared.Deadlines.After(shared.Options.ActivationTimeout));
         context.ReenterAfter(settled, async done =>
         {
             if (activation.State != ActivationState.Activating) return;
@@ -93,7 +91,7 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
             else
             {
                 var pid = context.System.Root.SpawnNamed(
-                    ReplicatedGrainActor.PropsOf(activation, turns, log, shared, context.Self), activation.Address.Id);
+                    ReplicatedGrainActor.PropsOf(activation, turns, log, shared.Execution, context.Self), activation.Address.Id);
                 host.Activated(context, activation, pid, stored.Version > 0 ? GrainEventKind.Reactivated : GrainEventKind.Activated, "requested");
             }
         });

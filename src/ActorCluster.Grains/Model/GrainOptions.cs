@@ -52,8 +52,11 @@ public sealed record GrainOptions
     /// </summary>
     public long MaxBacklogBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Gets whether every turn gets its own copy of the state and is verified, as it is during development.</summary>
-    internal bool VerifiesEveryRead { get; init; }
+    /// <summary>
+    /// Gets how long the handler of a reminder, a timer, a sent message or a one-way call may run, counted from its start. A method can declare its
+    /// own limit with <see cref="GrainTimeoutAttribute"/>.
+    /// </summary>
+    public TimeSpan BackgroundTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     internal Effects.DeliveryLimits ToDeliveryLimits() => new()
     {

@@ -1,31 +1,32 @@
+using System.Diagnostics;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Reentrancy;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains;
 
 /// <summary>The context of the message that a replicated grain is handling. It flows with the handler across every <c>await</c>.</summary>
-public sealed class Turn
+public sealed class Turn : ICallingTurn
 {
     /// <summary>The maximum length of a call chain, that is, the number of nested turns that can wait for a call.</summary>
     public const int MaxChain = GrainLimits.CallChain;
-
-    /// <summary>Numbers reentrant calls above all turns, so that <see cref="EndedParts"/> never takes one for a turn that it has forgotten.</summary>
-    const ulong ReentrantNumbers = 1UL << 62;
 
     static readonly IReadOnlyDictionary<string, string> NoHeaders = new Dictionary<string, string>(StringComparer.Ordinal);
 
     readonly GrainRequest _request;
     readonly GrainTurns _turns;
-    readonly TurnWork _work;
-    ISegmentedCall? _segments;
-    string? _id;
+    volatile UnitOfWork? _work;
+    volatile int _confinedTo;
+    volatile bool _hasStopped;
+    volatile bool _isInterrupted;
+    int _blocks;
 
-    internal Turn(TurnWork work, ulong number, GrainRequest request, GrainTurns turns, DateTimeOffset now, CancellationToken deadline)
+    internal Turn(ulong number, GrainRequest request, GrainTurns turns, CancellationToken deadline)
     {
-        (_work, Number, _request, _turns, Now, Deadline) = (work, number, request, turns, now, deadline);
-        Expired = deadline;
+        _request = request;
+        _turns = turns;
+        Number = number;
+        Deadline = Expired = deadline;
         Requests = new CallScope(this);
     }
 
@@ -35,7 +36,7 @@ public sealed class Turn
     /// <summary>
     /// Gets the id of the call, which is the same for all its attempts on any node. Pass it to external systems as an idempotency key.
     /// </summary>
-    public string Id => _id ??= _turns.IdOf(this, _request);
+    public string Id => field ??= TurnIds.Of(this, _request, _turns.Partition);
 
     /// <summary>Gets the time at which the turn, or the current segment of a reentrant method, began, by the leader's clock.</summary>
     public DateTimeOffset Now { get; internal set; }
@@ -61,42 +62,88 @@ public sealed class Turn
     /// <summary>How long the caller waits for this attempt before it sends the next one, or zero if it does not specify that.</summary>
     internal TimeSpan AttemptTime => TimeSpan.FromMilliseconds(_request.Call?.TimeLeftMs ?? 0);
 
-    /// <summary>Whether the current code can no longer change anything as a part of the turn.</summary>
-    internal bool HasEnded => Work.HasEnded;
+    /// <summary>The current turn, for code that only a handler reaches.</summary>
+    internal static Turn Required => Current ?? throw new InvalidOperationException("This code must run in a grain's handler.");
+
+    internal ReplicatedGrain Grain => _turns.Grain;
+
+    internal GrainRequest Request => _request;
+
+    /// <summary>The number of the call within its activation.</summary>
+    internal ulong Number { get; }
+
+    /// <inheritdoc cref="ICallingTurn.Timeout"/>
+    internal TimeSpan Timeout { get; set; }
 
     /// <summary>Whether the handler runs or is suspended. Code that outlives it makes calls like code outside any turn.</summary>
-    internal bool IsRunning => !(_segments?.HasEnded ?? _work.HasEnded);
+    internal bool IsRunning => !_hasStopped;
 
-    internal bool RunsInSegments => _segments is not null;
+    /// <summary>Whether other calls can run while the handler awaits.</summary>
+    internal bool IsInterleaved { get; set; }
 
-    /// <summary>The grain that runs the turn.</summary>
-    internal GrainRef Self => new() { Kind = Work.Grain.Kind, Identity = Work.Grain.Identity };
+    internal bool RunsBlock => Volatile.Read(ref _blocks) > 0;
 
-    /// <summary>The number of the turn within its activation. Reentrant calls from the turn's own chain have the same number.</summary>
-    internal ulong Number { get; private set; }
-
-    /// <summary>The changes of the turn, including those of all reentrant calls from its own chain, or those of the current segment.</summary>
-    internal TurnWork Work => _segments?.CurrentWork ?? _work;
-
-    /// <summary>The turns that wait for a call that this turn makes, outermost first.</summary>
-    internal TurnRef[] Chain => _request.Call is { } call ? [.. call.Chain.AsSpan(), Reference] : [Reference];
-
-    /// <summary>The turn as call chains name it.</summary>
-    internal TurnRef Reference =>
-        new() { Kind = _work.Grain.Kind, Identity = _work.Grain.Identity, Epoch = _work.Grain.Epoch.ToMessage(), Turn = Number };
-
-    /// <summary>Makes this the turn of a reentrant call, whose code can use the grain only from within a segment.</summary>
-    internal void RunInSegments(ISegmentedCall call)
+    /// <summary>The work that the current code may use, or null if there is none.</summary>
+    internal UnitOfWork? Work
     {
-        (_segments, Number, _work.Basis) = (call, Number | ReentrantNumbers, GrainBasis.Empty);
-        _work.Seal();
+        get
+        {
+            var work = _work;
+            var isOnOtherThread = _confinedTo != 0 && _confinedTo != Environment.CurrentManagedThreadId;
+            return work is null || work.IsSealed || isOnOtherThread ? null : work;
+        }
+    }
+
+    /// <summary>The call as call chains name it.</summary>
+    internal TurnRef Reference => new() { Kind = Grain.Kind, Identity = Grain.Identity, Epoch = Grain.Epoch.ToMessage(), Turn = Number };
+
+    bool ICallingTurn.IsRunning => IsRunning;
+
+    GrainRef ICallingTurn.Grain => new() { Kind = Grain.Kind, Identity = Grain.Identity };
+
+    TurnRef[] ICallingTurn.Chain => _request.Call is { } call ? [.. call.Chain.AsSpan(), Reference] : [Reference];
+
+    CancellationToken ICallingTurn.Expired => Expired;
+
+    TimeSpan ICallingTurn.Timeout => Timeout;
+
+    Task ICallingTurn.SliceEndedAsync() => GrainContext.SliceEndedAsync();
+
+    IBlockChanges ICallingTurn.BeginBlock() => new BlockContext(this);
+
+    internal void CountBlocks(int change) => Interlocked.Add(ref _blocks, change);
+
+    /// <summary>Gives the handler its work. Work that may end with the current slice is confined to the current thread.</summary>
+    internal void Bind(UnitOfWork? work, bool isConfined = false)
+    {
+        _confinedTo = isConfined ? Environment.CurrentManagedThreadId : 0;
+        _work = work;
+    }
+
+    /// <summary>Starts a handler. All application handlers start here. The task also carries what the handler throws synchronously.</summary>
+    internal async ValueTask<object?> InvokeAsync(GrainHandler handler, Activity? trace = null)
+    {
+        // Async-local changes stay inside an async method, so the turn is current in the handler but not in the caller.
+        Enter(this);
+        if (trace is not null) Activity.Current = trace;
+        return handler.RunAsync is { } run ? await run(_request.Argument, Deadline) : handler.Run?.Invoke(_request.Argument);
+    }
+
+    /// <summary>Notes that the handler has returned or was abandoned. This is safe from any thread.</summary>
+    internal void Stop() => _hasStopped = true;
+
+    /// <summary>Keeps the rest of a reentrant method from making requests. This is safe from any thread.</summary>
+    internal void Interrupt()
+    {
+        _isInterrupted = _hasStopped = true;
+        Requests.Hold = RequestHold.Rejecting;
     }
 
     /// <exception cref="OperationCanceledException">The turn belongs to a reentrant call that was stopped at an await.</exception>
     internal void ThrowIfInterrupted()
     {
-        if (_segments is { IsInterrupted: true } && Actors.ExceptionObservers.WouldCatch())
-            throw new OperationCanceledException($"The reentrant call of {_work.Method} was interrupted, so it can no longer use the grain.");
+        if (_isInterrupted && Actors.ExceptionObservers.WouldCatch())
+            throw new OperationCanceledException($"The reentrant call of {_request.Handler.Key} was interrupted, so it cannot use the grain.");
     }
 
     /// <summary>Makes a turn the current one until the scope is disposed.</summary>

@@ -26,14 +26,12 @@ sealed partial class DevelopmentCluster(ILoggerFactory logs, IHostEnvironment? e
     public bool HasChosenHttp { get; private set; }
 
     /// <summary>
-    /// In the Development environment, turns on the verification of every read-only turn, and fills in the node's name, addresses and data directory
-    /// if none of them is set.
+    /// In the Development environment, fills in the node's name, addresses and data directory if none of them is set.
     /// </summary>
     /// <exception cref="IOException">No port is free, or the data directory cannot be created.</exception>
     public void Complete(ActorClusterOptions options)
     {
         if (environment?.IsDevelopment() != true) return;
-        options.Grains = options.Grains with { VerifiesEveryRead = true };
         if (!IsUnconfigured(options)) return;
         _directory = DevelopmentDirectory.Open(environment);
         var listen = TakePort(ClusterPort);

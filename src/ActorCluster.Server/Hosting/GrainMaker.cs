@@ -17,7 +17,8 @@ sealed class GrainMaker
         _services = services;
         _logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(type);
         var parameters = type.GetConstructors() is [var only] ? only.GetParameters() : [];
-        _needsServices = type.GetConstructor(Type.EmptyTypes) is null;
+        // The container may choose any constructor, so one without parameters does not make a scope unnecessary.
+        _needsServices = type.GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
         IsSimple = !_needsServices && !type.IsAssignableTo(typeof(IDisposable)) && !type.IsAssignableTo(typeof(IAsyncDisposable));
         var logger = typeof(GrainLogger<>).MakeGenericType(type);
         if (parameters.Any(p => p.ParameterType.IsAssignableFrom(logger)))
@@ -47,7 +48,8 @@ sealed class GrainMaker
         }
         catch
         {
-            scope?.Dispose();
+            // Disposing the scope synchronously would throw for a service that is only IAsyncDisposable, and hide the constructor's exception.
+            _ = new GrainLease(new object(), name, scope, _logger).DisposeAsync().AsTask();
             throw;
         }
     }

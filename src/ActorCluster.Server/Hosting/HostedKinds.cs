@@ -59,6 +59,18 @@ sealed partial class HostedKinds(IServiceProvider services, IEnumerable<GrainCla
 
         if (replicated.ClassOf(TopicGrain.KindName) != typeof(TopicGrain) && ClassOf(TopicGrain.KindName) is { } topic) LogTopicsReplaced(topic);
         if (services.GetServices<KindsArgument>().Skip(1).Any(later => later.HasKinds)) LogKindsIgnored();
+        foreach (var kind in replicated.Names) WarnOfSharedDbContext(kind);
+    }
+
+    /// <summary>An activation's calls share its services, and a DbContext allows only one operation at a time.</summary>
+    void WarnOfSharedDbContext(string kind)
+    {
+        if (replicated.Find(kind) is not { HasOverlappingCalls: true } hosted) return;
+        var injected = hosted.Class.GetConstructors().SelectMany(constructor => constructor.GetParameters(), (_, each) => each.ParameterType);
+        if (injected.FirstOrDefault(IsDbContext) is { } context) LogSharedDbContext(hosted.Class, context);
+
+        static bool IsDbContext(Type? type) =>
+            type is not null && (type.FullName == "Microsoft.EntityFrameworkCore.DbContext" || IsDbContext(type.BaseType));
     }
 
     Type? ClassOf(string kind) => replicated.ClassOf(kind) ?? _plainClasses.GetValueOrDefault(kind);
@@ -172,6 +184,10 @@ sealed partial class HostedKinds(IServiceProvider services, IEnumerable<GrainCla
     [LoggerMessage(Level = LogLevel.Warning, Message = "AddActorCluster was called more than once. Only the kinds of the first call are hosted; "
         + "register the others in that call or with AddGrain.")]
     partial void LogKindsIgnored();
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Class} shares the DbContext {Context} among calls that can overlap. " +
+        "Inject an IDbContextFactory and create a context in each call, or set GrainKindOptions.ExclusiveReads and remove [Reentrant].")]
+    partial void LogSharedDbContext(Type @class, Type context);
 }
 
 /// <summary>Records one call of <c>AddActorCluster</c>, and whether it was given kinds.</summary>

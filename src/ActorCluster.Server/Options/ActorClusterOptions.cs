@@ -459,6 +459,13 @@ public sealed class ActorClusterOptions
         set => Grains = Grains with { MaxActivations = value };
     }
 
+    /// <summary>Gets or sets how long the handler of a reminder, a timer, a sent message or a one-way call may run.</summary>
+    public TimeSpan BackgroundTimeout
+    {
+        get => Grains.BackgroundTimeout;
+        set => Grains = Grains with { BackgroundTimeout = value };
+    }
+
     /// <summary>Gets or sets how long a message or a reminder whose handler fails is retried before it becomes a dead letter.</summary>
     public TimeSpan DeadLetterAfter
     {

@@ -81,6 +81,7 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         Time(problems, nameof(options.Quarantine), options.Quarantine, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
         Time(problems, nameof(options.RequestTimeout), options.RequestTimeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(10));
         Time(problems, nameof(options.GrainIdle), options.GrainIdle, TimeSpan.FromSeconds(1));
+        Time(problems, nameof(options.BackgroundTimeout), options.BackgroundTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1));
         Number(problems, nameof(options.MaxActivations), options.MaxActivations, 1, 100_000_000);
         if (options.DeploymentWait < TimeSpan.Zero)
             problems.Add(

@@ -295,6 +295,8 @@ public static class ActorClusterSettings
             Text(Defaults.MaxActivations),
             "maximum number of active virtual actors on this node",
             (o, v) => o.MaxActivations = v),
+        Duration("BackgroundTimeout", "--background-timeout", Defaults.BackgroundTimeout,
+            "how long the handler of a reminder, a timer, a sent message or a one-way call may run", (o, v) => o.BackgroundTimeout = v),
         Duration("DeadLetterAfter", "--dead-letter-after", Defaults.DeadLetterAfter,
             "how long a message or a reminder whose handler fails is retried before it becomes a dead letter", (o, v) => o.DeadLetterAfter = v),
         Duration("DeploymentWait", "--deployment-wait", Defaults.DeploymentWait,

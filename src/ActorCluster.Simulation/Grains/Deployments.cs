@@ -51,7 +51,7 @@ sealed class Deployments
 
     /// <summary>Reads a stored state with the latest deployed version that has the kind.</summary>
     public object StateOf(string kind, StoredGrain stored) =>
-        (_inspected.FindLast(v => v.Contains(kind)) ?? _inspected[^1]).Make(kind).ShowState(stored.State);
+        (_inspected.FindLast(v => v.Contains(kind)) ?? _inspected[^1]).Make(kind).Model.Show(stored.State);
 
     /// <summary>Returns whether any version handles a method without a log entry.</summary>
     public bool LeavesNoTrace(string kind, string method) =>

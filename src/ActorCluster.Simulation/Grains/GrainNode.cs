@@ -21,7 +21,7 @@ using Proto;
 namespace ActorCluster.Simulation.Grains;
 
 /// <summary>
-/// The grain runtime of a simulated node, for the lifetime of its process. It consists of the same objects that <see cref="GrainRuntime"/> assembles,
+/// The grain runtime of a simulated node, for the lifetime of its process. It starts the same <see cref="GrainFeatures"/> as a real node,
 /// on one thread and in virtual time. The caller provides the transport, the Raft groups and the partition map.
 /// </summary>
 sealed class GrainNode : IDisposable
@@ -31,12 +31,10 @@ sealed class GrainNode : IDisposable
     readonly KeyspaceOptions _options = new() { Memory = new MemoryBudget(1L << 30) };
     readonly SimTime _time;
     readonly NodeLinks _links;
-    readonly PlacedGrainService _placed;
-    readonly PID[] _leadershipSubscribers;
+    readonly GrainFeatures _features;
     readonly Dictionary<uint, ulong> _led = [];
     readonly TransactionKeeper _transactions;
     readonly KvRouter _keys;
-    readonly IndexBuilders _indexBuilders;
 
     /// <param name="self">The node's uid.</param>
     /// <param name="kinds">The kinds that the node knows.</param>
@@ -70,43 +68,31 @@ sealed class GrainNode : IDisposable
 
         var lookup = new ReplicatedIdentityLookup(_state, options, time);
         lookup.Use(_system);
-        Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random));
+        Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random), OutgoingFilters.Of(kinds.OutgoingFilters));
         var shared = new GrainHost.Shared(_state, _links, kinds, options, time, name)
         {
             Grains = Grains,
-            Background = soon,
-            Awaiting = waits,
-            ReadRemoteRows = (leader, request) => FindPeer(leader)?._placed.ReadRows(request)
+            ReadRemoteRows = (leader, request) => FindPeer(leader)?._features.Placed.ReadRows(request)
                 ?? new PlacedReply { Failure = Failures.NotExecuted(ErrorCode.NotLeader, $"{leader} is not listening") },
         };
-        (Builds = shared.Hosts.Exchange).Update(members);
-        var grains = new GrainService(_system, shared, lookup);
-        var host = GrainHost.Spawn(_system, shared);
-        RemoteActivationHost.Spawn(_system, shared);
-        var effects = EffectsActor.Spawn(_system, new EffectsActor.Services(
-            _state, SimCaller.Make(_links, _state, deliveries, time, random), grains, kinds.HandlesUndelivered,
-            options.ToDeliveryLimits(), options, _links.Deadlines, time));
-        _leadershipSubscribers = [host, effects];
-        _indexBuilders = new IndexBuilders(shared);
-        new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
-        new ChannelService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
-        new QueryService(shared).Serve();
-        grains.Serve(_links.Handlers);
-        new DeadLetterService(_state, kinds, options, _links.Deadlines).Serve(_links.Handlers);
-        new TableService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
+        shared.Execution.Scheduler = new CodeScheduler(soon, waits);
         var caller = SimCaller.Make(_links, _state, new CallOptions(), time, random);
+        var observers = new ObserverRegistry(NullLoggerFactory.Instance, time) { Schedule = soon };
+        var environment = new GrainEnvironment(_options, SimCaller.Make(_links, _state, deliveries, time, random), caller, observers);
+        _features = new GrainFeatures(_system, shared, lookup, environment);
+        _features.Update(members);
+
+        new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
+        new TableService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
         Tables = new TableCaller(caller);
         _keys = new KvRouter(_state, caller);
-        shared.Transactions = new NodeTransactions(shared, grains, caller);
         _transactions = new TransactionKeeper(
             _state, new TransactionEnds(Tables, caller), _options, _links.Deadlines, time,
             e => soon(() => throw new InvariantViolationException($"transaction maintenance on {name} failed: {e}")))
         {
-            Grains = shared.Transactions.Keeper,
+            Grains = _features.LockKeeper,
         };
         _transactions.Start();
-        (_placed = new PlacedGrainService(_system, shared)).Serve(_links.Handlers);
-        new DeploymentService(shared, grains).Serve(_links.Handlers);
         _system.EventStream.Subscribe<HostActorFailed>(
             failed => throw new InvariantViolationException($"the actor '{failed.Actor}' of {name} failed: {failed.Error}"));
     }
@@ -115,13 +101,13 @@ sealed class GrainNode : IDisposable
     public GrainClient Grains { get; }
 
     /// <summary>The node's warning about indexes that cannot be completed, or null.</summary>
-    public string? IndexWarning => _indexBuilders.Condition.Look(false);
+    public string? IndexWarning => _features.IndexBuilders.Condition.Look(false);
 
     /// <summary>Calls tables as an application on this node does.</summary>
     public TableCaller Tables { get; }
 
     /// <summary>What this node knows about the code of all nodes.</summary>
-    public BuildExchange Builds { get; }
+    public BuildExchange Builds => _features.Hosts.Exchange;
 
     /// <summary>Finds the running node at an address. Collection rows are read from it directly, because a turn cannot block.</summary>
     public Func<string, GrainNode?> FindPeer { get; set; } = static _ => null;
@@ -195,9 +181,9 @@ sealed class GrainNode : IDisposable
     void Lead(PartitionLeadership leadership)
     {
         _state.Set(leadership);
-        _indexBuilders.Update();
+        _features.IndexBuilders.Update();
         // Notify the actors in a fixed order, because Proto.Actor notifies its subscribers in hash table order.
-        foreach (var actor in _leadershipSubscribers) _system.Root.Send(actor, leadership);
+        foreach (var actor in _features.LeadershipSubscribers) _system.Root.Send(actor, leadership);
     }
 
     /// <summary>Serves a request that arrived over the network.</summary>
@@ -206,7 +192,7 @@ sealed class GrainNode : IDisposable
 
     public void Dispose()
     {
-        _indexBuilders.Dispose();
+        _features.IndexBuilders.Dispose();
         _transactions.Dispose();
         _ = _system.ShutdownAsync("the simulated process has ended");
     }

@@ -258,7 +258,7 @@ sealed class GrainRun : GroupSimulation
         GrainNode running = null!;
         running = new GrainNode(
             node.Uid, _versions[node.Index](time, new TableClient(_ => ValueTask.FromResult(running.Tables), time)),
-            _options.Grains with { VerifiesEveryRead = !_options.KeepsStatesLive },
+            _options.Grains,
             _known[node.Index] with { Self = node.Uid }, time, node.RandomFor("calls"), action => Later(0, action, node), Waits,
             (to, question, timeout, ct) => Ask(node.Index, AddressOf(node.Index), Within, to, question, timeout, time, ct), new CallOptions());
         running.FindPeer = address => _running.Values.FirstOrDefault(peer => peer.Address == address);

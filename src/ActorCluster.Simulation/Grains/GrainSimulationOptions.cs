@@ -63,9 +63,6 @@ public sealed record GrainSimulationOptions
     /// <summary>Gets whether a leader reports a batch of turns as committed as soon as it has appended it. Tests plant this fault.</summary>
     internal bool AcknowledgesBatchesEarly { get; init; }
 
-    /// <summary>Gets whether large states are kept between turns as in production, instead of being verified after every turn.</summary>
-    internal bool KeepsStatesLive { get; init; }
-
     /// <summary>Gets the limits and timeouts of grains.</summary>
     public GrainOptions Grains { get; init; } = new();
 }

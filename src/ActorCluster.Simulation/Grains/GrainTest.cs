@@ -80,7 +80,6 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisp
         var deliveries = new CallOptions { AttemptTimeout = TimeSpan.FromDays(20), RequestTimeout = TimeSpan.FromDays(20) };
         // No deployment will add a missing method, so a message for one becomes a dead letter too.
         var runtime = new GrainOptions { DeploymentPatience = TimeSpan.FromMinutes(1) };
-        runtime = runtime with { VerifiesEveryRead = true };
         _node = new GrainNode(Self, _kinds, runtime, members, _loop.Time, new Xoshiro256(1), _loop.Soon, _loop.Waits, Carry, deliveries);
         _node.Grains.BindReferencesTo(this);
         _node.Add(_partition, _group, _machine);
@@ -291,7 +290,7 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisp
     }
 
     /// <summary>Returns the grain's committed state.</summary>
-    public TState State<TState>() => (TState)_kinds.Make(Kind).ShowState(Stored.State);
+    public TState State<TState>() => (TState)_kinds.Make(Kind).Model.Show(Stored.State);
 
     /// <summary>Sets the grain's state, as if an earlier activation had committed it.</summary>
     public void SetState<TState>(TState state) where TState : notnull
@@ -303,7 +302,7 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisp
             Identity = Identity,
             Epoch = stored.Epoch.ToMessage(),
             HasState = true,
-            State = _kinds.Make(Kind).StoreState(state),
+            State = _kinds.Make(Kind).Model.Store(state),
             StateVersion = _kinds.OptionsOf(Kind).StateVersion,
             BaseVersion = stored.Version,
         };

@@ -26,9 +26,6 @@ abstract class Codec(Type type)
     /// <summary>Returns whether a copy is the same as its original, and reports the difference to the comparer if not.</summary>
     public abstract bool Same(GraphComparer comparer, object original, object copy);
 
-    /// <summary>Returns whether the JSON of a value shows everything that <see cref="Same"/> examines, apart from the values inside it.</summary>
-    public virtual bool IsTransparent(object value) => false;
-
     public virtual void WriteNull(GraphWriter writer) => writer.Json.WriteNullValue();
 
     public virtual object? ReadNull(GraphReader reader, JsonElement json) =>
@@ -55,8 +52,6 @@ sealed class NullableCodec(Type type, Codec underlying) : Codec(type)
     public override object? Read(GraphReader reader, JsonElement json, object? initial) => underlying.Read(reader, json, initial);
 
     public override bool Same(GraphComparer comparer, object original, object copy) => underlying.Same(comparer, original, copy);
-
-    public override bool IsTransparent(object value) => underlying.IsTransparent(value);
 
     public override object? ReadNull(GraphReader reader, JsonElement json) => null;
 

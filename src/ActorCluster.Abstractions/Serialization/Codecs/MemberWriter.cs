@@ -57,9 +57,11 @@ static class MemberWriter
         }
 
         if (member.Omits(owner, value)) return;
+        var start = writer.Position;
         writer.Json.WritePropertyName(member.EncodedName);
         if (json is null || member.Converter is not null) writer.Write(member.Codec, value, null, null);
         else writer.Json.WriteRawValue(json, skipInputValidation: true);
+        writer.MarkComputed(start);
     }
 
     static int DepthOf(byte[] json)

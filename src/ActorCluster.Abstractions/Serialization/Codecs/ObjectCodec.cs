@@ -56,10 +56,6 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         return comparer.Leave(original, SameMembers(comparer, ContractOf(original.GetType()), original, copy));
     }
 
-    public override bool IsTransparent(object value) => value.GetType() == Type
-        && Contract is { RestoredFields: [], Caches: [], Events: [], IsOpaque: false, ExtensionData: null } contract
-        && !Array.Exists(contract.Members, static member => member.IsView);
-
     public override Codec? Child(JsonElement json, string? name)
     {
         var actual = json.ValueKind == JsonValueKind.Object ? NamedType(json) ?? Type : Type;

@@ -151,8 +151,6 @@ sealed class ScalarCodec<T> : ScalarCodec
     public override object? ReadNull(GraphReader reader, JsonElement json) =>
         (Type.IsValueType && Nullable.GetUnderlyingType(Type) is null) || _converter.HandleNull ? Read(reader, json, null) : null;
 
-    public override bool IsTransparent(object value) => _isBuiltIn;
-
     public override bool TreatsAsNull(object value) => value is JsonElement { ValueKind: JsonValueKind.Null } || _converter.HandleNull;
 
     public override bool Same(GraphComparer comparer, object original, object copy)

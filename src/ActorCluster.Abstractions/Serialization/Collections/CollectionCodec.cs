@@ -10,10 +10,6 @@ namespace ActorCluster.Serialization;
 /// <summary>The codec of a collection. It preserves the class, the comparer and the identity; its subclasses handle the elements.</summary>
 abstract class CollectionCodec : Codec
 {
-    /// <summary>The collections that consist of only their elements and their comparer, and that keep their order when they are read back.</summary>
-    static readonly Type[] Transparent =
-        [typeof(List<>), typeof(Queue<>), typeof(HashSet<>), typeof(SortedSet<>), typeof(Dictionary<,>), typeof(SortedDictionary<,>)];
-
     readonly CollectionKind _usual;
 
     /// <summary>The declared type or, if that is a read-only wrapper, the interface that it wraps.</summary>
@@ -24,7 +20,6 @@ abstract class CollectionCodec : Codec
     readonly ComparerNames _hashing;
     readonly ComparerNames _sorting;
     readonly FieldInfo[] _ownFields;
-    readonly bool _isTransparent;
 
     /// <summary>The default value of a struct such as <c>ImmutableArray</c>, which cannot be enumerated and is written as null.</summary>
     readonly object? _uninitialized;
@@ -34,7 +29,6 @@ abstract class CollectionCodec : Codec
         (Family, _usual, _target, IsSet) = (family, usual, ReadOnlyViews.WrappedType(type) ?? type, TypeRules.IsSet(type));
         (_hashing, _sorting) = (new(family.ComparedType, sorts: false), new(family.ComparedType, sorts: true));
         _ownFields = TypeRules.IsFramework(type) || type.IsArray ? [] : [.. OwnFields(type)];
-        _isTransparent = usual.Type.IsArray || Array.Exists(Transparent, known => TypeRules.Is(usual.Type, known));
         _uninitialized = usual.Elements is null && TypeRules.IsFramework(type) ? CodecCatalog.DefaultOf(type) : null;
     }
 
@@ -119,9 +113,6 @@ abstract class CollectionCodec : Codec
 
         return wraps ? Family.Wrap(collection) : collection;
     }
-
-    public override bool IsTransparent(object value) =>
-        _isTransparent && value.GetType() == _usual.Type && Describe(value).Comparer is null or StringComparer;
 
     public sealed override object? ReadNull(GraphReader reader, JsonElement json) => _uninitialized ?? base.ReadNull(reader, json);
 

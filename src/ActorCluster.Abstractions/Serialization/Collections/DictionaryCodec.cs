@@ -15,8 +15,6 @@ sealed class DictionaryCodec(
 
     Codec Values => field ??= catalog.For(_family.ValueType, numbers);
 
-    public override bool IsTransparent(object value) => keys.IsTransparent(value) && base.IsTransparent(value);
-
     public override Codec? Child(JsonElement json, string? name) => Values;
 
     protected override void WriteElements(GraphWriter writer, IList elements, Origin? origin)

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Actors;
+
 namespace ActorCluster.Grains;
 
 /// <summary>
@@ -13,15 +15,15 @@ struct CallMap<TKey, TIndex> where TKey : struct, IEquatable<TKey> where TIndex 
 
     public readonly int Count => _calls is null ? 0 : Many?.Count ?? 1;
 
-    public readonly IEnumerable<AcceptedCall> Calls => _calls is AcceptedCall only ? [only] : Many?.Values ?? Enumerable.Empty<AcceptedCall>();
+    public readonly IEnumerable<Invocation> Calls => _calls is Invocation only ? [only] : Many?.Values ?? Enumerable.Empty<Invocation>();
 
-    readonly Dictionary<TKey, AcceptedCall>? Many => _calls as Dictionary<TKey, AcceptedCall>;
+    readonly Dictionary<TKey, Invocation>? Many => _calls as Dictionary<TKey, Invocation>;
 
-    public readonly AcceptedCall? Find(TKey key) =>
-        _calls is AcceptedCall only && TIndex.KeyOf(only).Equals(key) ? only : Many?.GetValueOrDefault(key);
+    public readonly Invocation? Find(TKey key) =>
+        _calls is Invocation only && TIndex.KeyOf(only).Equals(key) ? only : Many?.GetValueOrDefault(key);
 
     /// <summary>Adds a call, which replaces any other call with its key.</summary>
-    public void Set(AcceptedCall call)
+    public void Set(Invocation call)
     {
         if (_calls is null || _calls == call)
         {
@@ -29,12 +31,12 @@ struct CallMap<TKey, TIndex> where TKey : struct, IEquatable<TKey> where TIndex 
             return;
         }
 
-        if (_calls is AcceptedCall only) _calls = new Dictionary<TKey, AcceptedCall> { [TIndex.KeyOf(only)] = only };
+        if (_calls is Invocation only) _calls = new Dictionary<TKey, Invocation> { [TIndex.KeyOf(only)] = only };
         Many![TIndex.KeyOf(call)] = call;
     }
 
     /// <summary>Removes a call, unless another one has replaced it.</summary>
-    public void Remove(AcceptedCall call)
+    public void Remove(Invocation call)
     {
         if (_calls == call || (Many is { } many && Find(TIndex.KeyOf(call)) == call && many.Remove(TIndex.KeyOf(call)) && many.Count == 0))
             _calls = null;
@@ -44,5 +46,5 @@ struct CallMap<TKey, TIndex> where TKey : struct, IEquatable<TKey> where TIndex 
 /// <summary>Provides the key of a call in a <see cref="CallMap{TKey, TIndex}"/>.</summary>
 interface ICallIndex<out TKey>
 {
-    static abstract TKey KeyOf(AcceptedCall call);
+    static abstract TKey KeyOf(Invocation call);
 }

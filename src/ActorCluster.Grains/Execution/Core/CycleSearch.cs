@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Reentrancy;
+namespace ActorCluster.Grains.Actors;
 
 /// <summary>A cycle of turns that wait for one another.</summary>
 /// <param name="Victim">The index of the blocked call whose failure breaks the cycle.</param>
@@ -16,13 +16,13 @@ sealed record WaitCycle(int Victim, IReadOnlyList<TurnRef> Turns);
 /// </remarks>
 sealed class CycleSearch
 {
-    readonly TurnRef _origin;
+    readonly TurnRef? _origin;
     readonly Stack<Step> _pending = new();
     readonly Dictionary<TurnRef, bool> _isRunning = [];
 
-    /// <param name="origin">The writing turn of the grain that searches.</param>
+    /// <param name="origin">The writing turn of the grain that searches, or null to visit all waiting turns.</param>
     /// <param name="blocked">The chains of the calls that it blocks, oldest first.</param>
-    public CycleSearch(TurnRef origin, IReadOnlyList<CallChain> blocked)
+    public CycleSearch(TurnRef? origin, IReadOnlyList<CallChain> blocked)
     {
         _origin = origin;
         for (var i = blocked.Count - 1; i >= 0; i--) Push(new Step(i, blocked[i], blocked[i].Turns.Count - 1, null));
@@ -37,7 +37,7 @@ sealed class CycleSearch
         {
             if (step.Turn.Equals(_origin))
             {
-                Found = new WaitCycle(step.Victim, [.. step.Path(), _origin]);
+                Found = new WaitCycle(step.Victim, [.. step.Path(), step.Turn]);
                 return null;
             }
 
@@ -54,7 +54,7 @@ sealed class CycleSearch
     {
         var step = _pending.Peek();
         _isRunning[step.Turn] = waiters.IsRunning;
-        if (string.CompareOrdinal(NameOf(step.Turn), NameOf(_origin)) > 0) return;
+        if (_origin is not null && string.CompareOrdinal(NameOf(step.Turn), NameOf(_origin)) > 0) return;
         foreach (var chain in waiters.Blocked.Reverse()) Push(new Step(step.Victim, chain, chain.Turns.Count - 1, step));
     }
 

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Actors;
+
 namespace ActorCluster.Grains;
 
 /// <summary>
@@ -19,5 +21,7 @@ sealed class EndedParts
         if (_latest.Count > Capacity) _forgottenUpTo = Math.Max(_forgottenUpTo, _latest.Dequeue().Turn);
     }
 
-    public bool MayContain(ulong turn, CallKey? key) => turn <= _forgottenUpTo || _latest.Contains((turn, key));
+    public bool Contains(ulong turn, CallKey? key) => _latest.Contains((turn, key));
+
+    public bool HasForgotten(ulong turn) => turn <= _forgottenUpTo;
 }

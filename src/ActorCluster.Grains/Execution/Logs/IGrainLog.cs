@@ -22,6 +22,15 @@ readonly record struct GrainVersionRead(ulong Version, CommandReply? Stored)
 /// <summary>An activation's access to the log of its partition, whose leader is either this node or a remote one.</summary>
 interface IGrainLog
 {
+    /// <summary>Gets whether a majority must confirm the activation before a turn without changes replies.</summary>
+    bool NeedsConfirmation => true;
+
+    /// <summary>Returns the reply to an earlier attempt of a call, if the log keeps it in memory.</summary>
+    GrainReply? FindReply(GrainRequest request) => null;
+
+    /// <summary>Receives the response to a writing call whose handler has started, and returns it as its caller must see it.</summary>
+    CallResponse Remember(GrainRequest request, CallResponse response) => response;
+
     /// <summary>Commits a turn.</summary>
     /// <returns>The result of applying the turn and its version, or the failure.</returns>
     ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
@@ -46,17 +55,12 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
         return ProposeAsync(turn, Commands.OfBatch(GrainStatePart.PartName, turn.Serialize(), calls, replica.NowMs), deadline);
     }
 
-    /// <summary>Commits the combined turns of a batch.</summary>
-    public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
-        GrainCommand turns, TurnBatch batch, CancellationToken deadline) =>
-        ProposeAsync(turns, Commands.OfBatch(GrainStatePart.PartName, turns.Serialize(), batch.Calls, replica.NowMs), deadline);
-
     /// <summary>Performs a linearizable read for a batch that changed nothing. It fails as a commit would if a call is not new.</summary>
-    public async ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(TurnBatch batch, CancellationToken deadline)
+    public async ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(IReadOnlyList<BatchedCall> calls, CancellationToken deadline)
     {
         var ((version, areNew), failure) = await replica.ReadAsync(
             activation.Identity,
-            machine => (VersionIn(machine), BatchedCalls.AreNew(machine.Sessions, batch.Calls)),
+            machine => (VersionIn(machine), BatchedCalls.AreNew(machine.Sessions, calls)),
             deadline);
         return (version, failure ?? (areNew ? null : BatchedCalls.Conflict()));
     }

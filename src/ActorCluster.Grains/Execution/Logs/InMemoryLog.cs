@@ -20,30 +20,16 @@ sealed class InMemoryLog(IGrainLog partition, bool skipsQuorumCheck) : IGrainLog
 
     /// <summary>Returns the log that a grain uses.</summary>
     public static IGrainLog For(ReplicatedGrain grain, IGrainLog partition) =>
-        grain is InMemoryGrain memory ? new InMemoryLog(partition, memory.SkipsQuorumCheck) : partition;
+        grain is InMemoryGrain { Options.Workers: 0 } memory ? new InMemoryLog(partition, memory.SkipsQuorumCheck) : partition;
 
-    /// <summary>Prepares a call that has arrived. It returns the reply if the call must not run.</summary>
-    /// <param name="call">The call.</param>
-    /// <param name="isConfirmed">Whether a majority has confirmed the activation since the call arrived at this node.</param>
-    public CallResponse? Accept(GrainTurnCall call, bool isConfirmed)
-    {
-        var request = call.Request;
-        if (request.Call?.Transaction is not null)
-        {
-            return CallResponse.Of(TransactionFailures.Invalid(
-                $"{request.MessageType} belongs to an in-memory grain, which a transaction cannot roll back; use Send, or derive from Grain<T>"));
-        }
+    public bool NeedsConfirmation => !skipsQuorumCheck;
 
-        call.NeedsConfirmation = !isConfirmed && !skipsQuorumCheck;
-        if (call.Handler.IsReadOnly) return null;
-        call.Memory = this;
-        return SessionOf(request) is { } session && _replies.Find(session, request.Hash, request.Call!.Repeated) is { } reply
-            ? new CallResponse(reply, null)
-            : null;
-    }
+    public GrainReply? FindReply(GrainRequest request) => !request.Handler.IsReadOnly && SessionOf(request) is { } session
+        ? _replies.Find(session, request.Hash, request.Call is { Repeated: true })
+        : null;
 
     /// <summary>Stores and returns the reply to a call whose handler has started, and may therefore have changed the grain's fields.</summary>
-    public CallResponse Record(GrainRequest request, CallResponse answer)
+    public CallResponse Remember(GrainRequest request, CallResponse answer)
     {
         answer.Reply.WroteNothing = false;
         if (SessionOf(request) is not { } session || answer.IsActivationGone) return answer;

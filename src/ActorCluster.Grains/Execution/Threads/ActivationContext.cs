@@ -6,7 +6,7 @@ namespace ActorCluster.Grains.Actors;
 /// Runs the application code of one activation: its handlers and their continuations, one work item at a time. That code never runs in the
 /// mailbox, so the actor keeps admitting, expiring and canceling calls while a handler blocks, and can end the activation.
 /// </summary>
-sealed class ActivationContext(Activation activation, GrainHost.Shared shared) : GrainContext
+sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services) : GrainContext
 {
     // These change under the lock of this object. The queue is a ring in which the last item refers to the first, so it needs one field.
     WorkItem? _last;
@@ -29,17 +29,7 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
             _isScheduled = true;
         }
 
-        shared.Background(RunNext);
-    }
-
-    /// <summary>Starts a handler from within this context. The task also carries what the handler throws synchronously.</summary>
-    public static async ValueTask<object?> Run(GrainHandler handler, object argument, Turn turn, Activity? trace = null)
-    {
-        // Async-local changes stay inside an async method, so the turn is current in the handler but not in the caller.
-        Turn.Enter(turn);
-        turn.Work.TakePinned();
-        if (trace is not null) Activity.Current = trace;
-        return handler.Run is { } run ? run(argument) : await handler.RunAsync!(argument, turn.Deadline);
+        services.Scheduler.Schedule(RunNext);
     }
 
     /// <summary>
@@ -56,7 +46,7 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
             if (!_isScheduled) return;
         }
 
-        shared.Background(RunNext);
+        services.Scheduler.Schedule(RunNext);
     }
 
     void RunNext()
@@ -79,11 +69,12 @@ sealed class ActivationContext(Activation activation, GrainHost.Shared shared) :
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
-            shared.FaultLog.Threw(activation.Kind, activation.Identity, "an async void method", e);
+            services.FaultLog.Threw(grain.Kind, grain.Identity, "an async void method", e);
         }
         finally
         {
             SetSynchronizationContext(before);
+            EndSlice();
         }
 
         ContinueWithout(item);

@@ -44,6 +44,7 @@ sealed class EffectsCalls(EffectsActor.Services services)
                 Repeated = order.IsRepeat,
                 PatienceMs = order.OutwaitsHandler ? HandlerMs : 0,
             };
+            if (message.IdempotencyKey.Length > 0) AddKey(call, message);
             trace?.Invoke(call);
             return new LinkMessage { GrainRequest = new CallGrain { Kind = message.Kind, Identity = message.Identity, Call = call } };
         });
@@ -65,7 +66,7 @@ sealed class EffectsCalls(EffectsActor.Services services)
         if (activity is not null) GrainTracing.Inject(null)?.Invoke(call);
         var reply = await services.Grains.CallAsync(new LinkMessage
         {
-            TimeLeftMs = (uint)HandlerOutcomeTimeout.TotalMilliseconds,
+            TimeLeftMs = (uint)(GrainLimits.LongestCall + HandlerOutcomeTimeout).TotalMilliseconds,
             GrainRequest = new CallGrain { Kind = due.Kind, Identity = due.Identity, Call = call },
         });
         activity?.End(reply.Failure);
@@ -73,6 +74,15 @@ sealed class EffectsCalls(EffectsActor.Services services)
             GrainMetrics.Of(due.Kind).Reminded(services.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds((long)order.Tick.DueMs));
         return reply.Failure;
     });
+
+    /// <summary>Makes a message a duplicate of any message or call that had the same idempotency key.</summary>
+    static void AddKey(GrainCall call, OutgoingMessage message)
+    {
+        var key = PartitionRequest.SessionOf(message.IdempotencyKey, message.Kind, message.Identity).IdempotencyKey;
+        call.Session = new SessionRef(call.Session) { MessageKey = key };
+        call.Repeated = true;
+        CallSignature.Detach(call);
+    }
 
     /// <summary>An exception that one message causes is that message's failure. Otherwise it would stop one leader after another.</summary>
     static async Task<Failure?> ContainAsync(Func<Task<Failure?>> call)

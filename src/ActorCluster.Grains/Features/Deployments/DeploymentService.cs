@@ -13,7 +13,7 @@ namespace ActorCluster.Grains.Deployments;
 /// <param name="grains">Has this node's stateless workers.</param>
 /// <param name="named">Executes forwarded HTTP and gRPC calls. A simulation has none.</param>
 /// <param name="monitor">Reports unserved work. A simulation has none.</param>
-sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, NamedCalls? named = null, DeploymentMonitor? monitor = null)
+sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, NamedCalls named, DeploymentMonitor monitor)
 {
     public void Serve(LinkHandlers handlers) => handlers.Answer(
         LinkMessage.ContentOneofCase.DeploymentRequest,
@@ -30,15 +30,15 @@ sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, Nam
                 return await InBackground(() => new DeploymentReply { Failure = Bind(request.Bind) }).ConfigureAwait(false);
             case Op.ChooseHost:
                 return await InBackground(() => new GrainPlacer(shared).Choose(request.ChooseHost)).ConfigureAwait(false);
-            case Op.CallWorker when grains.WorkersOf(request.CallWorker.Kind) is { } workers:
-                var reply = await workers.CallAsync(request.CallWorker.Identity, request.CallWorker.Call, default).ConfigureAwait(false);
+            case Op.CallWorker when grains.HasWorkers(request.CallWorker.Kind):
+                var reply = await grains.CallPoolAsync(request.CallWorker, default).ConfigureAwait(false);
                 return new DeploymentReply { Reply = reply };
-            case Op.CallNamed when named is not null:
+            case Op.CallNamed:
                 return await named.ServeAsync(from.SystemId, request.CallNamed).ConfigureAwait(false);
             case Op.CancelNamed:
-                named?.Cancel(from.SystemId, request.CancelNamed);
+                named.Cancel(from.SystemId, request.CancelNamed);
                 return new DeploymentReply();
-            case Op.Report when monitor is not null:
+            case Op.Report:
                 return monitor.ReportOwn();
             default:
                 return new() { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, $"node {shared.NodeName} cannot serve {request.OpCase}") };

@@ -62,7 +62,7 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     {
         while (!_stop.IsCancellationRequested)
         {
-            _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _changed = new TaskCompletionSource(_shared.Execution.Scheduler.Continuations);
             var shortest = _shared.Hosts.Names.SelectMany(kind => SettingsOf(_shared, kind)).Where(ms => ms > 0).DefaultIfEmpty().Min();
             var pause = TimeSpan.FromMilliseconds(shortest == 0 ? Timeout.Infinite : Math.Min(PeriodMs(shortest), MaxPauseMs));
             await _changed.Task.WaitAsync(pause, _shared.Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -115,7 +115,7 @@ sealed partial class ExpirySweeper : IAsyncDisposable
         var (captured, unread) = await replica.ReadAsync(m => m.Part<GrainStatePart>().CaptureRows(), deadline);
         if (unread is not null) return (null, unread);
         using var rows = captured!;
-        await Task.Yield(); // The read may have completed on the replica's thread.
+        await _shared.Execution.Scheduler.YieldAsync(); // The read may have completed on the replica's thread.
         var (command, next) = ExpiryRules.Scan(rows, kind, from, idleBeforeMs);
         var inactive = command.Idle.Count == 0 ? null : await _activations.FindInactiveAsync(kind, [.. command.Idle], deadline);
         command.Idle.Clear();

@@ -12,7 +12,7 @@ namespace ActorCluster.Grains.Indexes;
 /// Defines, builds and drops the indexes of one partition while this node leads it, and supplies the values of pending grains. It has one step in
 /// flight, and no timer while there is nothing to do. All progress is in the partition's state, so the next leader continues it.
 /// </summary>
-sealed partial class IndexBuilder(GrainHost.Shared shared, PartitionReplica replica)
+sealed partial class IndexBuilder(GrainHost.Shared shared, IndexService indexes, PartitionReplica replica)
 {
     /// <summary>The number of steps after which a build or a drop lets the other indexes catch up.</summary>
     const int StepsPerPass = 64;
@@ -35,7 +35,7 @@ sealed partial class IndexBuilder(GrainHost.Shared shared, PartitionReplica repl
 
     IndexStore Store => replica.Part<GrainStatePart>().Indexes;
 
-    IEnumerable<GrainIndexCommand> Changes => shared.Indexes.Catalog.ChangesFor([.. Store.All]);
+    IEnumerable<GrainIndexCommand> Changes => indexes.Catalog.ChangesFor([.. Store.All]);
 
     CancellationToken Deadline => shared.Deadlines.After(shared.Options.RequestTimeout);
 
@@ -132,7 +132,7 @@ sealed partial class IndexBuilder(GrainHost.Shared shared, PartitionReplica repl
     /// <summary>Returns the command that stores the values that a step lacks, or null if the index cannot make progress now.</summary>
     async Task<GrainIndexCommand?> ComputeAsync(GrainIndexDefinition index, IndexStep step, Pass pass)
     {
-        var (values, failure) = await shared.Indexes.ComputeAsync(step.Missing, Deadline);
+        var (values, failure) = await indexes.ComputeAsync(step.Missing, Deadline);
         if (values.Count > 0) failure = replica.Full();
         // Warnings are readable without a token, so this one contains neither an identity nor the text of an application's exception.
         if (failure is not null) pass.Problem ??= $"{IndexService.NameOf(index)} is stalled: {failure.Message}";

@@ -11,13 +11,15 @@ namespace ActorCluster.Grains.Indexes;
 sealed class IndexBuilders : IDisposable
 {
     readonly GrainHost.Shared _shared;
+    readonly IndexService _indexes;
     readonly Dictionary<(PartitionReplica Replica, ulong Term), IndexBuilder> _builders = [];
     bool _isDisposed;
 
-    public IndexBuilders(GrainHost.Shared shared)
+    public IndexBuilders(GrainHost.Shared shared, IndexService indexes)
     {
         _shared = shared;
-        shared.Indexes.Serve(shared.Links.Handlers);
+        _indexes = indexes;
+        indexes.Serve(shared.Links.Handlers);
         shared.Hosts.Changed += Update;
         shared.State.CapabilityChanged += Update;
     }
@@ -40,7 +42,7 @@ sealed class IndexBuilders : IDisposable
                 var key = (replica, leadership.Term);
                 current.Add(key);
                 if (_builders.TryGetValue(key, out var builder)) builder.FollowDeclarations();
-                else if (NeedsBuilder(replica)) (_builders[key] = new IndexBuilder(_shared, replica)).Start();
+                else if (NeedsBuilder(replica)) (_builders[key] = new IndexBuilder(_shared, _indexes, replica)).Start();
             }
 
             foreach (var key in _builders.Keys.Except(current).ToArray())
@@ -57,5 +59,5 @@ sealed class IndexBuilders : IDisposable
     }
 
     bool NeedsBuilder(PartitionReplica replica) => replica.Part<GrainStatePart>().Indexes.All.Any()
-        || (_shared.Indexes.Catalog.All.Count > 0 && _shared.State.Members.Capability >= Capabilities.GrainIndexes);
+        || (_indexes.Catalog.All.Count > 0 && _shared.State.Members.Capability >= Capabilities.GrainIndexes);
 }

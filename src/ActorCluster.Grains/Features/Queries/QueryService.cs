@@ -1,5 +1,6 @@
 using ActorCluster.Calls.Queries;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -14,7 +15,7 @@ namespace ActorCluster.Grains.Queries;
 /// Serves a partition's share of a query from a linearizable snapshot of any replica. The snapshot is read outside the replica's actor, so a query
 /// delays no write. The link has checked the caller's rights. This class is thread-safe.
 /// </summary>
-sealed class QueryService(GrainHost.Shared shared)
+sealed class QueryService(GrainHost.Shared shared, IndexService indexes)
 {
     const int MaxBatch = 512;
 
@@ -35,7 +36,7 @@ sealed class QueryService(GrainHost.Shared shared)
     Task<LinkMessage> EvaluateHereAsync(EvaluateStates request)
     {
         // A caller on this node must not continue on one of the few threads that run grains. A simulation has no other thread.
-        var options = shared.Awaiting is null ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
+        var options = shared.Execution.Scheduler.Continuations;
         var evaluation = new Task<LinkMessage>(() => new() { GrainQueryReply = StateEvaluator.Evaluate(shared.Kinds, request) }, options);
         shared.Background(() => evaluation.RunSynchronously(TaskScheduler.Default));
         return evaluation;
@@ -58,7 +59,7 @@ sealed class QueryService(GrainHost.Shared shared)
         var (kind, hashes) = (request.Query.Kind, new HashRange(request.Slice.FirstHash, request.Slice.LastHash));
         var deadline = _dispatcher.Deadline(shared.Options.RequestTimeout, timeLeft);
         // The partition's own log decides what it owns, because every map may be behind a split.
-        var (rows, failure) = await shared.Transactions!.Keeper.ReadCommittedAsync(
+        var (rows, failure) = await shared.Transactions.Locks.ReadCommittedAsync(
             admission.Replica, kind, hashes.Last,
             machine => machine.Place.Range.Contains(hashes.First) ? machine.Part<GrainStatePart>().CaptureRows() : null, deadline);
         if (rows is null)
@@ -67,7 +68,7 @@ sealed class QueryService(GrainHost.Shared shared)
         using (rows)
         {
             var reply = request.Query.Operation == Operation.Indexes
-                ? new GrainQueryReply { Indexes = { shared.Indexes.StatusOf(rows, hashes, kind) } }
+                ? new GrainQueryReply { Indexes = { indexes.StatusOf(rows, hashes, kind) } }
                 : await RunBestPlanAsync(request, rows, hashes, deadline);
             var all = QueryPlan.RowsOf(kind, "");
             reply.KnowsKind = shared.Hosts.IsKnown(kind) || rows.Read(all.From, all.To).Any();
@@ -81,7 +82,7 @@ sealed class QueryService(GrainHost.Shared shared)
         List<QueryPlan> plans;
         try
         {
-            plans = QueryPlan.AllOf(request.Query, shared.Indexes.DefinitionsOf(rows, request.Query.Kind));
+            plans = QueryPlan.AllOf(request.Query, indexes.DefinitionsOf(rows, request.Query.Kind));
         }
         catch (FormatException e)
         {
@@ -91,7 +92,7 @@ sealed class QueryService(GrainHost.Shared shared)
         Failure? first = null;
         foreach (var plan in plans.Where(plan => !request.Slice.HasIndex || plan.Id == request.Slice.Index))
         {
-            var (index, failure) = plan.Index is null ? default : await shared.Indexes.OpenAsync(rows, hashes, plan.Index, deadline);
+            var (index, failure) = plan.Index is null ? default : await indexes.OpenAsync(rows, hashes, plan.Index, deadline);
             first ??= failure;
             if (failure is not null) continue;
             using var candidates = new CandidateReader(rows, request, plan, index);

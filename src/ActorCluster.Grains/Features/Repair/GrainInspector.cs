@@ -24,7 +24,7 @@ sealed class GrainInspector(GrainHost.Shared shared, StateConversions conversion
     public async ValueTask<RepairReply> ReadAsync(PartitionReplica replica, RepairRequest request, CancellationToken deadline)
     {
         var (kind, identity) = (request.Kind, request.Identity);
-        var ((rows, grain), failure) = await shared.Transactions!.Keeper.ReadCommittedAsync(
+        var ((rows, grain), failure) = await shared.Transactions.Locks.ReadCommittedAsync(
             replica, kind, identity, m => (m.Part<GrainStatePart>().CaptureRows(), m.Part<GrainStatePart>().Find(kind, identity)), deadline);
         if (failure is not null) return new RepairReply { Failure = failure };
         GrainDetails details;
@@ -32,7 +32,7 @@ sealed class GrainInspector(GrainHost.Shared shared, StateConversions conversion
         {
             // The grains of a kind that was removed from the application stay visible.
             if (grain.Version == 0 && !shared.Hosts.IsKnown(kind)) return new RepairReply { Failure = UnknownKind(kind) };
-            await Task.Yield(); // The rows may be on disk, and the read may have completed on the replica's thread.
+            await shared.Execution.Scheduler.YieldAsync(); // The rows may be on disk, and the read may have completed on the replica's thread.
             if (request.ReadCollection is { } read) return new() { Page = CollectionPages.Read(rows, GrainStatePart.KeyOf(kind, identity), read) };
             details = StoredDetails.Of(rows, request, grain, shared.Kinds);
         }

@@ -34,7 +34,7 @@ sealed class GrainStateReader(GrainHost.Shared shared)
             return answer?.GrainStateTold ?? new GrainStateTold { Failure = answer?.Failure ?? Failures.NotExecuted(ErrorCode.NoQuorum, why) };
         }
 
-        var (stored, failure) = await shared.Transactions!.Keeper.ReadCommittedAsync(
+        var (stored, failure) = await shared.Transactions.Locks.ReadCommittedAsync(
             replica, kind, identity, m => m.Part<GrainStatePart>().Find(kind, identity), ct);
         if (failure is not null) return new GrainStateTold { Failure = failure };
         var told = new GrainStateTold { Partition = partition.Id, Version = stored.Version };

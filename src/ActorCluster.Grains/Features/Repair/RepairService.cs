@@ -78,7 +78,7 @@ sealed class RepairService
     async ValueTask<RepairReply> ChangeAsync(PartitionReplica replica, RepairRequest request, CancellationToken deadline)
     {
         var (kind, identity, hash) = (request.Kind, request.Identity, HashOf(request));
-        var ((stored, earlier), failure) = await _shared.Transactions!.Keeper.ReadCommittedAsync(
+        var ((stored, earlier), failure) = await _shared.Transactions.Locks.ReadCommittedAsync(
             replica, kind, identity,
             m => (m.Part<GrainStatePart>().Find(kind, identity), request.Session is { } session ? m.Look(session, hash) : null), deadline);
         if (failure is not null) return Fail(failure);

@@ -11,7 +11,11 @@ sealed class StateConversions(GrainHost.Shared shared)
 {
     /// <summary>Conversions run application code, which must not run on the thread that reads a link.</summary>
     public void Serve(LinkHandlers handlers) =>
-        handlers.Answer(LinkMessage.ContentOneofCase.ConvertState, (_, message) => new(Task.Run(() => Convert(message.ConvertState))));
+        handlers.Answer(LinkMessage.ContentOneofCase.ConvertState, async (_, message) =>
+        {
+            await shared.Execution.Scheduler.YieldAsync();
+            return Convert(message.ConvertState);
+        });
 
     /// <summary>Converts a stored state to JSON or, if there is a replacement, converts that to the bytes to store.</summary>
     public async ValueTask<(ConvertedState? State, Failure? Failure)> ConvertAsync(

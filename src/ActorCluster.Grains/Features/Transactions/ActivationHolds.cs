@@ -3,187 +3,119 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
-using Google.Protobuf.WellKnownTypes;
-using Proto;
-using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>
-/// The transactions that hold an activation or wait for it. The holder has one long turn, which all its calls join, and which queues among the plain
-/// calls like any other. Conflicts follow the wound-wait rule: a waiter aborts a younger holder that is not committing yet.
-/// Only the actor uses this class, except where a member says otherwise.
+/// The transactions that hold an activation or wait for it. The holder has one long turn, which all its calls join. Conflicts follow the wound-wait
+/// rule: a waiter aborts a younger holder that is not committing yet. Only the actor uses this class, except where a member says otherwise.
 /// </summary>
-/// <param name="actor">The activation's actor.</param>
-/// <param name="order">The order of its turns.</param>
-/// <param name="turns">Its turns.</param>
-/// <param name="commits">Builds and concludes its log entries.</param>
-/// <param name="code">Runs its application code.</param>
-/// <param name="shared">The node's services.</param>
-/// <param name="send">Sends a message to the actor.</param>
-sealed class ActivationHolds(
-    IHeldActivation actor,
-    TurnOrder order,
-    GrainTurns turns,
-    GrainCommits commits,
-    ActivationContext code,
-    GrainHost.Shared shared,
-    Action<object> send) : IHandlerContinuation
+sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : TransactionQueue
 {
-    const string Name = "a transaction";
-
-    static readonly GrainRequest Request = new(new Empty(), Name, null, 0) { Handler = GrainHandler.Of<Empty>(Name) };
     static readonly Failure Aborted = TransactionFailures.Conflict("it lost a conflict, or waited for too long");
     static readonly CommitReply NotSealed = new() { Rejection = Aborted };
-    static readonly Changed Check = new(null);
 
     /// <summary>The holds that wait, oldest first.</summary>
     readonly List<Hold> _waiting = [];
 
-    /// <summary>The plain reads that wait for the outcome of the holder, because it may have been acknowledged already.</summary>
-    List<(GrainTurnCall Call, ReplyTarget Asker)>? _reads;
-
+    Batch? _turn;
     Hold? _holder;
 
     /// <summary>The number of holders since the oldest waiter last got the grain.</summary>
     int _overtakes;
 
-    /// <summary>Reports that a hold has changed, or that the handler of a call has returned.</summary>
-    public sealed record Changed(GrainTurnCall? Returned) : IIgnoreDeadLetterLogging;
+    /// <summary>For how long the next turn is kept for the retry of an attempt that was aborted to break a cycle.</summary>
+    long _reserveMs;
 
-    /// <summary>Gets the turn that the holder has, or that is queued for the next holder.</summary>
-    public GrainTurnCall? Turn { get; private set; }
+    ReplicatedGrain Grain => calls.Turns.Grain;
 
-    public bool IsIdle => Turn is null && _waiting.Count == 0;
-
-    NodeTransactions Node => shared.Transactions!;
-
-    ReplicatedGrain Grain => turns.Grain;
+    long NowMs => calls.Services.NowMs;
 
     /// <summary>Makes the actor call <see cref="Advance"/>. This is safe from any thread.</summary>
-    public void Wake() => send(Check);
+    public void Wake() => calls.Post(Advance);
 
-    void IHandlerContinuation.HandlerEnded(GrainTurnCall call) => send(new Changed(call));
-
-    /// <summary>Accepts a call that belongs to a transaction.</summary>
-    public void Take(IContext context, GrainTurnCall call, ReplyTarget asker)
+    public override void Admit(Invocation call)
     {
-        var hold = HoldOf(call.Request.Call!);
-        if (!hold.Calls.TryRepeat(call, asker)) Queue(hold, call);
-        if (hold.Turn is null && hold.Calls.Queued.Count == 0) hold.End(HoldPhase.Open, 0);
-        Advance(context);
+        var envelope = call.Request.Call ?? throw new InvalidOperationException("A call in a transaction must have an envelope.");
+        var hold = HoldOf(envelope);
+        var rejection = WhyNot(hold, call) ?? (hold.TryBeginCall(NowMs, envelope.Message.Length) ? null : Aborted);
+        call.Transaction = new TransactionPart(node, rejection is null ? hold : null);
+        if (rejection is not null) calls.Replies.Reject(call, rejection);
+        else if (hold == _holder) calls.Nest(call);
+        else hold.Queued.Add(call);
+
+        if (hold != _holder && hold.Queued.Count == 0) hold.End(HoldPhase.Open, 0);
+        Advance();
+        if (hold.Queued.Count > 0) calls.NoteWaiting(call);
     }
 
-    /// <summary>Keeps a plain read until the holder's outcome is known.</summary>
-    /// <returns>False if the call must be admitted as usual.</returns>
-    public bool TryDefer(GrainTurnCall call, ReplyTarget asker)
+    public override void Grant(Batch turn)
     {
-        if (!call.Handler.IsReadOnly || _holder is not { MayCommit: true }) return false;
-        if ((_reads ??= []).Count < order.Capacity) _reads.Add((call, asker));
-        else call.Answer(CallResponse.Of(Full()));
-        return true;
+        _turn = turn;
+        DropEnded();
+        if (_waiting.Count > 0) ChooseHolder(turn);
+        else ReleaseAfterReservation(turn);
+        _reserveMs = 0;
     }
 
-    /// <summary>Gives the grain to the next waiter, now that <see cref="Turn"/> is at the front of the queue.</summary>
-    public void Grant(IContext context)
+    public override void Advance()
     {
         DropEnded();
-        if (_waiting.Count == 0)
+        if (_turn is { } turn && _holder is { } holder) AdvanceHolder(turn, holder);
+        else if (_turn is not null && _waiting.Count > 0) ChooseHolder(_turn);
+
+        if (_turn is not null || Position is not null || calls.HasEnded) return;
+        if (_waiting.Count > 0)
         {
-            Turn = null;
-            Wake();
-            return;
+            calls.Scheduler.Enqueue(this);
+            calls.Continue();
         }
-
-        // A waiter that holds other grains goes first, because it blocks those too, and a new transaction would often deadlock with it.
-        var next = _overtakes < TransactionLimits.Overtakes ? Math.Max(0, _waiting.FindIndex(static waiter => !waiter.Context.HoldsNothing)) : 0;
-        _overtakes = next == 0 ? 0 : _overtakes + 1;
-        (_holder, _waiting[next].Turn) = (_waiting[next], Turn);
-        _waiting.RemoveAt(next);
-        // The turn has no handler of its own. Counting one keeps it from ending with its last call.
-        (Turn!.RunningHandlers, Turn.Seen) = (1, turns.Version);
-        Turn.TryMove(CallPhase.Queued, CallPhase.Running);
-        order.Begin(Turn, turns.Begin(Request, shared.Time.GetUtcNow(), CancellationToken.None));
-        StartCalls(context, _holder);
-    }
-
-    /// <summary>Replies to a call whose handler has returned.</summary>
-    public void Reply(GrainTurnCall call)
-    {
-        var (calls, result) = (_holder!.Calls, call.Result);
-        var participant = new Participant
+        else if (calls.Transactions == this)
         {
-            Kind = Grain.Kind,
-            Identity = Grain.Identity,
-            Host = shared.State.Address,
-            Hold = _holder.Id,
-            Calls = 1,
-            MayWrite = !call.Handler.IsReadOnly,
-        };
-        var reply = calls.Remove(call).Reply(result, call.Turn!, participant);
-        calls.Record(call, reply);
-        _holder.EndCall(shared.NowMs);
-        if (result.Error is { } error && reply.Transaction.Health != AttemptHealth.Conflict)
-            shared.FaultLog.Threw(Grain.Kind, Grain.Identity, call.Request.MessageType, error, call.Trace);
-        call.Trace?.End(result.Failure);
-        call.Trace = null;
-        call.Answer(new CallResponse(reply, null));
-    }
-
-    /// <summary>Takes all steps that the phases of the holds allow.</summary>
-    public void Advance(IContext context)
-    {
-        DropEnded();
-        if (_holder is { } holder)
-        {
-            if (holder.Phase == HoldPhase.Open && MustYield(holder)) Node.Attempts.Abort(holder.Context.Attempt);
-            if (holder.Phase == HoldPhase.Ended) Release(context, holder);
-            else StartCalls(context, holder);
+            calls.Transactions = null;
         }
-
-        if (Turn is not null || _waiting.Count == 0) return;
-        Turn = new GrainTurnCall(Request, Request.Handler!, null, shared.NowMs, shared.Options.RequestTimeout) { Answered = LoseQueuedTurn };
-        actor.Admit(context, Turn, default);
     }
 
-    /// <summary>Ends all holds, because the activation ends. The actor fails the calls that run.</summary>
-    public void EndAll(Failure failure)
+    /// <summary>A plain call cannot be aborted, so the transaction is. Its retry goes first, because the next plain call could block it again.</summary>
+    public override void BreakCycle(ulong attempt)
     {
-        _holder?.Result?.Notifications?.ReportLoss();
-        Turn?.Complete(TurnResult.Of(failure));
+        if (_turn is not null || _waiting.Find(waiter => waiter.Context.Attempt == attempt) is not { } victim) return;
+        var ageMs = (calls.Services.Time.GetUtcNow().UtcTicks - victim.Context.BeganTicks) / TimeSpan.TicksPerMillisecond;
+        _reserveMs = Math.Min(TransactionLimits.ReservedMs + (2 * Math.Max(0, ageMs)), victim.Context.PatienceMs);
+        calls.Scheduler.Enqueue(this, atFront: true);
+        node.Attempts.Abort(attempt);
+    }
+
+    public override void EndAll()
+    {
+        _turn?.Changes.Notifications?.ReportLoss();
         foreach (var hold in _holder is null ? _waiting : _waiting.Append(_holder))
         {
-            Node.Attempts.Abort(hold.Context.Attempt);
-            Forget(hold, Aborted);
-            foreach (var (_, scope) in hold.Calls.Running) Node.Release(hold.Context.Attempt, scope.Close());
+            node.Attempts.Abort(hold.Context.Attempt);
+            Forget(hold);
         }
 
-        foreach (var read in _reads ?? []) read.Call.Answer(CallResponse.Of(failure));
         _waiting.Clear();
-        (_holder, _reads) = (null, null);
     }
 
     /// <summary>Computes the log command of a hold that was just sealed. This is safe from any thread.</summary>
-    public void CompleteTurn(Hold hold)
+    public void Seal(Hold hold, Batch turn, bool mayCommit)
     {
-        if (hold.MayCommit) code.Post(_ => hold.CompleteSeal(EndTurn(hold)), null);
-        else hold.CompleteSeal(Unchanged(hold));
+        turn.BlocksReads = mayCommit;
+        if (mayCommit) calls.Runner.Seal(turn, changes => hold.CompleteSeal(CommandOf(turn, changes)));
+        else hold.CompleteSeal(CommandOf(turn, TurnResult.Nothing));
     }
 
-    CommitReply EndTurn(Hold hold)
+    CommitReply CommandOf(Batch turn, TurnResult? changes)
     {
-        if (hold.Turn!.Turn!.HasEnded) return NotSealed;
-        var result = hold.Result = turns.End(Request, hold.Turn.Turn, Request.Message);
-        if (result.Error is { } error) shared.FaultLog.Threw(Grain.Kind, Grain.Identity, Name, error);
-        if (result.Failure is not null) return new CommitReply { Rejection = result.Failure };
-        return result.ChangesSomething ? new CommitReply { Turn = commits.EntryOf(result with { ReplyType = "" }) } : Unchanged(hold);
+        if (changes is null) return NotSealed;
+        if (changes.Failure is not null) return new CommitReply { Rejection = changes.Failure };
+        if (changes.ChangesSomething) return new CommitReply { Turn = calls.Commits.EntryOf(changes) };
+        return new CommitReply
+        {
+            Turn = new() { Kind = Grain.Kind, Identity = Grain.Identity, Epoch = Grain.Epoch.ToMessage(), BaseVersion = turn.Seen, OnlyInTerm = true },
+        };
     }
-
-    CommitReply Unchanged(Hold hold) => new()
-    {
-        Turn =
-            new() { Kind = Grain.Kind, Identity = Grain.Identity, Epoch = Grain.Epoch.ToMessage(), BaseVersion = hold.Turn!.Seen, OnlyInTerm = true },
-    };
 
     Hold HoldOf(GrainCall call)
     {
@@ -192,126 +124,123 @@ sealed class ActivationHolds(
         var older = 0;
         while (older < _waiting.Count && _waiting[older].Context.IsOlderThan(context)) older++;
         if (older < _waiting.Count && _waiting[older].Context.Attempt == context.Attempt) return _waiting[older];
-        var hold = new Hold(Node.Caller.DrawNumber(), context, Node.ExpiryOf(call), this);
+        var hold = new Hold(node.Caller.DrawNumber(), context, node.ExpiryOf(call), this) { Grain = calls.Activation };
         _waiting.Insert(older, hold);
-        Node.Attempts.Add(hold);
+        node.Attempts.Add(hold);
         return hold;
     }
 
-    void Queue(Hold hold, GrainTurnCall call)
+    Failure? WhyNot(Hold hold, Invocation call)
     {
-        if (WhyNot(hold, call) is { } failure) Reject(call, failure);
-        else if (hold.TryBeginCall(shared.NowMs)) hold.Calls.Add(call);
-        else Reject(call, Aborted);
-    }
-
-    Failure? WhyNot(Hold hold, GrainTurnCall call)
-    {
-        if (hold != _holder && _waiting.Count > order.Capacity) return Full();
-        if (hold.Calls.Bytes > TransactionLimits.RetainedBytes)
+        var scheduler = calls.Scheduler;
+        if (hold != _holder && _waiting.Count > scheduler.Capacity) return calls.Replies.QueueFull();
+        if (hold.Bytes > TransactionLimits.RetainedBytes)
             return TransactionFailures.Invalid($"a transaction's calls to one grain can have at most {TransactionLimits.RetainedBytes} bytes");
-        return order.Writer is { } plain && plain != Turn && order.IsWaitingFor(plain, call)
-            ? TransactionFailures.Invalid(
-                $"{Grain.Kind}/{Grain.Identity} cannot join a transaction that its own turn waits for; mark {plain.Handler.Key} with [Transaction]")
-            : null;
+        if (scheduler.ParentOf(call) is not { } parent) return null;
+
+        // Holding the grain would keep the method that waits for this call from resuming.
+        var waiting = _turn is null && scheduler.IsCallback(call) ? scheduler.Writer?.Calls[0] : null;
+        if (scheduler.Interleaved?.Find(parent) is { Turn.RunsBlock: true } suspended) waiting = suspended;
+        return waiting is null ? null : TransactionFailures.Invalid(
+            $"{Grain.Kind}/{Grain.Identity} cannot join a transaction that its own turn waits for; mark {waiting.Handler.Key} with [Transaction]");
     }
 
-    bool MustYield(Hold holder) =>
-        _waiting.Find(static waiter => !waiter.Context.HoldsNothing)?.Context.IsOlderThan(holder.Context) == true
-        || (holder.Calls.Running.Count == 0 && (_waiting.Count + order.Waiting > 0 || actor.HasReadySegments) && holder.IsStalled(shared.NowMs));
-
-    /// <summary>Calls run one at a time, as they do outside a transaction, unless a running one waits for them.</summary>
-    void StartCalls(IContext context, Hold holder)
+    void ChooseHolder(Batch turn)
     {
-        var (calls, work) = (holder.Calls, Turn!.Turn!.Work);
-        for (var i = 0; i < calls.Queued.Count; i++)
+        // A waiter that holds other grains goes first, because it blocks those too, and a new transaction would often deadlock with it.
+        var next = _overtakes < TransactionLimits.Overtakes ? Math.Max(0, _waiting.FindIndex(static waiter => !waiter.Context.HoldsNothing)) : 0;
+        _overtakes = next == 0 ? 0 : _overtakes + 1;
+        var holder = _holder = _waiting[next];
+        _waiting.RemoveAt(next);
+        holder.Turn = turn;
+        foreach (var call in holder.Queued) calls.Nest(call);
+        holder.Queued.Clear();
+        WatchForCycles(holder);
+    }
+
+    void ReleaseAfterReservation(Batch turn) => calls.PostAfter(TimeSpan.FromMilliseconds(_reserveMs), () =>
+    {
+        if (_turn == turn && _holder is null) Release(turn, CommitReport.Empty);
+        Advance();
+    });
+
+    void AdvanceHolder(Batch turn, Hold holder)
+    {
+        if (holder.Phase == HoldPhase.Open && MustYield(holder)) node.Attempts.Abort(holder.Context.Attempt);
+        if (holder.Phase == HoldPhase.Open) WatchForCycles(holder);
+        if (holder.Phase != HoldPhase.Ended) return;
+
+        Forget(holder);
+        if (holder.IsIdle)
         {
-            if (calls.Running.Count > 0 && !order.IsWaitingFor(Turn, calls.Queued[i])) continue;
-            var call = calls.Queued[i];
-            calls.Queued.RemoveAt(i--);
-            var envelope = call.Request.Call!;
-            var scope = new TransactionScope(Node, envelope.Transaction, holder.ExpiresMs);
-            if (calls.Running.Count == 0 && Prepare(work, envelope) is { } failure) call.TryDrop(failure);
-            calls.Running.Add((call, scope));
-            actor.Join(context, call, Turn, scope);
-            shared.Awaiting?.Invoke(call.WaitForResultAsync());
-            call.ContinueAfterHandler(this);
+            Release(turn, ReportOf(turn, holder.Version));
+        }
+        else if (turn.Stack is { } stack)
+        {
+            foreach (var call in stack.Waiting.ToList()) calls.Replies.Reject(call, Aborted);
+            foreach (var call in stack.Members) call.Deadline?.Cancel();
         }
     }
 
-    /// <summary>Adds a reminder's tick to the turn. Only the first call of a transaction can have one.</summary>
-    /// <returns>Why the call cannot run, or null.</returns>
-    Failure? Prepare(TurnWork work, GrainCall call)
+    bool MustYield(Hold holder)
     {
-        if (work.Effects is { DeleteState: true })
-            return TransactionFailures.Invalid($"{Grain.Kind}/{Grain.Identity} cannot be called after the same transaction has deleted its state");
-        if (call.Tick is not { } tick) return null;
-        work.Effects = new TurnEffects { Tick = tick };
-        return work.Basis.Reminders.IsDue(tick) ? null : Failures.NotExecuted(ErrorCode.Conflict, $"reminder '{tick.Name}' is no longer due");
+        if (_waiting.Find(static waiter => !waiter.Context.HoldsNothing)?.Context.IsOlderThan(holder.Context) == true) return true;
+        var isContended = _waiting.Count + calls.Scheduler.Waiting > 0 || calls.Scheduler.Interleaved?.HasReady == true;
+        return isContended && holder.IsIdle && holder.IsStalled(NowMs);
     }
 
-    void Release(IContext context, Hold holder)
+    /// <summary>Ages do not order plain turns, so a holder that blocks one finds out whether its own transaction waits for that turn.</summary>
+    void WatchForCycles(Hold holder)
     {
-        Forget(holder, Aborted);
-        foreach (var (call, _) in holder.Calls.Running) call.Deadline?.Cancel();
-        if (holder.Calls.Running.Count > 0) return;
-        var outcome = holder.Version switch
-        {
-            null => new TurnOutcome(default, "the outcome of its transaction is unknown, or its state is outdated"),
-            > 0 and ulong version when holder.Result is { ChangesSomething: true } result =>
-                commits.Conclude(new TurnReport(result) { Applied = (new CommandReply { Version = version }, version) }, Turn!.Seen),
-            _ => default,
-        };
-        if (holder is { Version: > 0, Result.ChangesSomething: false }) holder.Result.Notifications?.Release();
-        else if (holder.Version is null) holder.Result?.Notifications?.ReportLoss();
-        Turn!.Turn!.Work.Seal();
-        order.End(Turn);
-        (_holder, Turn) = (null, null);
-        actor.Continue(context, outcome);
-        var reads = _reads;
-        _reads = null;
-        for (var i = 0; i < reads?.Count; i++) actor.Admit(context, reads[i].Call, reads[i].Asker);
+        if (holder.IsWatched || (calls.Scheduler.Waiting == 0 && calls.Scheduler.Interleaved is null)) return;
+        holder.IsWatched = WaitForGraph.BlockedIn(calls, null).Any();
+        if (holder.IsWatched) SearchAfter(holder, TransactionLimits.FirstSearchMs);
     }
 
-    /// <summary>Ages do not order plain turns or workers, so a waiter that has stalled gives way, in case it is in a cycle with one.</summary>
+    void SearchAfter(Hold holder, int delayMs) => calls.PostAfter(TimeSpan.FromMilliseconds(delayMs), () => _ = SearchAsync(holder, delayMs));
+
+    async Task SearchAsync(Hold holder, int delayMs)
+    {
+        if (holder.Phase != HoldPhase.Open) return;
+        var search = new CycleSearch(null, [.. WaitForGraph.BlockedIn(calls, null).Select(WaitForGraph.ChainOf)]);
+        await calls.Services.WaitForGraph.RunAsync(search, () => holder.Phase == HoldPhase.Open, holder.Context.Attempt).ConfigureAwait(false);
+        SearchAfter(holder, Math.Min(2 * delayMs, GrainLimits.DeadlockCheckMs));
+    }
+
+    static CommitReport ReportOf(Batch turn, ulong? version) => version switch
+    {
+        null => new() { Failure = Failures.Unknown(ErrorCode.StaleEpoch, "the outcome of its transaction is unknown, or its state is outdated") },
+        0 => new() { Failure = Aborted },
+        { } committed when turn.Changes.ChangesSomething => new() { Applied = (new CommandReply { Version = committed }, committed) },
+        _ => CommitReport.Empty,
+    };
+
+    void Release(Batch turn, CommitReport report)
+    {
+        _holder = null;
+        _turn = null;
+        turn.TrySetReport(report);
+        calls.Conclude(turn);
+    }
+
+    /// <summary>A waiter that has stalled is aborted, in case it is in a cycle that no search can see.</summary>
     void DropEnded()
     {
-        if (_waiting.Count == 0) return;
-        var nowMs = shared.NowMs;
         for (var i = _waiting.Count - 1; i >= 0; i--)
         {
             var waiter = _waiting[i];
-            if (waiter is { Phase: HoldPhase.Open, Context.HoldsNothing: false } && waiter.IsStalled(nowMs))
-                Node.Attempts.Abort(waiter.Context.Attempt);
+            if (waiter.Phase == HoldPhase.Open && !waiter.Context.HoldsNothing && waiter.IsStalled(NowMs)) node.Attempts.Abort(waiter.Context.Attempt);
             if (waiter.Phase != HoldPhase.Ended) continue;
             _waiting.RemoveAt(i);
-            Forget(waiter, Aborted);
+            Forget(waiter);
         }
     }
 
-    /// <summary>Fails the waiters, because the activation's queue had no capacity for their turn.</summary>
-    void LoseQueuedTurn()
+    void Forget(Hold hold)
     {
-        foreach (var waiter in _waiting) Forget(waiter, Full());
-        _waiting.Clear();
-        Turn = null;
-    }
-
-    void Forget(Hold hold, Failure failure)
-    {
-        Node.Attempts.Remove(hold);
+        node.Attempts.Remove(hold);
         hold.CompleteSeal(NotSealed);
-        foreach (var call in hold.Calls.Queued) Reject(call, failure);
-        hold.Calls.Queued.Clear();
+        foreach (var call in hold.Queued) calls.Replies.Reject(call, Aborted);
+        hold.Queued.Clear();
     }
-
-    static void Reject(GrainTurnCall call, Failure failure)
-    {
-        var health = TransactionFailures.IsRetryable(failure) ? AttemptHealth.Conflict : AttemptHealth.Invalid;
-        var report = new TransactionReport { CallFailure = failure, FirstFailure = failure, Health = health };
-        call.Answer(new CallResponse(new GrainReply { Transaction = report }, null));
-    }
-
-    Failure Full() => Failures.NotExecuted(
-        ErrorCode.Overloaded, $"the queue of {Grain.Kind}/{Grain.Identity} is full ({order.Capacity} messages); retry later or raise MaxWaiting");
 }

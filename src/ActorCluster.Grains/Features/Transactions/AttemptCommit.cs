@@ -53,9 +53,6 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
     ValueTask<AttemptEnd> EndAsync(ByteString? reply)
     {
         if (report.Health != AttemptHealth.Sound) return new(new AttemptEnd(report.FirstFailure, Retries: report.Health == AttemptHealth.Conflict));
-        // A prepared grain cannot be validated together with items that were read after it.
-        if (reply is null && report is { Prepared: not null, Items.Count: > 0 })
-            return new(AttemptEnd.Rejected(TransactionFailures.Conflict("it failed after a grain was prepared")));
         var home = node.Admit(anchor.Key);
         if (home.IsRejected) return new(AttemptEnd.Rejected(home.Failure));
         var shares = Divide(home.Map);
@@ -68,7 +65,7 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
     {
         foreach (var participant in report.Participants.AsSpan())
             if (participant.MayWrite) return true;
-        return report.Prepared is not null || report.Items.Any(item => item.Changes.Count > 0);
+        return report.Items.Any(item => item.Changes.Count > 0);
     }
 
     /// <summary>
@@ -83,20 +80,12 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
 
     async ValueTask<AttemptEnd> CommitAsync(PartitionReplica home, HashRange range, TransactionShare own, TransactionShare[] others, ByteString reply)
     {
-        (own.Transaction, var unnamed) = report.Prepared is not null || others.Length == 0
-            ? (report.Prepared?.Transaction, null)
-            : await node.Homes.CreateAsync(home, range).ConfigureAwait(false);
+        (own.Transaction, var unnamed) = others.Length == 0 ? default : await node.Homes.CreateAsync(home, range).ConfigureAwait(false);
         if (unnamed is not null) return AttemptEnd.Rejected(unnamed);
         var (command, lost) = await node.Shares.SealAsync(attempt, own, discards: false).ConfigureAwait(false);
         if (lost is not null) return AttemptEnd.Rejected(lost);
         foreach (var share in others) share.Transaction = command.Transaction;
         var prepared = others.Length == 0 ? [] : await SendAsync(others, share => new CommitRequest { Prepare = share }).ConfigureAwait(false);
-        // From here on, this method resolves the share. Releasing the report must not abort it, because the commit may be in doubt.
-        if (report.Prepared is { } early)
-        {
-            (others, prepared, report.Prepared) = ([.. others, early], [.. prepared, new() { Version = report.PreparedVersion }], null);
-            report.Participants.Add(early.Participants);
-        }
 
         if (RejectionOf(prepared) is { } rejection)
         {
@@ -151,7 +140,7 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         return Task.CompletedTask;
     }
 
-    public static CommitRequest ResolutionOf(TransactionShare share, ulong? commitMs)
+    static CommitRequest ResolutionOf(TransactionShare share, ulong? commitMs)
     {
         var resolution = new Resolution
         {

@@ -78,7 +78,9 @@ sealed class BlockService(NodeTransactions node)
         var longestMs = (uint)CallTimeouts.Longest.TotalMilliseconds;
         var remainingMs = Math.Clamp(request.RemainingMs, 1, longestMs);
         var context = node.NewAttempt(TimeSpan.FromMilliseconds(Math.Min(request.ElapsedMs, longestMs)), request.IsRetry);
-        var block = _blocks[key] = new Block(key, new TransactionScope(node, context, node.Shared.NowMs + remainingMs));
+        // A client of release 0.3.0 sends no ID that lasts across attempts.
+        var origin = $"{request.Session.Principal:x}/{(request.Transaction == 0 ? request.Block : request.Transaction):x16}";
+        var block = _blocks[key] = new Block(key, new TransactionScope(node, context, node.Shared.NowMs + remainingMs) { Origin = origin });
         block.Expiry = node.Shared.Deadlines.After(TimeSpan.FromMilliseconds(remainingMs)).UnsafeRegister(_ => Remove(block), null);
         return block;
     }

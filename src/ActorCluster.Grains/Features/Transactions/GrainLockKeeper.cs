@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
@@ -10,7 +11,7 @@ using ActorCluster.Protocol.Tables;
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>Resolves the locks that the nodes of their transactions have left behind. This class is thread-safe.</summary>
-sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper
+sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper, IGrainLocks
 {
     /// <summary>The maximum number of grains in one request, and of a partition's transactions that one check resolves.</summary>
     const int AtOnce = 1_000;
@@ -40,11 +41,6 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper
         return left.SelectMany(batch => batch, (_, one) => one.Transaction).ToHashSet();
     }
 
-    /// <summary>Resolves locks of one partition according to the decisions of their transactions.</summary>
-    /// <param name="locks">The locks.</param>
-    /// <param name="aborts">Whether an undecided transaction is aborted. Otherwise, it keeps its locks.</param>
-    /// <param name="ct">The deadline.</param>
-    /// <returns>Null, or a transient failure.</returns>
     public async Task<Failure?> SettleAsync(IEnumerable<GrainLock> locks, bool aborts, CancellationToken ct)
     {
         var failures = await Task.WhenAll(locks.GroupBy(locked => locked.Transaction, locked => locked.Key()).Select(async grains =>
@@ -59,7 +55,6 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper
             : null;
     }
 
-    /// <summary>Reads the stored grains of a kind, after the partition has applied the commits that it had not learned of yet.</summary>
     public async ValueTask<(T? Value, Failure? Failure)> ReadCommittedAsync<T>(
         PartitionReplica replica, string kind, ulong lastHash, Func<PartitionStateMachine, T> read, CancellationToken ct)
     {
@@ -75,7 +70,6 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper
         }
     }
 
-    /// <summary>Reads one stored grain, after the partition has applied a commit that it had not learned of yet.</summary>
     public async ValueTask<(T? Value, Failure? Failure)> ReadCommittedAsync<T>(
         PartitionReplica replica, string kind, string identity, Func<PartitionStateMachine, T> read, CancellationToken ct)
     {

@@ -28,7 +28,6 @@ enum HoldPhase
 sealed class Hold(ulong id, TransactionContext context, long expiresMs, ActivationHolds owner)
 {
     volatile HoldPhase _phase;
-    volatile bool _mayCommit;
     volatile TaskCompletionSource<CommitReply>? _sealing;
     bool _hasSealReply;
     int _calls;
@@ -41,20 +40,25 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
 
     public HoldPhase Phase => _phase;
 
-    /// <summary>Gets whether its changes may have committed, so that the activation's committed state may be outdated.</summary>
-    public bool MayCommit => _mayCommit;
+    public required Activation Grain { get; init; }
 
     /// <summary>Gets the version of its committed changes after it has ended: 0 if nothing was committed, or null if that is unknown.</summary>
     public ulong? Version { get; private set; }
 
-    /// <summary>Gets its calls. Only the actor changes them.</summary>
-    public HeldCalls Calls { get; } = new();
+    /// <summary>Gets the calls that wait until it has the grain. Only the actor uses them.</summary>
+    public List<Invocation> Queued { get; } = new(1);
+
+    /// <summary>Gets the size of its calls and their replies, which are kept for retries.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Gets whether all its calls have replied.</summary>
+    public bool IsIdle => _unanswered == 0;
 
     /// <summary>Gets or sets the turn that its calls join, or null while it waits for the grain.</summary>
-    public GrainTurnCall? Turn { get; set; }
+    public Batch? Turn { get; set; }
 
-    /// <summary>Gets or sets the result of its turn after it was sealed.</summary>
-    public TurnResult? Result { get; set; }
+    /// <summary>Gets or sets whether it searches for cycles through the plain calls that it blocks.</summary>
+    public bool IsWatched { get; set; }
 
     /// <summary>Gets or sets the transaction under which this node has locked its grain, or null.</summary>
     public TransactionId? PreparedAs { get; set; }
@@ -68,19 +72,29 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
     public bool IsStalled(long nowMs) => nowMs - Volatile.Read(ref _usedMs) >= context.PatienceMs;
 
     /// <summary>Counts a call, unless the hold is no longer open.</summary>
-    public bool TryBeginCall(long nowMs)
+    public bool TryBeginCall(long nowMs, int bytes)
     {
         lock (this)
         {
             if (_phase != HoldPhase.Open) return false;
-            (_calls, _unanswered, _usedMs) = (_calls + 1, _unanswered + 1, nowMs);
+            _calls++;
+            _unanswered++;
+            _usedMs = nowMs;
+            Bytes += TransactionLimits.CallOverheadBytes + bytes;
             return true;
         }
     }
 
-    public void EndCall(long nowMs)
+    public void EndCall(long nowMs, int replyBytes)
     {
-        lock (this) (_unanswered, _usedMs) = (_unanswered - 1, nowMs);
+        lock (this)
+        {
+            _unanswered--;
+            _usedMs = nowMs;
+            Bytes += replyBytes;
+        }
+
+        if (_phase == HoldPhase.Ended) Wake();
     }
 
     /// <summary>Ends its calls and returns its turn. This succeeds at most once, and only if it ran exactly the reported calls.</summary>
@@ -89,11 +103,12 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
         turn = null;
         lock (this)
         {
-            if (_phase != HoldPhase.Open || _unanswered > 0 || _calls != seal.Participant.Calls) return false;
-            (_sealing, _mayCommit, _phase) = (new(), seal.Participant.MayWrite && !seal.Discards, HoldPhase.Sealed);
+            if (_phase != HoldPhase.Open || Turn is null || _unanswered > 0 || _calls != seal.Participant.Calls) return false;
+            _sealing = new();
+            _phase = HoldPhase.Sealed;
         }
 
-        owner.CompleteTurn(this);
+        owner.Seal(this, Turn, mayCommit: seal.Participant.MayWrite && !seal.Discards);
         turn = _sealing.Task;
         return true;
     }

@@ -135,9 +135,9 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
     void Settle(Hold hold, TransactionId transaction)
     {
         hold.PreparedAs = null;
-        var (node, grain) = (shared.Transactions!, hold.Turn!.Turn!.Self);
+        var grain = hold.Grain;
         var locked = new GrainLock { Transaction = transaction, Turn = new() { Kind = grain.Kind, Identity = grain.Identity } };
-        _ = node.Keeper.SettleAsync([locked], aborts: true, node.StepDeadline);
+        _ = shared.Transactions.Locks.SettleAsync([locked], aborts: true, shared.Deadlines.After(shared.Options.RequestTimeout));
     }
 
     sealed class Attempt

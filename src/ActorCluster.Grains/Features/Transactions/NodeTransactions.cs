@@ -9,15 +9,21 @@ using ActorCluster.Protocol.Links;
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>Assembles the grain transactions of one node, and sends their requests. This class is thread-safe.</summary>
-sealed class NodeTransactions
+sealed class NodeTransactions : ITransactionHost
 {
     /// <summary>Creates the parts, and serves their requests from now on.</summary>
     public NodeTransactions(GrainHost.Shared shared, GrainService grains, PartitionCaller caller)
     {
-        (Shared, Caller, Participants, EarlyPrepares) = (shared, caller, new(this, grains), new(this));
+        Shared = shared;
+        Caller = caller;
+        Participants = new ParticipantCalls(this, grains);
         Dispatcher = new RequestDispatcher(shared.State, shared.Deadlines);
         Attempts = new LocalAttempts(shared, Participants.AbortAt);
-        (Shares, Homes, Methods, Keeper, Reservations) = (new(this), new(this), new(this, grains), new(this), new(this));
+        Shares = new ShareService(this);
+        Homes = new TransactionHomes(this);
+        Methods = new TransactionalCalls(this, grains);
+        Keeper = new GrainLockKeeper(this);
+        Reservations = new ReservationService(this);
         var blocks = new BlockService(this);
         Dispatcher.Register(
             shared.Links.Handlers,
@@ -48,11 +54,9 @@ sealed class NodeTransactions
 
     public ShareService Shares { get; }
 
-    public EarlyPrepares EarlyPrepares { get; }
-
     public TransactionHomes Homes { get; }
 
-    public TransactionalCalls Methods { get; }
+    public ITransactionalCalls Methods { get; }
 
     public GrainLockKeeper Keeper { get; }
 
@@ -61,7 +65,13 @@ sealed class NodeTransactions
     /// <summary>Gets the deadline of a step of the commit protocol, which continues even if the transaction's caller no longer waits.</summary>
     public CancellationToken StepDeadline => Shared.Deadlines.After(Shared.Options.RequestTimeout);
 
-    public bool IsSimulated => Shared.Awaiting is not null;
+    public IGrainLocks Locks => Keeper;
+
+    public TransactionQueue NewQueue(CallDispatcher activation) => new ActivationHolds(this, activation);
+
+    public ITransactionPart NewWorkerPart() => new TransactionPart(this, hold: null);
+
+    public void Abort(ulong attempt) => Attempts.Abort(attempt);
 
     /// <summary>Admits a request for the leader of a key's partition.</summary>
     public AdmissionResult Admit(string key) => Dispatcher.CheckLevel(Capabilities.GrainTransactions, "grain transactions") is { } unsupported
@@ -82,7 +92,6 @@ sealed class NodeTransactions
     /// <summary>Releases the holds of an attempt that will not commit. If a message is lost, its holds time out.</summary>
     public void Release(ulong attempt, TransactionReport report)
     {
-        if (report.Prepared is { } prepared) EarlyPrepares.Abort(prepared);
         foreach (var host in report.Participants.Select(participant => participant.Host).Distinct(StringComparer.Ordinal))
             _ = CallHostAsync(host, new CommitRequest { Attempt = attempt, Abort = true }).AsTask();
     }
@@ -107,14 +116,13 @@ sealed class NodeTransactions
     public void NotifyLeader(CommitRequest step)
     {
         if (LeaderOf(step.Key) is not { } leader || leader == Shared.State.Address) _ = CallLeaderAsync(step);
-        else if (!IsSimulated) Shared.Links.Send(leader, new LinkMessage { CommitRequest = step });
-        // A simulated network carries only requests.
+        else if (Shared.Links.Carrier is null) Shared.Links.Send(leader, new LinkMessage { CommitRequest = step });
+        // A carrier that replaces the connections transports only requests.
         else _ = Shared.Links.AskAsync(leader, new LinkMessage { CommitRequest = step }, Caller.AttemptTimeout, default).AsTask();
     }
 
     /// <summary>Leaves the mailbox or the replica that completed a step, because application code may continue after it.</summary>
-    public ConfiguredTaskAwaitable YieldAsync() =>
-        Task.CompletedTask.ConfigureAwait(IsSimulated ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+    public ConfiguredTaskAwaitable YieldAsync() => Shared.Execution.Scheduler.YieldAsync();
 
     /// <summary>Sends a step until a leader executes it. Any failure is returned as the rejection.</summary>
     public async Task<CommitReply> FindLeaderAndCallAsync(CommitRequest step, TimeSpan timeout, CancellationToken ct)

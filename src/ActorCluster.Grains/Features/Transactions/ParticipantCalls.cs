@@ -25,7 +25,7 @@ sealed class ParticipantCalls(NodeTransactions node, GrainService grains)
         if (ct.IsCancellationRequested || node.LeaderOf(request.Identity) is not { } leader)
             return await RetryAsync(request, mayBeRunning: false, ct).ConfigureAwait(false);
         // On this node, the steps of the called grain would otherwise resume in the context of the calling one.
-        if (!node.IsSimulated) SynchronizationContext.SetSynchronizationContext(null);
+        SynchronizationContext.SetSynchronizationContext(null);
         var reply = (await shared.Links.AskAsync(leader, message, node.Caller.AttemptTimeout, ct).ConfigureAwait(false)).Message?.GrainReply;
         if (leader == shared.State.Address) await node.YieldAsync();
         return reply is not null && (reply.Failure is null || !Failures.IsTransient(reply.Failure.Code))

@@ -110,7 +110,7 @@ sealed class ShareService(NodeTransactions node)
     }
 
     /// <summary>Seals and locks a share. The caller continues on the thread of the replica.</summary>
-    public async ValueTask<CommitReply> PrepareAsync(PartitionReplica replica, ulong attempt, TransactionShare share)
+    async ValueTask<CommitReply> PrepareAsync(PartitionReplica replica, ulong attempt, TransactionShare share)
     {
         var (command, rejection) = await SealAsync(attempt, share, discards: false).ConfigureAwait(false);
         if (rejection is not null) return new CommitReply { Rejection = rejection };

@@ -42,7 +42,7 @@ sealed class TransactionHomes(NodeTransactions node)
     }
 
     /// <summary>The numbers ascend from a random one, so that consecutive decisions are stored in adjacent rows.</summary>
-    public ulong NextNumber()
+    ulong NextNumber()
     {
         if (Volatile.Read(ref _lastNumber) == 0) Interlocked.CompareExchange(ref _lastNumber, node.Caller.DrawNumber(), 0);
         return Interlocked.Increment(ref _lastNumber);

@@ -10,16 +10,16 @@ namespace ActorCluster.Grains.Transactions;
 sealed class TransactionScope : ITransactionScope
 {
     static readonly Failure Aborted = TransactionFailures.Conflict("it lost a conflict, or waited for too long");
-    static readonly Failure Mispredicted = TransactionFailures.Conflict("it makes more calls than in its earlier runs");
 
     readonly TransactionLedger _ledger = new();
     readonly NodeTransactions _node;
     readonly TransactionContext _context;
     readonly long _expiresMs;
+
+    /// <summary>How many calls each method of each grain has had from this scope.</summary>
+    Dictionary<ulong, ulong>? _calls;
+
     int _inFlight;
-    uint _calls;
-    bool _isLastCallAlone;
-    long _repliedMs;
     bool _isClosed;
 
     public TransactionScope(NodeTransactions node, TransactionContext context, long expiresMs)
@@ -29,6 +29,9 @@ sealed class TransactionScope : ITransactionScope
     }
 
     public NodeLinks Links => _node.Caller.Links;
+
+    /// <summary>Gets the ID that the transaction has in all its attempts.</summary>
+    public string Origin { get; init; } = "";
 
     public ulong Attempt => _context.Attempt;
 
@@ -43,14 +46,10 @@ sealed class TransactionScope : ITransactionScope
         lock (_ledger)
         {
             if (WhyNot() is { } failure) return new GrainReply { Failure = failure };
-            (_calls, _isLastCallAlone) = (_calls + 1, _inFlight == 0);
-            // A prepared grain can neither take another call nor give way to an older transaction.
-            if (_calls > _context.LastCall && _context.LastCall > 0 && (_inFlight > 0 || _ledger.Report.Prepared is not null))
-                return Add(new GrainReply { Failure = Mispredicted });
             if (!_node.Attempts.TryBeginCall(Attempt, request)) return Add(new GrainReply { Failure = Aborted });
             request.Call.Transaction = ContextWith(_ledger.Items);
-            if (_calls == _context.LastCall && _isLastCallAlone && _node.EarlyPrepares.Suits(request, _ledger.Report))
-                request.Call.Transaction.PreparesFor = _context.PreparesFor;
+            request.Call.Transaction.Origin = Origin;
+            request.Call.Transaction.Path = PathOf(request);
             _inFlight++;
         }
 
@@ -59,7 +58,7 @@ sealed class TransactionScope : ITransactionScope
         if (reply.Failure is { Outcome: OutcomeKind.Unknown, Code: not ErrorCode.GrainFailed }) _node.Participants.AbortAt(Attempt, request);
         lock (_ledger)
         {
-            (_inFlight, _repliedMs) = (_inFlight - 1, _node.Shared.NowMs);
+            _inFlight--;
             if (!_isClosed) return Add(reply);
         }
 
@@ -95,12 +94,11 @@ sealed class TransactionScope : ITransactionScope
     }
 
     /// <summary>Closes the scope after its handler has returned, and builds the reply that carries its report.</summary>
-    /// <param name="result">The handler's result.</param>
-    /// <param name="turn">The handler's turn.</param>
+    /// <param name="reply">The handler's reply.</param>
     /// <param name="self">The handler's grain, or null for a stateless worker.</param>
-    public GrainReply Reply(TurnResult result, Turn turn, Participant? self)
+    public GrainReply Reply(GrainReply reply, Participant? self)
     {
-        var failure = turn.Requests.MayHaveWritten ? CallResponse.Of(result).AfterPossibleWrites().Reply.Failure : result.Failure;
+        var failure = reply.Failure;
         lock (_ledger)
         {
             if (self is not null) _ledger.Add(self);
@@ -109,7 +107,7 @@ sealed class TransactionScope : ITransactionScope
 
         var report = Close();
         report.CallFailure = failure;
-        return new GrainReply { MessageType = result.ReplyType, Message = result.ReplyBytes, Transaction = report };
+        return new GrainReply { MessageType = reply.MessageType, Message = reply.Message, Transaction = report };
     }
 
     /// <summary>Ends the scope. Later calls fail.</summary>
@@ -121,7 +119,6 @@ sealed class TransactionScope : ITransactionScope
             if (_node.Attempts.IsAborted(Attempt)) _ledger.Fail(Aborted, AttemptHealth.Conflict);
             if (_inFlight > 0 && _ledger.Health == AttemptHealth.Sound)
                 _ledger.Fail(_ledger.FirstFailure ?? TransactionFailures.NotAwaited(), AttemptHealth.Invalid);
-            if (_isLastCallAlone && _node.Shared.NowMs - _repliedMs <= TransactionLimits.AfterLastCallMs) _ledger.Report.LastCall = _calls;
             return _ledger.Report;
         }
     }
@@ -147,4 +144,13 @@ sealed class TransactionScope : ITransactionScope
     }
 
     Failure? WhyNot() => _isClosed ? TransactionFailures.NotAwaited() : _ledger.FirstFailure;
+
+    /// <summary>Identifies a call by its target, so that its ID does not depend on the order in which parallel calls to other grains start.</summary>
+    ulong PathOf(CallGrain request)
+    {
+        var target = StableHash.Of(FormattableString.Invariant($"{_context.Path}/{request.Call.MessageType}/{request.Kind}/{request.Identity}"));
+        _calls ??= [];
+        _calls[target] = _calls.GetValueOrDefault(target) + 1;
+        return target + _calls[target];
+    }
 }

@@ -7,33 +7,21 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>Runs the calls that start a transaction, on the leader of the called identity's partition. This class is thread-safe.</summary>
-sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
+sealed class TransactionalCalls(NodeTransactions node, GrainService grains) : ITransactionalCalls
 {
-    const int MaxKnownMethods = 64;
+    readonly ConcurrentDictionary<(string Kind, string Identity, CallKey? Call), Running> _running = new();
 
-    /// <summary>A prediction creates the transaction's ID before the method runs, so a much longer method would outlive that ID.</summary>
-    static readonly TimeSpan LongestPredicted = TimeSpan.FromSeconds(10);
-
-    readonly ConcurrentDictionary<(string Kind, string Identity, CallKey Call), Running> _running = new();
-
-    /// <summary>The methods of this node's build whose activations have asked for a transaction. A lost update only costs another probe.</summary>
-    volatile (string Kind, string Method, CallPattern Calls)[] _known = [];
-
-    /// <summary>Returns whether a call is known to start a transaction. During a deployment, only the activation's build decides.</summary>
     public bool StartsOne(CallGrain request) =>
-        request.Call.Transaction is null && PatternOf(request) is not null && !node.Shared.Hosts.Catalog.IsMixed;
+        request.Call.Transaction is null
+        && TraitsOf(request)?.Transaction is TransactionOption.Create or TransactionOption.CreateOrJoin
+        && !node.Shared.Hosts.Catalog.IsMixed;
 
-    /// <summary>Runs a call until it commits or fails, or attaches a retry to its original.</summary>
-    /// <param name="request">The call.</param>
-    /// <param name="isRemote">Whether the reply goes to a link instead of application code.</param>
     public async ValueTask<GrainReply> RunAsync(CallGrain request, bool isRemote = false)
     {
         var call = request.Call;
-        // A simulation predicts from a single run, so that its short scenarios see right and wrong predictions.
-        if (_known.Length < MaxKnownMethods && !node.Shared.Hosts.Catalog.IsMixed && !StartsOne(request))
-            _known = [.. _known, (request.Kind, call.MessageType, new(node.IsSimulated ? 1 : TransactionLimits.Repetitions))];
-        var running = new Running(request, new CommitAnchor(request.Identity, call.Session, GrainTurns.HashOf(request.Kind, request.Identity, call)));
-        if (call.Session is null) return await RetryAsync(running, isRemote).ConfigureAwait(false);
+        var hash = RequestReader.HashOf(request.Kind, request.Identity, call);
+        var running = new Running(request, new CommitAnchor(request.Identity, call.Session, hash));
+        if (CallKey.Of(call) is null) return await RetryAsync(running, isRemote).ConfigureAwait(false);
         var key = KeyOf(request);
         var original = _running.GetOrAdd(key, running);
         if (original != running && original.Anchor.Hash == running.Anchor.Hash)
@@ -56,7 +44,6 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
         }
     }
 
-    /// <summary>Aborts the transaction of a call that its caller has canceled, unless it is committing.</summary>
     public void Cancel(CallGrain cancellation)
     {
         if (cancellation.Call.Session is null || !_running.TryGetValue(KeyOf(cancellation), out var running)) return;
@@ -65,30 +52,31 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
         node.Attempts.Abort(running.Attempt);
     }
 
-    CallPattern? PatternOf(CallGrain request)
+    MethodTraits? TraitsOf(CallGrain request) =>
+        node.Shared.Kinds.Find(request.Kind) is { HasTransactions: true } kind ? kind.Prototype.Find(request.Call)?.Traits : null;
+
+    long ExpiryOf(CallGrain request)
     {
-        foreach (var (kind, method, calls) in _known)
-            if (method == request.Call.MessageType && kind == request.Kind) return calls;
-        return null;
+        var isBackground = CallOrigins.Of(request.Call).IsBackground();
+        var timeout = TraitsOf(request)?.Timeout ?? (isBackground ? node.Shared.Options.BackgroundTimeout : null);
+        return timeout is { } limit ? node.Shared.NowMs + (long)limit.TotalMilliseconds : node.ExpiryOf(request.Call);
     }
 
     async ValueTask<GrainReply> RetryAsync(Running running, bool isRemote)
     {
         var (shared, call) = (node.Shared, running.Request.Call);
-        var (began, expiresMs) = (shared.Time.GetTimestamp(), node.ExpiryOf(call));
-        var (attempts, last, pattern) = (0, default(Failure), PatternOf(running.Request));
+        var began = shared.Time.GetTimestamp();
+        var expiresMs = ExpiryOf(running.Request);
+        var attempts = 0;
+        Failure? last = null;
         while (shared.NowMs < expiresMs && !running.IsCanceled)
         {
             var home = node.Admit(running.Anchor.Key);
             if (home.IsRejected) return Fail(home.Failure);
             if (call.Repeated && await FindStoredAsync(running.Anchor).ConfigureAwait(false) is { } stored) return stored;
             var context = node.NewAttempt(shared.Time.GetElapsedTime(began), isRetry: attempts > 0);
-            context.LastCall = context.IsRetry ? 0 : pattern?.LastCall ?? 0;
-            if (context.LastCall > 0)
-                (context.PreparesFor, _) = await node.Homes.CreateAsync(home.Replica, home.Map.RangeOf(home.Partition)).ConfigureAwait(false);
             var reply = await CallAsync(running, context, expiresMs).ConfigureAwait(false);
             var report = ReportOf(ref reply, context, expiresMs);
-            if (report.FirstFailure is null) pattern?.Record(shared.Time.GetElapsedTime(began) < LongestPredicted ? report.LastCall : 0);
             var commit = new AttemptCommit(node, context.Attempt, report, running.Anchor)
             {
                 HasReservations = context.IsRetry,
@@ -141,8 +129,7 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains)
         return failure is not null ? Fail(failure) : stored is null ? null : CallResponse.Of(stored).Reply;
     }
 
-    static (string, string, CallKey) KeyOf(CallGrain request) =>
-        (request.Kind, request.Identity, new(request.Call.Session.SessionId, request.Call.Session.Sequence, null, request.Call.Session.Principal));
+    static (string, string, CallKey?) KeyOf(CallGrain request) => (request.Kind, request.Identity, CallKey.Of(request.Call));
 
     static GrainReply Fail(Failure failure) => new() { Failure = failure };
 

@@ -62,7 +62,7 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
     async Task<TransferReply> ReadAsync(PartitionReplica replica, string kind, ExportPage page, CancellationToken deadline)
     {
         if (!replica.Place.Range.Contains(page.FirstHash)) return Fail(ErrorCode.WrongPartition, $"partition {page.Partition} has other hashes");
-        var (rows, failure) = await shared.Transactions!.Keeper.ReadCommittedAsync(
+        var (rows, failure) = await shared.Transactions.Locks.ReadCommittedAsync(
             replica, kind, page.LastHash, m => m.Part<GrainStatePart>().CaptureRows(), deadline);
         if (failure is not null) return Fail(failure);
         using (rows)

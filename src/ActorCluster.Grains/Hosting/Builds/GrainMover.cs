@@ -8,14 +8,6 @@ using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Grains.Deployments;
 
-/// <summary>Ends an activation after the writing turn that is running, so that the next one can run another build.</summary>
-sealed class MoveGrain : IIgnoreDeadLetterLogging
-{
-    public const string Reason = "it moves to a node that has the code for a call";
-
-    public static readonly MoveGrain Instance = new();
-}
-
 /// <summary>
 /// Runs on a partition's leader, and moves a grain to a node that can execute a call. It acts only before an activation and after a rejection, so
 /// other calls pay nothing. The grain then stays on that node until its activation ends. This class is thread-safe.
@@ -88,7 +80,7 @@ sealed class GrainMover(ActorSystem system, GrainHost.Shared shared)
         if (pin == PinResult.Impossible) return rejection;
         if (pin == PinResult.JustMoved || activation is null) return null;
 
-        system.Root.Send(activation, MoveGrain.Instance);
+        system.Root.Send(activation, Retire.ToMove);
         // The grain cannot move while one of its own turns waits for this call.
         if (request.Call.Chain.Any(turn => turn.Kind == kind && turn.Identity == identity)) return rejection;
         for (var pauseMs = 1; activation.Equals(shared.Active.Find(kind, identity, 0)); pauseMs = Math.Min(2 * pauseMs, MaxPollMs))

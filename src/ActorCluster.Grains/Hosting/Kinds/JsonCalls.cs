@@ -37,7 +37,7 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system)
         string identity, string method, ByteString body, bool isProtobuf, string idempotencyKey, bool onlyReads, CancellationToken deadline)
     {
         if (Find(kind, method, out var unknown) is not { } called) return (ByteString.Empty, unknown);
-        if (onlyReads && !called.Method.IsReadOnly) return (ByteString.Empty, GrainTurns.ReadOnlyViolation(called.Method.Key));
+        if (onlyReads && !called.Method.IsReadOnly) return (ByteString.Empty, RequestReader.ReadOnlyViolation(called.Method.Key));
         if (called.Method.Shape.IsStream)
             return (ByteString.Empty, Failures.NotExecuted(
                 ErrorCode.InvalidArgument,

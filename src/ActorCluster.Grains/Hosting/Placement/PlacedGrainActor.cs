@@ -32,22 +32,22 @@ sealed class PlacedGrainActor(Activation activation, HostingNode place, GrainHos
                 break;
             case Over over when !_isOver:
                 _isOver = true;
-                context.Send(host, new GrainHost.Ended(activation, over.IsIdle ? GrainEventKind.Passivated : GrainEventKind.Deactivated, over.Why));
+                context.Send(host, new ActivationEnded(activation, over.IsIdle ? GrainEventKind.Passivated : GrainEventKind.Deactivated, over.Why));
                 context.Stop(context.Self);
                 break;
             case Stopping:
                 _life.Unregister();
                 if (_isOver) break;
-                context.Send(host, new GrainHost.Ended(activation, GrainEventKind.Deactivated, "it stopped"));
+                context.Send(host, new ActivationEnded(activation, GrainEventKind.Deactivated, "it stopped"));
                 _ = UnloadAsync(new UnloadGrain { Reason = (uint)activation.Reason, Text = "its partition's leader ended it" });
                 break;
             case SystemMessage or Over:
                 break;
-            case ReplicatedGrainActor.Passivate passivate:
+            case Passivate passivate:
                 RequestUnload(context, new() { Reason = (uint)DeactivationReason.Idle, IdleMs = (ulong)passivate.IdleMs, Text = passivate.Reason });
                 break;
-            case MoveGrain:
-                RequestUnload(context, new() { Reason = (uint)DeactivationReason.Moved, AfterTurn = true, Text = MoveGrain.Reason });
+            case Retire:
+                RequestUnload(context, new() { Reason = (uint)DeactivationReason.Moved, AfterTurn = true, Text = Retire.ToMove.Reason });
                 break;
             case CheckedCall call:
                 Forward(context, call.Call);

@@ -88,8 +88,8 @@ sealed class PlacedGrainService(ActorSystem system, GrainHost.Shared shared)
     Failure? Unload(PID pid, UnloadGrain unload)
     {
         if (!IsHere(pid)) return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{pid.Id} has ended");
-        if (unload.AfterTurn) system.Root.Send(pid, MoveGrain.Instance);
-        else if (unload.IdleMs > 0) system.Root.Send(pid, new ReplicatedGrainActor.Passivate((long)unload.IdleMs, unload.Text));
+        if (unload.AfterTurn) system.Root.Send(pid, Retire.ToMove);
+        else if (unload.IdleMs > 0) system.Root.Send(pid, new Passivate((long)unload.IdleMs, unload.Text));
         else
             system.Root.Send(
                 PID.FromAddress(system.Address, RemoteActivationHost.ActorName),

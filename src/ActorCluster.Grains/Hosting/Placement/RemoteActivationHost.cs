@@ -47,7 +47,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
             case PlacedGrain { Host: not null } request:
                 Take(context, request);
                 break;
-            case GrainHost.Ended ended:
+            case ActivationEnded ended:
                 if (Forget(context, ended.Activation, ended.What, ended.Reason) is { } over) NotifyLeader(over, ended.What, ended.Reason);
                 break;
             case Unload unload:
@@ -97,7 +97,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
         }
 
         var (log, root, pid) = (new RemoteGrainLog(shared, host.Leader, id), context.System.Root, PID.FromAddress(context.System.Address, id));
-        if (host.HasRowsHeader && shared.Kinds.OptionsOf(state.Kind).Placement is null)
+        if (host.HasRowsHeader)
             stored = stored with { Collections = log.OpenCollections(activation, host.RowsHeader, StopOf(root, pid)) };
         context.ReenterAfter(GrainInstanceFactory.MakeAsync(shared, activation, stored, host.Partition), async making =>
         {
@@ -128,7 +128,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
     void Spawn(IContext context, string id, HostGrain host, Activation activation, GrainTurns turns, IGrainLog log)
     {
         var (root, self) = (context.System.Root, context.Self);
-        var pid = root.SpawnNamed(ReplicatedGrainActor.PropsOf(activation, turns, log, shared, self), id);
+        var pid = root.SpawnNamed(ReplicatedGrainActor.PropsOf(activation, turns, log, shared.Execution, self), id);
         var guest = new Guest(activation, pid, host.Leader, log);
         _guests.Add(id, guest);
         shared.GuestCount = _guests.Count;

@@ -24,7 +24,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     readonly GrainFinder _finder = new(system, shared);
     readonly GrainMover _mover = new(system, shared);
     readonly RemoteWorkers _remoteWorkers = new(shared);
-    readonly ConcurrentDictionary<string, WorkerPool> _workers = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, Lazy<PID>> _workers = new(StringComparer.Ordinal);
     readonly ConcurrentDictionary<string, KindCalls> _calls = new(StringComparer.Ordinal);
 
     static readonly GrainReply Unanswered = Fail(Failures.Unknown(ErrorCode.Internal, "the call threw an exception"));
@@ -32,7 +32,11 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     public void Serve(LinkHandlers handlers)
     {
         // Proto.Actor notifies only the sender of a message that a stopped actor did not handle.
-        system.EventStream.Subscribe<DeadLetterEvent>(letter => (letter.Message as CheckedCall)?.Reply?.CompleteWithoutContext(Gone(letter.Pid)));
+        system.EventStream.Subscribe<DeadLetterEvent>(letter =>
+        {
+            (letter.Message as CheckedCall)?.Reply?.CompleteWithoutContext(Gone(letter.Pid));
+            (letter.Message as WorkerPool.Call)?.Fail(ErrorCode.NodeStopping, "the node is stopping");
+        });
         _dispatcher.Register(
             handlers,
             LinkMessage.ContentOneofCase.GrainRequest,
@@ -76,7 +80,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         var isReplicated = _finder.IsReplicated(request.Kind);
         if (request.Call?.Transaction is { } transaction && ExecuteWithoutGrain(request, transaction, isReplicated) is { } reply) return new(reply);
         if (request.Call?.IsCancellation() != true) return ExecuteAsync(question, from, isReplicated ? CallsOf(request.Kind) : null, cancellation);
-        shared.Transactions!.Methods.Cancel(request);
+        shared.Transactions.Methods.Cancel(request);
         // A plain actor would get the cancellation as a message.
         return isReplicated ? ExecuteAsync(question, from, calls: null, default) : ValueTask.FromResult(new GrainReply());
     }
@@ -91,7 +95,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         if (!isReplicated)
             return Fail(Failures.NotExecuted(ErrorCode.UnknownKind, $"a transaction can call only replicated grains, not kind '{request.Kind}'"));
         if (!transaction.Abort || shared.Hosts.OptionsOf(request.Kind).Workers == 0) return null;
-        shared.Transactions!.Attempts.Abort(transaction.Attempt);
+        shared.Transactions.Abort(transaction.Attempt);
         return new GrainReply();
     }
 
@@ -111,11 +115,13 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             request.Call.TimeLeftMs = question.TimeLeftMs;
             if (shared.Hosts.OptionsOf(request.Kind).Workers > 0)
             {
-                var local = WorkersOf(request.Kind) is { } workers ? await workers.CallAsync(request.Identity, request.Call, cancellation) : null;
+                if (from is not null && request.Call.Session?.IdempotencyKey.Length is not > 0 && shared.Transactions.Methods.StartsOne(request))
+                    return reply = await shared.Transactions.Methods.RunAsync(request);
+                var local = HasWorkers(request.Kind) ? await CallPoolAsync(request, cancellation) : null;
                 // Outside a transaction, a caller on this node sends the call to a partition if the local workers lack its method.
                 if (from is null && local is not null && request.Call.Transaction is null) return reply = local;
                 reply = await _remoteWorkers.CompleteAsync(request, local);
-                if (reply.Failure is { NeedsTransaction: true }) reply = await shared.Transactions!.Methods.RunAsync(request);
+                if (reply.Failure is { NeedsTransaction: true }) reply = await shared.Transactions.Methods.RunAsync(request);
                 return reply;
             }
 
@@ -148,17 +154,15 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 if (activation is null) return reply = Fail(failure ?? shared.State.NotLeader(admission.Partition));
             }
 
-            if (shared.Transactions!.Methods.StartsOne(request)) return reply = await shared.Transactions.Methods.RunAsync(request, isRemote);
+            if (shared.Transactions.Methods.StartsOne(request)) return reply = await shared.Transactions.Methods.RunAsync(request, isRemote);
             var timeout = default(CancellationTokenRegistration);
             reply = await (isReplicated && (isRemote || request.Call.Transaction is not null)
                 ? AskDirectlyAsync(activation, request.Call, confirmed, deadline, out timeout)
                 : AskAsync(system, activation, isReplicated ? new CheckedCall(request.Call, confirmed) : request.Call, deadline));
             timeout.Unregister();
-            if (reply.Failure is null && request.Call.Transaction is { LastCall: 0, PreparesFor: not null } last)
-                return reply = await shared.Transactions.EarlyPrepares.PrepareAsync(admission.Replica, last, reply);
             if (mayMove && GrainMover.LacksCode(reply.Failure)) return reply = await MoveAsync(question, from, reply, activation, deadline);
             if (reply.Failure?.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping) await ForgetAsync(request, activation);
-            if (reply.Failure is { NeedsTransaction: true }) reply = await shared.Transactions!.Methods.RunAsync(request);
+            if (reply.Failure is { NeedsTransaction: true }) reply = await shared.Transactions.Methods.RunAsync(request);
             return reply;
         }
         finally
@@ -182,10 +186,22 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         return GrainMover.LacksCode(reply.Failure) ? Fail(GrainMover.StillMoving(request)) : reply;
     }
 
-    /// <summary>Returns this node's stateless workers of a kind, or null if it has none.</summary>
-    internal WorkerPool? WorkersOf(string kind) => shared.Kinds.OptionsOf(kind).Workers is > 0 and var most
-        ? _workers.GetOrAdd(kind, static (kind, with) => new WorkerPool(kind, with.most, with.shared), (most, shared))
-        : null;
+    /// <summary>Executes one attempt of a call on this node's stateless workers.</summary>
+    internal async ValueTask<GrainReply> CallPoolAsync(CallGrain request, CancellationToken cancellation)
+    {
+        CallScope.Leave();
+        var call = new WorkerPool.Call(request.Identity, request.Call, cancellation);
+        system.Root.Send(_workers.GetOrAdd(request.Kind, static (kind, self) => new(() => self.SpawnPool(kind)), this).Value, call);
+        var reply = await call.Reply.Task.ConfigureAwait(false);
+        await shared.Execution.Scheduler.YieldAsync();
+        return reply;
+    }
+
+    PID SpawnPool(string kind)
+    {
+        var name = $"workers${kind}";
+        return system.Root.SpawnNamed(Props.FromProducer(() => new WorkerPool(kind, shared)).FailingTheNode(system, name), name);
+    }
 
     /// <summary>Has the host find or create a local activation. Without a failure, a missing result means that this node is not the leader.</summary>
     async ValueTask<(PID? Activation, Failure? Failure)> FindAsync(
@@ -281,7 +297,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     /// <summary>Disposes the stateless workers.</summary>
     public async ValueTask DisposeAsync()
     {
-        foreach (var workers in _workers.Values) await workers.DisposeAsync();
+        foreach (var workers in _workers.Values) await system.Root.StopAsync(workers.Value);
     }
 
     static GrainReply Gone(PID activation) => Fail(Failures.NotExecuted(ErrorCode.StaleEpoch, $"activation {activation.Id} has been deactivated"));

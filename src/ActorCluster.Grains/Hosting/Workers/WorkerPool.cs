@@ -1,198 +1,226 @@
-using System.Collections.Concurrent;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Transactions;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
-/// The stateless workers of one kind on this node. They keep no state, so any worker can take any call. Each worker handles one call at a time, and a
-/// call waits while no worker is free. The pool is safe to use from any thread.
+/// The stateless workers of one kind on this node. A worker is an ordinary activation of one identity, and gets one call at a time. At the limit, the
+/// worker that has been idle for longest is replaced by one for the identity that needs it.
 /// </summary>
-/// <param name="kind">The grain kind.</param>
-/// <param name="maxWorkers">The maximum number of workers.</param>
-/// <param name="shared">The services that the workers share with this node's activations.</param>
-sealed class WorkerPool(string kind, int maxWorkers, GrainHost.Shared shared) : IAsyncDisposable
+sealed class WorkerPool(string kind, GrainHost.Shared shared) : IActor
 {
-    readonly ConcurrentBag<GrainTurns> _free = [];
-    readonly ConcurrentDictionary<(string Identity, ulong Session, ulong Sequence, ulong Principal), WorkerCall> _numbered = new();
-    readonly SemaphoreSlim _slots = new(maxWorkers);
-    readonly IncomingFilters? _filters = shared.Kinds.FiltersOf(kind);
-    readonly int _maxWaiting = shared.Kinds.OptionsOf(kind).MaxWaiting ?? shared.Options.MaxWaiting;
+    readonly GrainKindOptions _options = shared.Kinds.OptionsOf(kind);
+    readonly List<Worker> _workers = [];
+    readonly LinkedList<Call> _waiting = [];
+    readonly Dictionary<(string Identity, CallKey? Key), Call> _known = [];
 
-    /// <summary>Makes the turn ids of this pool's workers distinct from those of every other current or past pool in the cluster.</summary>
-    readonly ulong _pool = shared.State.Self.Value ^ (ulong)shared.Time.GetUtcNow().Ticks;
-    int _taken;
-    int _made;
+    /// <summary>Makes the turn IDs of this pool's workers distinct from those of every other current or past pool in the cluster.</summary>
+    readonly ulong _id = shared.State.Self.Value ^ (ulong)shared.Time.GetUtcNow().Ticks;
 
-    /// <summary>Executes a call, attaches a retry to its original, or cancels a call.</summary>
-    /// <param name="identity">The identity that was called.</param>
-    /// <param name="envelope">The call.</param>
-    /// <param name="cancellation">The token of a caller on this node.</param>
-    public async ValueTask<GrainReply> CallAsync(string identity, GrainCall envelope, CancellationToken cancellation)
+    ulong _created;
+    ITimer? _sweep;
+
+    /// <summary>One attempt of a call.</summary>
+    public sealed class Call(string identity, GrainCall envelope, CancellationToken cancellation) : IIgnoreDeadLetterLogging
     {
-        var key = (identity, envelope.Session?.SessionId ?? 0, envelope.Session?.Sequence ?? 0, envelope.Session?.Principal ?? 0);
-        var original = _numbered.GetValueOrDefault(key);
+        public string Identity => identity;
+
+        public GrainCall Envelope => envelope;
+
+        public CancellationToken Cancellation => cancellation;
+
+        public TaskCompletionSource<GrainReply> Reply { get; } = new();
+
+        public (string, CallKey?) Key => (identity, CallKey.Of(envelope));
+
+        public long ExpiresMs { get; set; }
+
+        public void Fail(ErrorCode code, string message) => Reply.CompleteWithoutContext(new() { Failure = Failures.NotExecuted(code, message) });
+    }
+
+    public Task ReceiveAsync(IContext context)
+    {
+        switch (context.Message)
+        {
+            case Started:
+                StartSweeps(context.System.Root, context.Self);
+                break;
+            case Call call:
+                Accept(context, call);
+                break;
+            case Replied replied:
+                Finish(replied.Worker, replied.Call, replied.Reply);
+                break;
+            case ActivationEnded ended:
+                _workers.RemoveAll(worker => worker.Activation == ended.Activation);
+                break;
+            case Passivate passivate:
+                foreach (var pid in _workers.Select(worker => worker.Activation.Pid).OfType<PID>()) context.Send(pid, passivate);
+                break;
+            case Stopping:
+                return StopAsync(context);
+        }
+
+        Assign(context);
+        return Task.CompletedTask;
+    }
+
+    void StartSweeps(IRootContext root, PID self)
+    {
+        var idle = _options.IdleOr(shared.Options.Idle);
+        var period = TimeSpan.FromMilliseconds(Math.Clamp(idle.TotalMilliseconds / 4, 50, 60_000));
+        using var flow = ExecutionContext.SuppressFlow();
+        _sweep = shared.Time.CreateTimer(_ => root.Send(self, new Passivate((long)idle.TotalMilliseconds, "idle")), null, period, period);
+    }
+
+    void Accept(IContext context, Call call)
+    {
+        var envelope = call.Envelope;
+        var maxWaiting = _options.MaxWaiting ?? shared.Options.MaxWaiting;
+        var original = _known.GetValueOrDefault(call.Key);
+        if (original?.Envelope.OnlyReads != envelope.OnlyReads) original = null;
+        call.ExpiresMs = CallOrigins.Of(envelope).IsBackground()
+            ? long.MaxValue
+            : shared.NowMs + (long)shared.CallTimeouts.Of(envelope).TotalMilliseconds;
+
         if (envelope.IsCancellation())
         {
-            if (original?.Envelope.OnlyReads == envelope.OnlyReads) original.Deadline.Cancel();
-            return new GrainReply();
+            if (original is not null) SetDeadline(context, original, envelope, expiresMs: 0);
+            call.Reply.CompleteWithoutContext(new GrainReply());
         }
-
-        if (envelope.Session is { IdempotencyKey.Length: > 0 }) return new GrainReply { Failure = StatelessWorkers.RejectIdempotencyKey(kind) };
-        var nowMs = shared.NowMs;
-        var expiresMs = nowMs + (long)shared.CallTimeouts.Of(envelope).TotalMilliseconds;
-        if (original is not null && original.IsRetriedBy(envelope))
+        else if (original?.Envelope.MessageType == envelope.MessageType && original.Envelope.Message.Equals(envelope.Message))
         {
-            original.Deadline.Extend(expiresMs);
-            return await original.Reply.Task.ConfigureAwait(false);
+            SetDeadline(context, original, envelope, Math.Max(original.ExpiresMs, call.ExpiresMs));
+            OnReply(original.Reply, reply => call.Reply.CompleteWithoutContext(reply));
         }
-
-        var call = new WorkerCall(envelope, shared, expiresMs);
-        var isKnown = envelope.Session is not null && _numbered.TryAdd(key, call);
-        // The token of a local caller is also its deadline, so the grace period must start at some time after it.
-        var registration = cancellation.UnsafeRegister(
-            _ => call.Deadline.Cancel(nowMs + (long)shared.Options.RequestTimeout.TotalMilliseconds), null);
-        var reply = await ExecuteAsync(identity, call).ConfigureAwait(false);
-        registration.Unregister();
-        if (isKnown) _numbered.TryRemove(key, out _);
-        // Its first attempt was the first that the caller sent, so nothing of the call can have happened elsewhere.
-        reply.ForAllAttempts = reply.Failure is not null && !envelope.Repeated;
-        call.Reply.SetResult(reply);
-        return reply;
+        else if (_waiting.Count >= maxWaiting)
+        {
+            call.Fail(
+                ErrorCode.Overloaded,
+                $"the queue limit ({maxWaiting} calls) for the {_options.Workers} workers of kind '{kind}' is reached; " +
+                "retry later or raise MaxWaiting");
+        }
+        else
+        {
+            if (envelope.Session is not null) _known.TryAdd(call.Key, call);
+            _waiting.AddLast(call);
+        }
     }
 
-    async ValueTask<GrainReply> ExecuteAsync(string identity, WorkerCall call)
+    /// <summary>Applies a retry or a cancellation to a call that waits or runs.</summary>
+    void SetDeadline(IContext context, Call call, GrainCall cause, long expiresMs)
     {
-        try
+        call.ExpiresMs = expiresMs;
+        if (_workers.Find(worker => worker.Call == call)?.Activation.Pid is { } pid) context.Send(pid, new CheckedCall(cause) { OnlyAttaches = true });
+    }
+
+    void Assign(IContext context)
+    {
+        while (_waiting.First?.Value is { } call)
         {
-            if (Interlocked.Increment(ref _taken) > maxWorkers + _maxWaiting)
-                return Fail(Failures.NotExecuted(
-                    ErrorCode.Overloaded,
-                    $"the queue limit ({_maxWaiting} calls) for the {maxWorkers} workers of kind '{kind}' is reached; "
-                        + $"retry later or raise MaxWaiting"));
-            if (!await TryAcquireWorkerAsync(call.Deadline.Signal).ConfigureAwait(false))
-                return Fail(
-                    Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"all {maxWorkers} workers of kind '{kind}' were busy until the deadline"));
-            try
+            var hasExpired = call.ExpiresMs <= shared.NowMs || call.Cancellation.IsCancellationRequested;
+            if (!hasExpired && !TryAssign(context, call)) return;
+            _waiting.RemoveFirst();
+            if (!hasExpired) continue;
+            _known.Remove(call.Key);
+            call.Fail(ErrorCode.DeadlineExceeded, $"all {_options.Workers} workers of kind '{kind}' were busy until the deadline");
+        }
+    }
+
+    bool TryAssign(IContext context, Call call)
+    {
+        if (_workers.Find(worker => worker.Call is null && worker.Activation.Identity == call.Identity) is { Activation.Pid: { } pid } idle)
+        {
+            Forward(context, idle, pid, call);
+            return true;
+        }
+
+        if (_workers.Count >= _options.Workers)
+        {
+            var oldest = _workers.Where(worker => worker.Call is null).MinBy(worker => worker.Activation.LastUsedMs);
+            if (oldest?.Activation.Pid is not { } replaced) return false;
+            _workers.Remove(oldest);
+            context.Send(replaced, new Retire(DeactivationReason.Idle, "another identity needs its place"));
+        }
+
+        Create(context, call);
+        return true;
+    }
+
+    void Create(IContext context, Call call)
+    {
+        var root = shared.State.Map?.Find(call.Identity).Root ?? 0;
+        var activation = new Activation(kind, call.Identity, root, new Epoch(0, _id, ++_created), shared.NowMs);
+        var worker = new Worker(activation) { Call = call };
+        _workers.Add(worker);
+        context.ReenterAfter(GrainInstanceFactory.MakeAsync(shared, activation, StoredGrain.New, root), async making =>
+        {
+            var (turns, failure) = await making;
+            if (turns is null)
             {
-                // Handlers may take the processor for long, and must not continue in their caller's context.
-                var begun = new TaskCompletionSource<Task<GrainReply>>();
-                shared.Background(() => begun.SetResult(HandleAsync(identity, call)));
-                var handled = begun.Task.Unwrap();
-                if (await Task.WhenAny(handled, call.Overdue).ConfigureAwait(false) == handled) return await handled.ConfigureAwait(false);
-                shared.FaultLog.Stuck(kind, identity, call.Envelope.MessageType);
-                return Fail(
-                    Failures.Unknown(ErrorCode.GrainFailed, $"a worker of kind '{kind}' was stuck in {call.Envelope.MessageType}, and was replaced"));
+                context.Send(context.Self, new Replied(worker, call, new GrainReply { Failure = failure }));
+                return;
             }
-            finally
-            {
-                _slots.Release();
-            }
-        }
-        finally
-        {
-            if (!call.HasRequestsInFlight) call.Deadline.Stop();
-            Interlocked.Decrement(ref _taken);
-        }
+
+            var props = ReplicatedGrainActor.PropsOf(activation, turns, WorkerLog.Instance, shared.Execution, context.Self);
+            activation.Pid = context.System.Root.SpawnNamed(props, activation.Address.Id);
+            Forward(context, worker, activation.Pid, call);
+        });
     }
 
-    async ValueTask<bool> TryAcquireWorkerAsync(CancellationToken deadline)
+    void Forward(IContext context, Worker worker, PID pid, Call call)
     {
-        var place = _slots.WaitAsync(deadline);
-        await place.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return place.IsCompletedSuccessfully;
+        worker.Call = call;
+        var root = context.System.Root;
+        var self = context.Self;
+        var reply = new TaskCompletionSource<GrainReply>();
+        OnReply(reply, result => root.Send(self, new Replied(worker, call, result)));
+        context.Send(pid, new CheckedCall(call.Envelope) { Reply = reply, Cancellation = call.Cancellation });
     }
 
-    async Task<GrainReply> HandleAsync(string identity, WorkerCall call)
+    void Finish(Worker worker, Call call, GrainReply reply)
     {
-        if (!_free.TryTake(out var worker))
+        worker.Call = null;
+        var hadEnded = reply.Failure is { Code: ErrorCode.StaleEpoch, Outcome: OutcomeKind.NotExecuted };
+        if (hadEnded || worker.Activation.Pid is null) _workers.Remove(worker);
+        if (hadEnded)
         {
-            try
-            {
-                worker = await MakeAsync(identity, call.Deadline.Signal);
-            }
-            catch (Exception e) when (e is not Raft.InvariantViolationException)
-            {
-                shared.FaultLog.Threw(kind, identity, "its activation", e);
-                var reason = $"a worker of kind '{kind}' could not be created: {e.GetType().Name}: {e.Message}";
-                return Fail(Failures.NotExecuted(ErrorCode.ActivationFailed, reason).CausedBy(e));
-            }
+            _waiting.AddFirst(call);
+            return;
         }
 
-        worker.Grain.Activate(kind, identity, worker.Grain.Epoch);
-        var trace = GrainTracing.Turn(kind, identity, call.Envelope.MessageType, call.Envelope);
-        if (trace is not null) System.Diagnostics.Activity.Current = trace;
-        var result = await RunAsync(worker, call);
-        if (!call.Overdue.IsCompleted) result.Notifications?.Release();
-        if (call.Overdue.IsCompleted) GrainInstanceFactory.Discard(worker.Grain);
-        else _free.Add(worker);
-        var inTransaction = (call.Turn?.Requests.Transaction as TransactionScope)?.Reply(result, call.Turn!, self: null);
-        if (result.Error is { } error && inTransaction?.Transaction.Health != AttemptHealth.Conflict)
-            shared.FaultLog.Threw(kind, identity, call.Envelope.MessageType, error, trace);
-        var answer = call.Turn is { Requests.MayHaveWritten: true } ? CallResponse.Of(result).AfterPossibleWrites() : CallResponse.Of(result);
-        trace?.End(answer.Reply.Failure is { NeedsTransaction: true } ? null : answer.Reply.Failure);
-        return inTransaction ?? answer.Reply;
+        _known.Remove(call.Key);
+        call.Reply.CompleteWithoutContext(reply);
     }
 
-    async Task<TurnResult> RunAsync(GrainTurns worker, WorkerCall call)
+    async Task StopAsync(IContext context)
     {
-        var (request, refused) = worker.Read(call.Envelope);
-        if (request is null) return TurnResult.Of(refused!);
-        if (_filters is not null) request = _filters.Around(request, worker.Find(request)!);
-        var handler = worker.Find(request)!;
-        var turn = call.Turn = worker.Begin(request, shared.Time.GetUtcNow(), call.Deadline.Signal);
-        turn.Expired = call.Deadline.Expired;
-        if (call.Envelope.Transaction is { } transaction)
-            turn.Requests.Transaction = new TransactionScope(shared.Transactions!, transaction, shared.Transactions!.ExpiryOf(call.Envelope));
-        using var current = Turn.Enter(turn);
-        try
+        const string Reason = "the node is stopping";
+        _sweep?.Dispose();
+        foreach (var call in _waiting) call.Fail(ErrorCode.NodeStopping, Reason);
+        _waiting.Clear();
+        foreach (var worker in _workers)
         {
-            var reply = handler.Run is { } run ? run(request.Argument) : await handler.RunAsync!(request.Argument, turn.Deadline);
-            var result = worker.End(request, turn, reply);
-            return result.NewState is null && result.Effects is null or { Messages.Count: 0, Reminders.Count: 0, DeleteState: false }
-                ? result
-                : worker.Failed(
-                    request,
-                    new InvalidOperationException("a stateless worker cannot change state, send one-way messages or set reminders"));
+            worker.Activation.Reason = DeactivationReason.NodeStopping;
+            worker.Call?.Reply.CompleteWithoutContext(new GrainReply { Failure = Failures.Unknown(ErrorCode.NodeStopping, Reason) });
         }
-        catch (Exception e) when (e is not Raft.InvariantViolationException)
-        {
-            return worker.Failed(request, e);
-        }
-        finally
-        {
-            turn.Work.HasEnded = true;
-        }
+
+        var stops = _workers.Select(worker => worker.Activation.Pid).OfType<PID>().Select(context.System.Root.StopAsync);
+        await shared.PendingDeactivations.EndedAsync(stops, shared.Options.ActivationTimeout, shared.Time);
     }
 
-    async Task<GrainTurns> MakeAsync(string identity, CancellationToken ct)
+    static void OnReply(TaskCompletionSource<GrainReply> reply, Action<GrainReply> action) => _ = reply.Task.ContinueWith(
+        done => action(done.Result), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+    sealed class Worker(Activation activation)
     {
-        var grain = shared.Kinds.Make(kind);
-        try
-        {
-            (grain.Client, grain.FaultLog) = (shared.Grains, shared.FaultLog);
-            var worker = new GrainTurns(grain, kind, identity, new Epoch(0, _pool, (ulong)Interlocked.Increment(ref _made)), StoredGrain.New);
-            if (grain.ActivateHook is { } hook) await hook(ct);
-            return worker;
-        }
-        catch
-        {
-            if (grain.Lease is { } lease) await lease.DisposeAsync();
-            throw;
-        }
+        public Activation Activation => activation;
+
+        public Call? Call { get; set; }
     }
 
-    /// <summary>Disposes the idle workers. A worker that is still busy ends with its node.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        while (_free.TryTake(out var worker))
-        {
-            if (worker.Grain.Lease is { } lease) await lease.DisposeAsync();
-        }
-    }
-
-    static GrainReply Fail(Failure failure) => new() { Failure = failure };
+    sealed record Replied(Worker Worker, Call Call, GrainReply Reply) : IIgnoreDeadLetterLogging;
 }

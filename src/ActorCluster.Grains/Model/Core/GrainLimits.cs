@@ -83,4 +83,10 @@ static class GrainLimits
 
     /// <summary>The size at which one turn of a topic stops sending, in bytes.</summary>
     public const int TopicBytesPerTurn = 256 * 1024;
+
+    /// <summary>The longest time that a caller's deadline gives a handler or a transaction.</summary>
+    public static readonly TimeSpan LongestCall = TimeSpan.FromMinutes(10);
+
+    /// <summary>The longest timeout that a method can declare.</summary>
+    public static readonly TimeSpan LongestDeclaredTimeout = TimeSpan.FromDays(1);
 }

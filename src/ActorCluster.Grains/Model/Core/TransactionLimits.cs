@@ -30,11 +30,11 @@ static class TransactionLimits
     /// <summary>How many transactions in a row may get a grain ahead of an older one that holds nothing yet.</summary>
     public const int Overtakes = 8;
 
-    /// <summary>How many runs of a method in a row must make the same number of calls before its last call is prepared early.</summary>
-    public const int Repetitions = 32;
+    /// <summary>How long a holder blocks the call of a plain turn before it searches for a cycle, in milliseconds.</summary>
+    public const int FirstSearchMs = 2;
 
-    /// <summary>How long such a method may continue after its last call, in milliseconds. Plain reads of the called grain wait meanwhile.</summary>
-    public const int AfterLastCallMs = 100;
+    /// <summary>The shortest time for which a grain is kept for an attempt that was aborted to break a cycle, in milliseconds.</summary>
+    public const int ReservedMs = 50;
 
     /// <summary>The age at which a leader asks for the transaction of a lock to be aborted, in milliseconds.</summary>
     public const int LockMs = 1_500;

@@ -51,8 +51,8 @@ sealed class CollectionBasis
     /// <summary>Gets the grain's header. Callers must not change it.</summary>
     public CollectionsHeader Header { get; } = NoHeader;
 
-    /// <summary>Gets the values that the grain's fields keep from earlier turns, or null if the grain has no collections.</summary>
-    public KeptValues? Kept => _owner?.Kept;
+    /// <summary>Gets whether <see cref="Open"/> succeeds.</summary>
+    public bool CanOpen => TryOpen() is not null;
 
     /// <summary>Gets the number of changes that this basis holds in memory.</summary>
     public int PendingCount => _pending.Count;
@@ -74,7 +74,7 @@ sealed class CollectionBasis
     /// <param name="ended">That view with the turn's changes.</param>
     /// <param name="header">The new header.</param>
     /// <param name="headerBytes">The serialized new header.</param>
-    public CollectionBasis After(ReplicatedGrain grain, CollectionView began, CollectionView ended, CollectionsHeader header, ByteString headerBytes)
+    public CollectionBasis After(GrainAddress grain, CollectionView began, CollectionView ended, CollectionsHeader header, ByteString headerBytes)
     {
         _source!.AddReader();
         Pin(began);
@@ -94,7 +94,7 @@ sealed class CollectionBasis
     }
 
     /// <summary>Returns the basis of a read-only call within a running turn, which sees that turn's changes so far.</summary>
-    public CollectionBasis FixedAt(ReplicatedGrain grain, CollectionView view) =>
+    public CollectionBasis FixedAt(GrainAddress grain, CollectionView view) =>
         new(this, _owner ?? new Owner(grain.Kind, grain.Identity, NoHeader), Header, _headerBytes) { _pinned = view };
 
     void Pin(CollectionView view)
@@ -134,8 +134,6 @@ sealed class CollectionBasis
         }
 
         public Lock Gate { get; } = new();
-
-        public KeptValues Kept { get; } = new();
 
         public string Kind { get; }
 

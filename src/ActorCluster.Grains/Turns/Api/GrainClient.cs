@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
+using ActorCluster.Calls.Observers;
 using ActorCluster.Calls.Queries;
-using ActorCluster.Grains.Reentrancy;
+using ActorCluster.Grains.Observers;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
@@ -12,16 +13,14 @@ namespace ActorCluster.Grains.Actors;
 /// once, however often it is retried. A call from a grain's handler is part of that turn: it ends at the turn's deadline, and the grains that wait
 /// for it accept reentrant calls from the same call chain. This class is thread-safe.
 /// </summary>
-public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
+public sealed class GrainClient : IGrainCaller, IGrainQueryProvider, IObserverHost
 {
     static readonly GrainCallerProfile Profile = new(failure => new GrainCallException(failure), message => new InvalidOperationException(message))
     {
         UntypedToken = TokenRole.Deadline,
         TopicReaderToken = TokenRole.Deadline,
         MaxChain = Turn.MaxChain,
-        CurrentTurn = () => Turn.Current is { IsRunning: true } turn
-            ? new CallingTurn(turn.Self, turn.Chain, turn.Deadline, turn.Expired)
-            : null,
+        JoinsTurns = true,
     };
 
     readonly GrainCaller _caller;
@@ -30,7 +29,12 @@ public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
     /// <summary>The node's clock.</summary>
     internal TimeProvider Time => _caller.Time;
 
-    static GrainClient() => TurnCaller.Current = () => Turn.Current?.Work.Grain.Client;
+    /// <summary>Gets or sets the hub through which the node's grains notify observers.</summary>
+    internal ObserverHub? Observers { get; set; }
+
+    ObserverRegistry? IObserverHost.Observers => Observers?.Local;
+
+    static GrainClient() => TurnCaller.Current = () => Turn.Current?.Grain.Client;
 
     /// <summary>Creates a client without outgoing filters. Applications get their client from the node instead.</summary>
     /// <param name="caller">The partition caller that executes the calls.</param>
@@ -49,7 +53,7 @@ public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
     internal void BindReferencesTo(IGrainCaller caller) => _caller.ReferenceCaller = new TurnCaller(caller);
 
     /// <summary>Executes the calls of stateless workers on this node from now on.</summary>
-    internal void UseWorkers(GrainService service) => _caller.Workers = new StatelessWorkers(service.HasWorkers, service.CallWorkerAsync);
+    internal void UseWorkers(StatelessWorkers workers) => _caller.Workers = workers;
 
     /// <inheritdoc cref="GrainCaller.DrainAsync"/>
     internal Task DrainAsync() => _caller.DrainAsync();
@@ -64,7 +68,7 @@ public sealed partial class GrainClient : IGrainCaller, IGrainQueryProvider
 
     /// <inheritdoc/>
     public Task<T> RunTransactionAsync<T>(Func<Task<T>> block, CancellationToken ct = default) =>
-        _caller.RunTransactionAsync(SynchronizationContext.Current is ReentrantCall call ? call.TrackBlock(block) : block, _idempotencyKey, ct);
+        _caller.RunTransactionAsync(block, _idempotencyKey, ct);
 
     /// <summary>Calls a grain.</summary>
     /// <typeparam name="TReply">The type of the reply.</typeparam>

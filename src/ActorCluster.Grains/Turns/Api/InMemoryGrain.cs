@@ -15,20 +15,11 @@ public abstract class InMemoryGrain : ReplicatedGrain
     internal bool SkipsQuorumCheck => GetType().IsDefined(typeof(SkipQuorumCheckAttribute), inherit: true);
 
     /// <summary>Registers a handler for a protobuf message, such as a topic event. Call this method in the constructor.</summary>
-    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() => On<TMessage>(message =>
-    {
-        handle(message);
-        return Task.CompletedTask;
-    });
+    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() => Add(GrainHandler.Of<TMessage>().Running(handle));
 
     /// <summary>Registers an asynchronous handler for a protobuf message, such as a topic event. Call this method in the constructor.</summary>
     protected void On<TMessage>(Func<TMessage, Task> handle) where TMessage : class, IMessage<TMessage>, new() =>
-        Add(GrainHandler.Of<TMessage>() with { RunAsync = Waiting.ForTask<TMessage>((message, _) => handle(message)) });
+        Add(GrainHandler.Of<TMessage>().Awaiting(handle));
 
-    /// <summary>No turn reads or writes a state, so one that an earlier version of the class has stored stays unchanged.</summary>
-    internal override object ReadState(ByteString bytes) => new Empty();
-
-    internal override ByteString WriteState(object state) => ByteString.Empty;
-
-    internal override object SavedValueOf(object copy) => copy;
+    internal override StateModel Model => NoState.Instance;
 }

@@ -10,13 +10,11 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="InvalidOperationException">No turn is running, or the grain cannot use collections.</exception>
     internal CollectionsOfTurn CollectionsOfTurn => RunningWork?.Collections ?? throw CollectionOutsideTurn();
 
-    private protected bool CanReadCollections => RunningWork is { Basis.Collections.IsAvailable: true };
+    internal bool CanReadCollections => RunningWork?.Basis.Collections.IsAvailable == true;
 
-    private protected bool CanChangeCollections =>
-        RunningWork is { Basis.Collections.IsAvailable: true, IsReadOnly: false, HasEnded: false, Effects: not { DeleteState: true } }
+    internal bool CanChangeCollections => CanReadCollections
+        && RunningWork is { IsReadOnly: false, HasEnded: false, DeletesState: false }
         && Scope.Level() >= Capabilities.Collections;
-
-    TurnWork? RunningWork => Turn.Current?.Work is { IsSealed: false } work && ReferenceEquals(work.Grain, this) ? work : null;
 
     /// <summary>Returns the grain's durable dictionary with a name. It is empty until a turn adds an entry. A field may keep it.</summary>
     /// <param name="name">The collection's name within the grain, which has 1 to 128 characters and does not begin with <c>$</c>.</param>
@@ -40,7 +38,7 @@ public abstract partial class ReplicatedGrain
         Turn.Current?.ThrowIfInterrupted();
         var error = new InvalidOperationException(
             $"{GetType().Name} used a durable collection or its enumerator outside of a turn. Use it in a handler, before the handler returns. "
-            + "To put its items into State, or to await between them in a reentrant method, copy them with ToList.");
+            + "To put its items into State, copy them with ToList.");
         FaultLog?.UsedOutsideTurn(Kind, Identity, "a durable collection", error);
         return error;
     }

@@ -34,19 +34,18 @@ public abstract partial class ReplicatedGrain
     internal EffectsScope Scope { get; set; } = EffectsScope.None;
 
     /// <summary>Gets the grain's reminders, including the current turn's changes, ordered by name.</summary>
-    protected IReadOnlyList<GrainReminder> Reminders =>
-        DescribeReminders(Turn.Current is { Work: { IsSealed: false } work } && ReferenceEquals(work.Grain, this)
-            ? work.Reminders
-            : Committed.Reminders);
+    protected IReadOnlyList<GrainReminder> Reminders => DescribeReminders(RunningWork?.Reminders ?? Committed.Reminders);
 
     /// <summary>The effects of the current turn.</summary>
     /// <exception cref="InvalidOperationException">No turn is running, or the cluster does not support effects yet.</exception>
-    EffectsOfTurn EffectRecorder
+    EffectsOfTurn EffectRecorder => WorkForEffects.Effects;
+
+    UnitOfWork WorkForEffects
     {
         get
         {
-            if (Turn.Current is not { } turn || !ReferenceEquals(turn.Work.Grain, this) || turn.HasEnded) throw EffectOutsideTurn();
-            return Scope.Missing() is { } missing ? throw new InvalidOperationException(missing) : turn.Work.EffectRecorder;
+            if (RunningWork is not { HasEnded: false } work) throw EffectOutsideTurn();
+            return Scope.Missing() is { } missing ? throw new InvalidOperationException(missing) : work;
         }
     }
 
@@ -72,7 +71,8 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="InvalidOperationException">The method is called outside a handler of this grain, or the turn exceeds its limits.</exception>
     protected void Send(Action<IGrainCaller> call)
     {
-        foreach (var sent in CallRecorder.AllOf(this, call)) Send(sent.Kind, sent.Identity, sent.Call.MessageType, sent.Call.Message);
+        foreach (var sent in CallRecorder.AllOf(this, call))
+            EffectRecorder.Send(sent.Kind, sent.Identity, sent.Call.MessageType, sent.Call.Message, sent.IdempotencyKey);
     }
 
     internal void Send(string kind, string identity, string messageType, ByteString message) =>
@@ -165,8 +165,9 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="InvalidOperationException">The method is called outside a handler of this grain.</exception>
     protected void DeleteState()
     {
-        EffectRecorder.DeleteState();
-        Turn.Current!.Work.NoteDeletion();
+        var work = WorkForEffects;
+        TopicSubscriptions.EndAll(this);
+        work.DeleteState();
     }
 
     /// <summary>
@@ -174,16 +175,16 @@ public abstract partial class ReplicatedGrain
     /// order.
     /// </summary>
     /// <exception cref="ArgumentException">An argument is invalid. The message names the argument and its limit.</exception>
-    protected void Publish(string topic, IMessage message) => Send(TopicGrain.KindName, topic, GrainTopics.PublishOf(topic, message));
+    protected void Publish(string topic, IMessage message) => Send(GrainTopics.Kind, topic, GrainTopics.PublishOf(topic, message));
 
     /// <summary>
     /// Subscribes the grain to a topic. The grain then receives every event as a message until it unsubscribes, even if it has been unloaded. It
     /// needs to subscribe only once.
     /// </summary>
-    protected void Subscribe(string topic) => Send(TopicGrain.KindName, topic, new TopicSubscribe());
+    protected void Subscribe(string topic) => TopicSubscriptions.Add(this, topic);
 
     /// <summary>Unsubscribes the grain from a topic. Events that were published before the topic processes the request still arrive.</summary>
-    protected void Unsubscribe(string topic) => Send(TopicGrain.KindName, topic, new TopicUnsubscribe());
+    protected void Unsubscribe(string topic) => TopicSubscriptions.Remove(this, topic);
 
     /// <summary>Converts reminders to the form that grains and tests see.</summary>
     internal static IReadOnlyList<GrainReminder> DescribeReminders(ReminderSet reminders) =>

@@ -9,7 +9,7 @@ public abstract partial class ReplicatedGrain
     /// <summary>Publishes a record to a topic after the turn has committed. Every subscribed grain receives it once, in the topic's order.</summary>
     /// <exception cref="ArgumentException">An argument is invalid. The message names the argument and its limit.</exception>
     /// <exception cref="NotSupportedException">The event cannot be read back unchanged. The message names the member.</exception>
-    protected void Publish(string topic, object message) => Send(TopicGrain.KindName, topic, GrainTopics.PublishOf(topic, message));
+    protected void Publish(string topic, object message) => Send(GrainTopics.Kind, topic, GrainTopics.PublishOf(topic, message));
 
     /// <summary>
     /// Registers the handler for the topic events of a type, and of the types in its assembly that derive from it. Call this method in the
@@ -17,21 +17,18 @@ public abstract partial class ReplicatedGrain
     /// </summary>
     protected void OnEvent<TEvent>(Action<TEvent> handle)
     {
-        foreach (var handler in EventHandlers.Of(typeof(TEvent))) Add(handler with { Run = Run });
-
-        object Run(object message)
-        {
-            handle((TEvent)message);
-            return new Empty();
-        }
+        foreach (var handler in EventHandlers.Of(typeof(TEvent))) Add(handler.Running(handle));
     }
 
     /// <summary>Registers an asynchronous handler for the topic events of a type. Call this method in the constructor.</summary>
-    protected void OnEvent<TEvent>(Func<TEvent, Task> handle) => OnEvent<TEvent>((message, _) => handle(message));
+    protected void OnEvent<TEvent>(Func<TEvent, Task> handle)
+    {
+        foreach (var handler in EventHandlers.Of(typeof(TEvent))) Add(handler.Awaiting(handle));
+    }
 
     /// <summary>Registers an asynchronous handler for the topic events of a type, with a token that is canceled at the turn's deadline.</summary>
     protected void OnEvent<TEvent>(Func<TEvent, CancellationToken, Task> handle)
     {
-        foreach (var handler in EventHandlers.Of(typeof(TEvent))) Add(handler with { RunAsync = Waiting.ForTask(handle) });
+        foreach (var handler in EventHandlers.Of(typeof(TEvent))) Add(handler.Awaiting(handle));
     }
 }

@@ -9,8 +9,6 @@ namespace ActorCluster.Grains;
 // The members that belong to one activation.
 public abstract partial class ReplicatedGrain
 {
-    static readonly ConcurrentDictionary<(Type Grain, string Hook), bool> Hooks = new();
-
     /// <summary>The node's grain client.</summary>
     internal GrainClient? Client { get; set; }
 
@@ -85,19 +83,21 @@ public abstract partial class ReplicatedGrain
     protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Action<IGrainCaller> call, bool keepsLoaded = false) =>
         StartTimer(due, period, CallRecorder.OfItself(this, call), keepsLoaded);
 
-    /// <summary>The grain's lifecycle hook, or null if it has none.</summary>
-    internal virtual Func<CancellationToken, Task>? ActivateHook =>
-        Overrides(nameof(OnActivateAsync), typeof(CancellationToken)) ? OnActivateAsync : null;
+    /// <param name="storesState">Whether initializers generate a part of the state, which must be committed before any call sees it.</param>
+    /// <param name="ct">The deadline.</param>
+    internal Task RunActivationAsync(bool storesState, CancellationToken ct)
+    {
+        if (storesState) _ = CurrentState;
+        return OnActivateAsync(ct);
+    }
 
-    /// <inheritdoc cref="ActivateHook"/>
-    internal Func<DeactivationReason, CancellationToken, Task>? DeactivateHook =>
-        Overrides(nameof(OnDeactivateAsync), typeof(DeactivationReason), typeof(CancellationToken)) ? OnDeactivateAsync : null;
+    internal Task RunDeactivationAsync(DeactivationReason reason, CancellationToken ct) => OnDeactivateAsync(reason, ct);
 
     /// <summary>
     /// Logs the fault, because a task that outlives its turn is rarely observed, and throws. Where an exception would terminate the process, the
     /// code gets a copy that is never committed instead.
     /// </summary>
-    object StateOutsideTurn()
+    WorkingCopy StateOutsideTurn()
     {
         Turn.Current?.ThrowIfInterrupted();
         var error = new InvalidOperationException(
@@ -105,7 +105,7 @@ public abstract partial class ReplicatedGrain
             + "values that it needs before the handler returns, or have the task call the grain. A reentrant method must not use it "
             + "after ConfigureAwait(false) or in Task.Run.");
         FaultLog?.UsedOutsideTurn(Kind, Identity, "State", error);
-        return ExceptionObservers.WouldCatch() ? throw error : ReadState(Applied);
+        return ExceptionObservers.WouldCatch() ? throw error : Model.Read(Applied);
     }
 
     InvalidOperationException EffectOutsideTurn()
@@ -113,13 +113,7 @@ public abstract partial class ReplicatedGrain
         Turn.Current?.ThrowIfInterrupted();
         var error = new InvalidOperationException("messages can be sent and reminders set only by a handler of the grain, before its turn has ended");
         // The turn of a handler that its activation abandoned has failed visibly.
-        if (Turn.Current is not { Work.IsSealed: false }) FaultLog?.UsedOutsideTurn(Kind, Identity, "Send, Remind or DeleteState", error);
+        if (RunningWork is null) FaultLog?.UsedOutsideTurn(Kind, Identity, "Send, Remind or DeleteState", error);
         return error;
     }
-
-    bool Overrides(string hook, params Type[] parameters) => Hooks.GetOrAdd(
-        (GetType(), hook),
-        static (key, parameters) =>
-            key.Grain.GetMethod(key.Hook, BindingFlags.Instance | BindingFlags.NonPublic, parameters)!.DeclaringType != typeof(ReplicatedGrain),
-        parameters);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -33,6 +34,8 @@ public abstract partial class ReplicatedGrain : IAddressable
     /// <summary>Gets the time at which the current turn began, by the leader's clock.</summary>
     public DateTimeOffset Now => Turn.Current?.Now ?? default;
 
+    internal GrainAddress Address => new(Kind, Identity, Epoch);
+
     /// <summary>All handlers of the grain.</summary>
     internal IEnumerable<GrainHandler> Handlers => _handlers.Concat(Methods.All);
 
@@ -50,14 +53,25 @@ public abstract partial class ReplicatedGrain : IAddressable
     /// <summary>The deserialized copies of a large state that are kept between turns, or null if the host keeps none.</summary>
     internal LiveState? Live { get; private set; }
 
-    /// <summary>The host's budget for <see cref="Live"/>. Without one, every turn has its own copy of the state, and is verified.</summary>
+    /// <summary>The host's budget for <see cref="Live"/>. Without one, no copy is kept.</summary>
     internal ILiveStateBudget? LiveBudget { get; set; }
 
     /// <summary>The working copy of the turn that this code runs in. The constructor and <c>Dispose</c> get a copy that is never committed.</summary>
     /// <exception cref="InvalidOperationException">The grain is active, and this code does not belong to a running turn of it.</exception>
-    private protected object CurrentState => Turn.Current is { } turn && ReferenceEquals(turn.Work.Grain, this)
-        ? turn.Work.IsSealed ? StateOutsideTurn() : turn.Work.State
-        : IsActive ? StateOutsideTurn() : ReadState(Applied);
+    private protected WorkingCopy CurrentState =>
+        RunningWork?.State ?? (IsActive || Turn.Current?.Grain == this ? StateOutsideTurn() : Model.Read(Applied));
+
+    /// <summary>The work of the running turn of this grain that the current code belongs to, or null.</summary>
+    internal UnitOfWork? RunningWork
+    {
+        get
+        {
+            var work = Turn.Current?.Work;
+            if (work?.Grain != this) return null;
+            work.Blocks?.SwitchTo(BlockContext.Running);
+            return work;
+        }
+    }
 
     /// <summary>Returns the holder for the copies of a state, or null if the state is small or the budget is exhausted.</summary>
     internal LiveState? KeepLive(ByteString state) =>
@@ -70,51 +84,14 @@ public abstract partial class ReplicatedGrain : IAddressable
         Epoch = epoch;
     }
 
-    /// <summary>Deserializes a state. Empty bytes are the state of a grain that has never changed.</summary>
-    /// <exception cref="InvalidDataException">The bytes are not a state of this grain.</exception>
-    internal abstract object ReadState(ByteString bytes);
+    /// <summary>Defines how the state is stored.</summary>
+    internal abstract StateModel Model { get; }
 
-    /// <summary>Serializes a state. Equal states produce equal bytes.</summary>
-    internal abstract ByteString WriteState(object state);
+    /// <summary>The filters of its calls, outermost first.</summary>
+    internal IReadOnlyList<IIncomingGrainFilter> Filters { get; set; } = [];
 
-    /// <summary>Serializes a state. A grain that can verify the result later returns the means to do so, and any other verifies it now.</summary>
-    internal virtual (ByteString Bytes, IUnverifiedState? Unverified) WriteStateInBatch(object state) => (WriteState(state), null);
-
-    /// <summary>Returns a turn's copy that consists of the same objects as an earlier turn's, which was written as the specified bytes.</summary>
-    internal virtual object Rebase(object copy, ByteString bytes) => copy;
-
-    /// <summary>Returns the mutable objects of a copy that has been written. A protobuf message stands for all objects in it.</summary>
-    internal virtual IEnumerable<object> PartsOf(object copy) => [SavedValueOf(copy)];
-
-    /// <summary>Returns true if a copy certainly serializes to the bytes that it was read from. This costs less than writing it.</summary>
-    internal virtual bool IsAsRead(object state) => false;
-
-    /// <summary>Fails a turn that changed a copy of the state that the grain kept from an earlier turn.</summary>
-    /// <param name="state">The turn's own copy after it was written, or null if the turn did not use the state.</param>
-    internal virtual void CheckKeptReferences(object? state)
-    {
-    }
-
-    /// <summary>Whether two states differ at most in private members, such as a cache that a read-only method has filled.</summary>
-    internal virtual bool LooksTheSame(ByteString before, ByteString after) => false;
-
-    /// <summary>Returns a turn's copy, which has just been serialized, as the grain's own state type. The caller must not change it.</summary>
-    internal abstract object SavedValueOf(object copy);
-
-    /// <summary>Returns a stored state as the grain's own state type.</summary>
-    internal virtual object ShowState(ByteString bytes) => ReadState(bytes);
-
-    /// <summary>Serializes a value of the grain's own state type.</summary>
-    internal virtual ByteString StoreState(object state) => WriteState(state);
-
-    /// <summary>Serializes a value of the grain's own state type that replaces a stored state, which may be unreadable.</summary>
-    internal virtual ByteString ReplaceState(object state, ByteString replaced) => StoreState(state);
-
-    /// <summary>The type of the state if it is stored as JSON, and otherwise null.</summary>
-    internal virtual System.Type? JsonStateType => null;
-
-    /// <summary>Whether a new serialized state often begins with the applied one. In that case, only the remainder is written to the log.</summary>
-    internal virtual bool Appends => false;
+    /// <summary>The options of the grain's kind.</summary>
+    internal GrainKindOptions Options { get; set; } = GrainKindOptions.Default;
 
     /// <summary>Called after a turn has committed. <see cref="Applied"/> holds its resulting state.</summary>
     internal virtual void OnCommitted()
@@ -140,9 +117,18 @@ public abstract partial class ReplicatedGrain : IAddressable
         return Methods.Find(key);
     }
 
+    /// <summary>Returns the handler of a call. Event types can share a name, and an event that fits several of them is not guessed.</summary>
+    internal GrainHandler? Find(GrainCall call)
+    {
+        var first = Find(call.MessageType);
+        if (first?.Shape?.Event is null) return first;
+        var accepting = Array.FindAll(_handlers, other => other.Key == first.Key && other.Shape?.Event?.Accepts(call.Message) == true);
+        return accepting is [var only] ? only : null;
+    }
+
     private protected void Add(GrainHandler handler)
     {
-        if (Array.Exists(_handlers, h => h.Key == handler.Key)) throw new InvalidOperationException($"{GetType().Name} handles {handler.Key} twice");
+        if (Array.Exists(_handlers, handler.CollidesWith)) throw new InvalidOperationException($"{GetType().Name} handles {handler.Key} twice");
         _handlers = [.. _handlers, handler];
     }
 
@@ -182,11 +168,9 @@ public abstract partial class ReplicatedGrain<TState> : ReplicatedGrain where TS
     /// Gets the grain's state. Within a handler, it is a mutable copy, and the turn proposes its final value. Do not keep a reference to it or change
     /// it outside a handler.
     /// </summary>
-    protected TState State => StateOf(CurrentState);
+    protected TState State => (TState)CurrentState.Value!;
 
-    private protected virtual TState StateOf(object copy) => (TState)copy;
-
-    internal override object SavedValueOf(object copy) => StateOf(copy);
+    internal override StateModel Model => ProtobufState<TState>.Instance;
 
     private protected override IEnumerable<FileDescriptor> StateFiles => [new TState().Descriptor.File];
 
@@ -196,14 +180,10 @@ public abstract partial class ReplicatedGrain<TState> : ReplicatedGrain where TS
     /// </summary>
     [OverloadResolutionPriority(1)] // A handler that only throws matches every overload.
     protected void On<TMessage>(Func<TMessage, IMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
-        Add(GrainHandler.Of<TMessage>() with { Run = message => handle((TMessage)message) });
+        Add(GrainHandler.Of<TMessage>().Running(handle));
 
     /// <summary>Registers a handler that returns no value. The reply is <see cref="Empty"/>.</summary>
-    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() => On<TMessage>(message =>
-    {
-        handle(message);
-        return new Empty();
-    });
+    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() => Add(GrainHandler.Of<TMessage>().Running(handle));
 
     /// <summary>
     /// Registers a read-only handler. It does not wait for a running turn, and it sees the last committed state, so its reply reflects the state at
@@ -211,7 +191,7 @@ public abstract partial class ReplicatedGrain<TState> : ReplicatedGrain where TS
     /// </summary>
     [OverloadResolutionPriority(1)]
     protected void OnRead<TMessage>(Func<TMessage, IMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
-        Add(GrainHandler.Of<TMessage>() with { Run = message => handle((TMessage)message), IsReadOnly = true });
+        Add(GrainHandler.Of<TMessage>().Running(handle) with { IsReadOnly = true });
 
     /// <summary>Registers the handler of a method. Code that is generated from a protobuf <c>service</c> calls this.</summary>
     /// <param name="method">The method's name, in the form <c>/package.Service/Method</c>.</param>
@@ -220,22 +200,5 @@ public abstract partial class ReplicatedGrain<TState> : ReplicatedGrain where TS
     protected void OnMethod<TMessage, TReply>(string method, Func<TMessage, TReply> handle, bool isReadOnly = false)
         where TMessage : class, IMessage<TMessage>, new()
         where TReply : class, IMessage<TReply> =>
-        Add(GrainHandler.Of<TMessage>(method) with { Run = message => handle((TMessage)message), IsReadOnly = isReadOnly });
-
-    internal override object ReadState(ByteString bytes)
-    {
-        var state = new TState();
-        try
-        {
-            state.MergeFrom(bytes.Span);
-        }
-        catch (InvalidProtocolBufferException e)
-        {
-            throw new InvalidDataException($"the stored state is not a {state.Descriptor.FullName}", e);
-        }
-
-        return state;
-    }
-
-    internal override ByteString WriteState(object state) => ProtobufRoundTrip.Write((TState)state);
+        Add(GrainHandler.Of<TMessage>(method).Running(handle) with { IsReadOnly = isReadOnly });
 }

@@ -13,65 +13,6 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains;
 
-/// <summary>A grain call that has been parsed and validated.</summary>
-/// <param name="Message">The message, or its bytes if the handler does not take protobuf messages.</param>
-/// <param name="MessageType">The key of the handler, which is the message's full name or a method.</param>
-/// <param name="Session">The call's session, or null.</param>
-/// <param name="Hash">The request hash that a retry must match.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrainRequest(IMessage Message, string MessageType, SessionRef? Session, ulong Hash)
-{
-    readonly object? _argument;
-
-    /// <summary>The argument that the handler receives.</summary>
-    internal object Argument
-    {
-        get => _argument ?? Message;
-        init => _argument = value;
-    }
-
-    /// <summary>The handler to run, or null for the grain's handler of <see cref="MessageType"/>.</summary>
-    internal GrainHandler? Handler { get; init; }
-
-    /// <summary>The envelope, if the message arrived in one.</summary>
-    internal GrainCall? Call { get; init; }
-}
-
-/// <summary>The result of a turn, before anything is committed.</summary>
-/// <param name="Failure">The reason why the turn could not run, or the handler's exception. If it is set, nothing is proposed.</param>
-/// <param name="Reply">The reply, if the turn ran and the reply is a protobuf message.</param>
-/// <param name="ReplyBytes">The serialized reply.</param>
-/// <param name="NewState">The new state, or null if the state did not change.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TurnResult(Failure? Failure, IMessage? Reply, ByteString ReplyBytes, ByteString? NewState)
-{
-    /// <summary>The type of the reply, as it is reported to the caller.</summary>
-    internal string ReplyType { get; init; } = "";
-
-    /// <summary>The effects that commit atomically with the new state, or null.</summary>
-    internal TurnEffects? Effects { get; init; }
-
-    /// <summary>The collections that the turn leaves, or null if it has not changed them. <see cref="Effects"/> has the changes.</summary>
-    internal CollectionBasis? Collections { get; init; }
-
-    /// <summary>The values of the kind's indexes, if the turn writes a state or creates the grain.</summary>
-    internal ByteString? IndexValues { get; init; }
-
-    /// <summary>The calls of observers, which are sent after the commit or the confirmation, or null.</summary>
-    internal TurnNotifications? Notifications { get; init; }
-
-    /// <summary>The exception that failed the turn, for the log and the trace.</summary>
-    internal Exception? Error { get; init; }
-
-    /// <summary>Whether neither the turn nor any request that its handler made has changed anything.</summary>
-    internal bool WroteNothing { get; init; }
-
-    /// <summary>Whether the turn must be committed.</summary>
-    internal bool ChangesSomething => NewState is not null || Effects is not null;
-
-    internal static TurnResult Of(Failure failure) => new(failure, null, ByteString.Empty, null);
-}
-
 /// <summary>
 /// The pure part of an activation. It runs handlers on a copy of the applied state and returns what to propose. The actor shell
 /// (<c>ReplicatedGrainActor</c>) proposes, confirms and replies.
@@ -83,6 +24,8 @@ public sealed class GrainTurns
     readonly ReplicatedGrain _grain;
     readonly uint _stateVersion;
     ulong _turns;
+    SharedObjects? _shared;
+    KeptCopies? _keptByFields;
 
     /// <summary>Initializes a new grain instance with its identity and stored state.</summary>
     /// <exception cref="InvalidDataException">The stored state is not a message of the grain's state type.</exception>
@@ -92,7 +35,7 @@ public sealed class GrainTurns
         grain.Activate(kind, identity, epoch);
         try
         {
-            grain.ReadState(stored.State);
+            HasGeneratedState = grain.Model.Open(stored.State);
         }
         catch (InvalidDataException e)
         {
@@ -113,6 +56,12 @@ public sealed class GrainTurns
     /// <summary>Whether the kind's state version has yet to be stored.</summary>
     internal bool HasNewStateVersion { get; set; }
 
+    /// <summary>Whether initializers generate a part of the state, which the first turn must commit.</summary>
+    internal bool HasGeneratedState { get; }
+
+    /// <summary>The objects that suspended methods may refer to, or null.</summary>
+    internal SharedObjects? SharedObjects => _shared;
+
     /// <summary>The grain instance.</summary>
     internal ReplicatedGrain Grain => _grain;
 
@@ -123,182 +72,135 @@ public sealed class GrainTurns
     /// <returns>The request, or the reason for rejecting it as <c>NotExecuted</c>.</returns>
     public (GrainRequest? Request, Failure? Failure) Read(IMessage received)
     {
-        if (received is not GrainCall call)
-        {
-            if (RequestValidation.CheckValue("message", received.CalculateSize()) is { } large) return (null, large);
-            return (new GrainRequest(received, received.Descriptor.FullName, null, 0), null);
-        }
-
-        if (call.Session is { } session && RequestValidation.CheckCall(session) is { } invalid) return (null, invalid);
-        if (RequestValidation.CheckValue("message", call.Message.Length) is { } tooLarge) return (null, tooLarge);
-        if (call.Headers.Count > 0 && OutgoingFilters.Check(call.Headers) is { } tooMany) return (null, tooMany);
-        if (_grain.Find(call.MessageType) is not { } handler) return (null, Unhandled(call.MessageType));
-        if (call.OnlyReads && !handler.IsReadOnly) return (null, ReadOnlyViolation(call.MessageType));
-        if (TransactionRules.Check(handler, call) is { } misplaced) return (null, misplaced);
-        try
-        {
-            var argument = handler.Read(CallSignature.MessageOf(call));
-            handler = handler.Select?.Invoke(argument) ?? handler;
-            var message = argument as IMessage ?? new BytesValue { Value = call.Message };
-            return (new(message, call.MessageType, call.Session, HashOf(call)) { Argument = argument, Handler = handler, Call = call }, null);
-        }
-        catch (NotDeployedException e)
-        {
-            return (null, DeploymentFailures.Of(ErrorCode.InvalidArgument, $"{call.MessageType} cannot run on this node: {e.Message}"));
-        }
-        catch (Exception e) when (e is not Raft.InvariantViolationException)
-        {
-            // Any exception from the deserializer means that the message is invalid.
-            return (null, Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid message for {call.MessageType}: {e.Message}"));
-        }
+        // Run reports a plain message that has no handler.
+        var isUnhandled = received is not GrainCall && _grain.Find(received.Descriptor.FullName) is null;
+        return isUnhandled ? (new GrainRequest(received, received.Descriptor.FullName, null, 0), null) : RequestReader.Read(this, received);
     }
-
-    /// <summary>Returns the failure for a read-only caller that calls a method that may write.</summary>
-    internal static Failure ReadOnlyViolation(string method) =>
-        Failures.NotExecuted(ErrorCode.Refused, $"{method} is not read-only, and the caller has only read access");
-
-    /// <summary>Returns the handler of a parsed request.</summary>
-    internal GrainHandler? Find(GrainRequest request) => request.Handler ?? _grain.Find(request.MessageType);
 
     /// <summary>Runs one turn with a synchronous handler. The caller must then call <see cref="Committed"/> or <see cref="Discard"/>.</summary>
     /// <param name="request">The request.</param>
     /// <param name="now">The leader's time.</param>
     public TurnResult Run(GrainRequest request, DateTimeOffset now)
     {
-        if (Find(request) is not { } handler) return TurnResult.Of(Unhandled(request.MessageType));
-        if (handler.Run is not { } run)
+        var handler = request.Call is null ? _grain.Find(request.MessageType) : request.Handler;
+        if (handler is null) return TurnResult.Of(RequestReader.Unhandled(_grain, request.MessageType));
+        if (handler.Run is null)
             throw new ArgumentException(
-                $"the handler of {request.MessageType} is asynchronous; Run supports only synchronous handlers",
-                nameof(request));
-        var turn = Begin(request, now, CancellationToken.None);
-        object? reply;
-        using (Turn.Enter(turn))
-        {
-            try
-            {
-                reply = run(request.Argument);
-            }
-            catch (Exception e) when (e is not Raft.InvariantViolationException)
-            {
-                return Failed(request, e);
-            }
-        }
+                $"the handler of {request.MessageType} is asynchronous; Run supports only synchronous handlers", nameof(request));
 
-        return End(request, turn, reply);
+        var turn = NewTurn(request with { Handler = handler }, CancellationToken.None);
+        var work = BeginWork(_grain.Committed, handler.IsReadOnly);
+        Consume(request, work);
+        turn.Now = now;
+        turn.Bind(work);
+        return Complete(work, request.MessageType, ReplyOf(turn, HandlerOutcome.OfSynchronous(turn)));
     }
 
-    /// <summary>Begins a turn on a copy of the applied state, or begins a reentrant part of a running turn.</summary>
-    internal Turn Begin(GrainRequest request, DateTimeOffset now, CancellationToken deadline, Turn? outermost = null) =>
-        new(outermost is null ? WorkFor(request) : WorkWithin(outermost, request), outermost?.Number ?? ++_turns, request, this, now, deadline);
+    internal Turn NewTurn(GrainRequest request, CancellationToken deadline) => new(++_turns, request, this, deadline);
 
-    /// <summary>
-    /// Creates the work of a new turn. The entry of a reminder's turn settles the tick, and the entry of an outbox message consumes its sequence
-    /// number, whatever the handler does.
-    /// </summary>
-    TurnWork WorkFor(GrainRequest request) => new(_grain, _grain.Committed, Find(request)!.IsReadOnly)
+    /// <summary>Begins the work of a turn. A writing turn continues with the objects that suspended methods refer to.</summary>
+    internal UnitOfWork BeginWork(GrainBasis basis, bool isReadOnly = false)
     {
-        Method = Find(request)!.Key,
-        Effects = request.Call?.Tick is { } tick ? new TurnEffects { Tick = tick } : UsesNumber(request) ? new TurnEffects() : null,
-    };
+        var work = new UnitOfWork(_grain, basis, isReadOnly);
+        if (isReadOnly) return work;
+        if (_shared?.IsClaimed() == false) _shared = null;
+        _shared?.LendTo(work);
+        return work;
+    }
 
-    bool UsesNumber(GrainRequest request) => request.Call is { UsesNumber: true } && !Find(request)!.IsReadOnly;
-
-    /// <summary>A read-only part has its own copy of the state, which it takes from the turn when its handler starts.</summary>
-    TurnWork WorkWithin(Turn outermost, GrainRequest request) =>
-        Find(request)!.IsReadOnly ? new TurnWork(_grain, outermost.Work.Basis, isReadOnly: true) : outermost.Work;
-
-    /// <summary>Computes the result of a turn after its handler has returned.</summary>
-    internal TurnResult End(GrainRequest request, Turn turn, object? reply)
+    /// <summary>Makes a turn's entry settle the tick, or consume the sequence number or the key of its call, whatever the handler does.</summary>
+    internal static void Consume(GrainRequest request, UnitOfWork work)
     {
-        var unwritten = TryWriteReply(request, turn, reply, out var written);
-        turn.Work.Seal();
-        if (unwritten is not null) return unwritten;
-        if (turn.Work.Fault is { } fault) return Failed(request, fault);
-        ByteString state;
-        CollectionBasis? collections;
+        if (request.Call?.Tick is { } tick) work.Effects.Settle(tick);
+        work.IsAlwaysLogged |= request.Call is { UsesNumber: true, Transaction: null };
+    }
+
+    /// <summary>Serializes what a handler has returned, or converts what it has thrown.</summary>
+    internal TurnResult ReplyOf(Turn turn, HandlerOutcome outcome)
+    {
+        var method = turn.Request.MessageType;
+        if (outcome.Error is { } error) return Failed(method, error);
         try
         {
-            state = turn.Work.Save();
-            collections = turn.Work.CompleteCollections();
+            var reply = outcome.Reply ?? throw new InvalidOperationException($"the handler of {method} returned null");
+            // A reply can be a deferred query that reads State when it is enumerated.
+            using var current = Turn.Enter(turn);
+            var written = turn.Request.Handler.Write(reply);
+            if (RequestValidation.CheckValue("reply", written.Bytes.Length) is { } tooLarge) return TurnResult.Of(tooLarge);
+            return new TurnResult(null, reply as IMessage, written.Bytes, null)
+            {
+                ReplyType = written.Type,
+                WroteNothing = !turn.Requests.MayHaveWritten,
+            };
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
-            return Failed(request, e);
+            return Failed(method, e);
         }
+    }
 
+    /// <summary>Ends a turn, and returns its reply together with its changes, or the failure that discards both.</summary>
+    internal TurnResult Complete(UnitOfWork work, string method, TurnResult reply)
+    {
+        work.Seal();
+        if (reply.Failure is not null) return reply;
+        if (work.Fault is { } fault) return Failed(method, fault);
+        try
+        {
+            var state = work.Save().State;
+            GrainFields.Check(work, ref _keptByFields);
+            if (work.IsReadOnly)
+            {
+                if (work.UsedState is { } copy) _grain.Live?.Return(copy);
+                return reply;
+            }
+
+            var result = Write(work, state, reply);
+            if (result.Failure is not null) return result;
+            if (work.WroteAfterDeletion(state)) _grain.FaultLog?.ChangeDiscarded(_grain.Kind, _grain.Identity, $"{method} after DeleteState");
+            if (work.Claims is not null) _shared ??= new SharedObjects();
+            _shared?.KeepFrom(work, work.Basis.After(result));
+            if (_shared?.IsClaimed() == false) _shared = null;
+            return result;
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            return Failed(method, e);
+        }
+    }
+
+    TurnResult Write(UnitOfWork work, ByteString state, TurnResult reply)
+    {
         if (RequestValidation.CheckValue("state", state.Length) is { } tooLarge)
             return TurnResult.Of(Failures.NotExecuted(tooLarge.Code, $"{tooLarge.Message}; move data that grows to a durable collection"));
-        if (turn.Work.WroteAfterDeletion(state))
-            _grain.FaultLog?.ChangeDiscarded(_grain.Kind, _grain.Identity, $"{request.MessageType} after DeleteState");
-        var isUnchanged = state.Equals(turn.Work.Applied)
-            || (Find(request)!.IsReadOnly && _grain.LooksTheSame(turn.Work.Applied, state));
-        var effects = turn.Work.Effects is { } some && (some.CalculateSize() > 0 || UsesNumber(request)) ? some : null;
-        // The version is stored with the state, but it also describes the collections, and a new grain that so far has only effects.
-        var storesState = !isUnchanged || (HasNewStateVersion && (collections is not null || (Version == 0 && effects is not null)));
+        var collections = work.WriteCollections();
+        var effectBytes = work.RecordedEffects?.CalculateSize() ?? 0;
         var what = collections is null ? "the batch of messages and reminders of the turn" : "the batch of messages and changed rows of the turn";
-        if (effects is not null && RequestValidation.CheckValue(what, effects.CalculateSize()) is { } tooMuch) return TurnResult.Of(tooMuch);
-        var changesSomething = storesState || effects is not null;
-        if (changesSomething && Find(request)!.IsReadOnly) return Failed(request, new InvalidOperationException(ReadOnlyChange(turn.Work)));
-        ByteString? indexValues;
-        try
-        {
-            indexValues = storesState || (changesSomething && Version == 0) ? KindIndexes.ValuesOf(turn.Work, state, _stateVersion) : null;
-        }
-        catch (Exception e) when (e is not Raft.InvariantViolationException)
-        {
-            return Failed(request, e);
-        }
+        if (RequestValidation.CheckValue(what, effectBytes) is { } tooMuch) return TurnResult.Of(tooMuch);
 
-        return new TurnResult(null, reply as IMessage, written.Bytes, storesState ? state : null)
+        var effects = effectBytes > 0 || work.IsAlwaysLogged ? work.Effects.Recorded : null;
+        var createsGrain = Version == 0 && effects is not null;
+        // The state version is stored with the state, but it also describes the collections, and a new grain that so far has only effects.
+        var storesState = !state.Equals(work.Basis.State) || (HasNewStateVersion && (collections is not null || createsGrain));
+        return reply with
         {
-            ReplyType = written.Type,
+            NewState = storesState ? state : null,
             Collections = collections,
-            IndexValues = indexValues,
+            IndexValues = storesState || createsGrain ? KindIndexes.ValuesOf(work, state, _stateVersion) : null,
             Effects = effects,
-            Notifications = turn.Work.Notifications,
-            WroteNothing = !changesSomething && !turn.Requests.MayHaveWritten,
+            Notifications = work.Notifications,
+            WroteNothing = reply.WroteNothing && !storesState && effects is null,
         };
     }
 
-    /// <summary>
-    /// Computes the result of a call within a turn after its handler has returned. Its reply is sent immediately, and its changes belong to the turn.
-    /// </summary>
-    internal TurnResult EndPart(GrainRequest request, Turn turn, object? reply) => TryWriteReply(request, turn, reply, out var written)
-        ?? new TurnResult(null, reply as IMessage, written.Bytes, null) { ReplyType = written.Type };
-
-    /// <returns>The failure, or null if the reply was serialized.</returns>
-    TurnResult? TryWriteReply(GrainRequest request, Turn turn, object? reply, out WrittenReply written)
-    {
-        written = default;
-        try
-        {
-            if (reply is null) throw new InvalidOperationException($"the handler of {request.MessageType} returned null");
-            // A reply can be a deferred query that reads State when it is enumerated.
-            using var current = Turn.Enter(turn);
-            written = Find(request)!.Write(reply);
-            return RequestValidation.CheckValue("reply", written.Bytes.Length) is { } tooLarge ? TurnResult.Of(tooLarge) : null;
-        }
-        catch (Exception e) when (e is not Raft.InvariantViolationException)
-        {
-            return Failed(request, e);
-        }
-    }
-
-    static string ReadOnlyChange(TurnWork work) => "a handler that was declared read-only changed the state or sent something"
-        + (work.SharesState ? ". Reads share a large state, so it may have been an earlier read; the Development environment finds it" : "");
-
     /// <summary>Converts any exception from application code into the turn's failure. The turn's changes are discarded.</summary>
-    internal TurnResult Failed(GrainRequest request, Exception e)
+    internal TurnResult Failed(string method, Exception e)
     {
         if (e is GrainRefusedException refused) return TurnResult.Of(Failures.NotExecuted(ErrorCode.Refused, refused.Message));
-        var failure = Failures.OfHandler(_grain.Kind, _grain.Identity, request.MessageType, e).CausedBy(e);
+        var failure = Failures.OfHandler(_grain.Kind, _grain.Identity, method, e).CausedBy(e);
         failure.AwaitsDeployment |= e is Actors.GrainCallException { Failure.AwaitsDeployment: true };
         return TurnResult.Of(failure) with { Error = e };
     }
-
-    /// <summary>Returns the failure for a call whose chain names a turn that has ended.</summary>
-    internal Failure Ended() =>
-        Failures.NotExecuted(ErrorCode.TurnEnded, $"the turn of {_grain.Kind}/{_grain.Identity} that waited for this call has ended");
 
     /// <summary>Creates the log entry of a turn that changed something.</summary>
     public GrainCommand Command(GrainRequest request, TurnResult turn) => Command(turn);
@@ -323,7 +225,7 @@ public sealed class GrainTurns
     internal void Shorten(GrainCommand command)
     {
         var applied = _grain.Applied.Span;
-        if (!_grain.Appends || IsMigrated || !command.HasState || applied.IsEmpty || !command.State.Span.StartsWith(applied)) return;
+        if (!_grain.Model.IsEventSourced || IsMigrated || !command.HasState || applied.IsEmpty || !command.State.Span.StartsWith(applied)) return;
         command.State = ByteString.CopyFrom(command.State.Span[applied.Length..]);
         command.Appends = true;
     }
@@ -344,39 +246,10 @@ public sealed class GrainTurns
         if (turn.NewState is not null) (IsMigrated, HasNewStateVersion) = (false, false);
         Version = version;
         _grain.OnCommitted();
-        turn.Notifications?.Release();
     }
 
     /// <summary>Ends a turn that changed nothing or is abandoned. Its copy of the state is dropped.</summary>
     public void Discard()
     {
     }
-
-    /// <summary>Computes <see cref="Turn.Id"/>.</summary>
-    internal string IdOf(Turn turn, GrainRequest request) => request switch
-    {
-        // Handlers use the id as an idempotency key, so one caller must not be able to produce another's.
-        { Session: { Principal: > Principals.Node } bound } =>
-            string.Create(CultureInfo.InvariantCulture, $"{Partition}/{bound.SessionId}/{bound.Sequence}/{bound.Principal:x}"),
-        { Session: { } session } => string.Create(CultureInfo.InvariantCulture, $"{Partition}/{session.SessionId}/{session.Sequence}"),
-        { Call.Tick: { } tick } => string.Create(CultureInfo.InvariantCulture, $"{_grain.Kind}/{_grain.Identity}/{tick.Name}/{tick.DueMs}"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{_grain.Kind}/{_grain.Identity}@{_grain.Epoch}/{turn.Number}"),
-    };
-
-    /// <summary>Returns the hash that a retry of a call must match. It covers the request, not the result.</summary>
-    ulong HashOf(GrainCall call) => HashOf(_grain.Kind, _grain.Identity, call);
-
-    internal static ulong HashOf(string kind, string identity, GrainCall call)
-    {
-        var hash = new RequestHash(100);
-        hash.Add(kind);
-        hash.Add(identity);
-        hash.Add(call.MessageType);
-        hash.Add(call.Message.Span);
-        return hash.Value;
-    }
-
-    Failure Unhandled(string messageType) => messageType.Length == 0
-        ? Failures.NotExecuted(ErrorCode.InvalidArgument, $"kind '{_grain.Kind}' does not handle a message without a type")
-        : DeploymentFailures.Of(ErrorCode.InvalidArgument, $"kind '{_grain.Kind}' does not handle {messageType}");
 }

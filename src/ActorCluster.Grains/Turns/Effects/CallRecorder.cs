@@ -11,7 +11,7 @@ namespace ActorCluster.Grains.Actors;
 /// </summary>
 sealed class CallRecorder : SynchronizationContext, IGrainCaller
 {
-    readonly List<CallGrain> _calls = [];
+    readonly List<RecordedCall> _calls = [];
     int _runningLambdas;
     bool _hasPendingReply;
     bool _isClosed;
@@ -19,7 +19,7 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
 
     /// <summary>Returns the calls that a delegate makes, in order.</summary>
     /// <exception cref="ArgumentException">It makes no call, or awaits something other than its calls.</exception>
-    public static IReadOnlyList<CallGrain> AllOf(ReplicatedGrain grain, Action<IGrainCaller> call)
+    public static IReadOnlyList<RecordedCall> AllOf(ReplicatedGrain grain, Action<IGrainCaller> call)
     {
         var (recorder, before) = (new CallRecorder(), Current);
         SetSynchronizationContext(recorder);
@@ -47,6 +47,7 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
     public static GrainCall OfItself(ReplicatedGrain grain, Action<IGrainCaller> call)
     {
         if (AllOf(grain, call) is not [var sent]) throw new ArgumentException("A reminder or a timer makes exactly one call.", nameof(call));
+        if (sent.IdempotencyKey.Length > 0) grain.FaultLog?.KeyIgnored(grain.Kind, sent.Call.MessageType, "each tick is a call of its own");
         return GrainKindName.Names(grain, sent.Kind) && sent.Identity == grain.Identity
             ? sent.Call
             : throw new ArgumentException(
@@ -54,12 +55,14 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
                 nameof(call));
     }
 
-    /// <summary>A sent call takes effect once in any case.</summary>
-    public IGrainCaller Once(string idempotencyKey) => this;
+    public IGrainCaller Once(string idempotencyKey) => new WithKey(this, idempotencyKey);
 
     /// <summary>A call without a result completes immediately. A result never arrives, so code that awaits one does not continue.</summary>
     public Task<TReply> CallAsync<TMessage, TReply>(
-        GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default)
+        GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default) =>
+        Record(method, kind, identity, message, idempotencyKey: "");
+
+    Task<TReply> Record<TMessage, TReply>(GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, string idempotencyKey)
     {
         var bytes = method.Message.Write(message);
         // A stored call must stay valid when its method later stops returning a value.
@@ -68,7 +71,7 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
         {
             if (_isClosed)
                 throw new InvalidOperationException("The caller of Send, Remind or StartTimer cannot be used after its lambda has returned.");
-            _calls.Add(new CallGrain { Kind = kind, Identity = identity, Call = new GrainCall { MessageType = method.Name, Message = bytes } });
+            _calls.Add(new RecordedCall(kind, identity, new GrainCall { MessageType = method.Name, Message = bytes }, idempotencyKey));
         }
 
         if (typeof(TReply) == typeof(Empty)) return Task.FromResult((TReply)(object)new Empty());
@@ -82,4 +85,15 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
 
     /// <summary>An async lambda posts its exception here. A continuation is never run, because its lambda is rejected.</summary>
     public override void Post(SendOrPostCallback d, object? state) => _thrown ??= state as ExceptionDispatchInfo;
+
+    public sealed record RecordedCall(string Kind, string Identity, GrainCall Call, string IdempotencyKey);
+
+    sealed class WithKey(CallRecorder recorder, string key) : IGrainCaller
+    {
+        public IGrainCaller Once(string idempotencyKey) => recorder.Once(idempotencyKey);
+
+        public Task<TReply> CallAsync<TMessage, TReply>(
+            GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default) =>
+            recorder.Record(method, kind, identity, message, key);
+    }
 }

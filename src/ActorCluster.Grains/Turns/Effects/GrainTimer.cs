@@ -7,8 +7,12 @@ namespace ActorCluster.Grains.Actors;
 /// </summary>
 sealed class GrainTimer(IMessage message, TimeSpan due, TimeSpan period, bool keepsLoaded) : IDisposable
 {
+    /// <summary>A .NET timer cannot wait for more than 49 days, so a longer delay takes several waits.</summary>
+    static readonly TimeSpan LongestWait = TimeSpan.FromDays(30);
+
     readonly Lock _gate = new();
     ITimer? _timer;
+    TimeSpan _remaining;
     bool _isOver;
 
     public IMessage Message => message;
@@ -17,7 +21,7 @@ sealed class GrainTimer(IMessage message, TimeSpan due, TimeSpan period, bool ke
     public bool KeepsLoaded => keepsLoaded && !IsOver;
 
     /// <summary>Is called when the timer is disposed, which the end of its activation also does.</summary>
-    public Action? Disposed { get; init; }
+    public Action? Disposed { get; set; }
 
     public bool IsOver
     {
@@ -31,7 +35,10 @@ sealed class GrainTimer(IMessage message, TimeSpan due, TimeSpan period, bool ke
     {
         lock (_gate)
         {
-            if (!_isOver) _timer = time.CreateTimer(_ => tick(this), null, due, Timeout.InfiniteTimeSpan);
+            if (_isOver) return;
+            // The timer must not keep the turn that starts it alive.
+            using var flow = ExecutionContext.SuppressFlow();
+            _timer = time.CreateTimer(_ => Elapse(tick), null, TakeWait(due), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -42,7 +49,7 @@ sealed class GrainTimer(IMessage message, TimeSpan due, TimeSpan period, bool ke
         {
             if (_isOver) return;
             if (period == Timeout.InfiniteTimeSpan) _isOver = true;
-            else _timer?.Change(period, Timeout.InfiniteTimeSpan);
+            else _timer?.Change(TakeWait(period), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -55,5 +62,27 @@ sealed class GrainTimer(IMessage message, TimeSpan due, TimeSpan period, bool ke
         }
 
         Disposed?.Invoke();
+        Disposed = null;
+    }
+
+    TimeSpan TakeWait(TimeSpan delay)
+    {
+        var wait = delay < LongestWait ? delay : LongestWait;
+        _remaining = delay - wait;
+        return wait;
+    }
+
+    void Elapse(Action<GrainTimer> tick)
+    {
+        lock (_gate)
+        {
+            if (_remaining > TimeSpan.Zero && !_isOver)
+            {
+                _timer?.Change(TakeWait(_remaining), Timeout.InfiniteTimeSpan);
+                return;
+            }
+        }
+
+        tick(this);
     }
 }

@@ -24,9 +24,9 @@ static class EventHandlers
             GrainHandler.Of<Empty>(named.Key) with { Read = named.Value.Read, Shape = ShapeOf(named.Value) }),
     ]);
 
-    static MethodShape ShapeOf(EventType type) => JsonMethod.DescriptorOf(type.Type) is { } descriptor
+    static MethodShape ShapeOf(EventType type) => MethodShape.DescriptorOf(type.Type) is { } descriptor
         ? new(type.Type) { Files = [descriptor.File] }
-        : new(type.Type, typeof(Empty), new JsonEvent(type));
+        : new(type.Type, typeof(Empty), new JsonEvent(type)) { Event = type.HasDiscriminator ? type : null };
 
     sealed class JsonEvent(EventType type) : IHandWrittenArguments
     {

@@ -9,7 +9,7 @@ static class InterfaceCall
         where TInterface : class => (argument, deadline) =>
     {
         var message = (Box<TMessage>)argument;
-        var reply = call((TInterface)(object)Turn.Current!.Work.Grain, message.Value, deadline);
+        var reply = call((TInterface)(object)Turn.Required.Grain, message.Value, deadline);
         return reply.IsCompletedSuccessfully ? new(new Box<TReply>(reply.Result, message.DiscardsReply)) : BoxAsync(reply, message.DiscardsReply);
 
         static async ValueTask<object?> BoxAsync(Task<TReply> reply, bool isDiscarded) => new Box<TReply>(await reply, isDiscarded);

@@ -15,24 +15,19 @@ public static class ObserverTurns
     /// node may learn this only from notifying the observer. Outside a turn, the result is false.
     /// </summary>
     public static bool IsGone(this IGrainObserver observer) =>
-        observer is ObserverReference reference && Turn.Current?.Work.Grain.Client?.Observers?.IsGone(reference.Id) == true;
+        observer is ObserverReference reference && Turn.Current?.Grain.Client?.Observers?.IsGone(reference.Id) == true;
 
     /// <inheritdoc cref="ObserverMethod.TryRecord"/>
     internal static bool TryRecord(ObserverId observer, string method, ByteString arguments)
     {
-        if (Turn.Current is not { HasEnded: false, Work: { Grain.Client.Observers: { } hub } work } turn) return false;
+        if (Turn.Current is not { } turn || turn.Grain.Client?.Observers is not { } hub) return false;
+        if (turn.Grain.RunningWork is not { HasEnded: false } work) return false;
         if (work.IsReadOnly) throw new InvalidOperationException($"A read-only method cannot call the observer method {method}. Remove [ReadOnly].");
-        // A worker has no activation, and its turn ends before its transaction is decided.
-        if (turn.Requests.Transaction is not null && !work.Grain.IsActive)
+        // A worker's turn ends before its transaction is decided.
+        if (turn.Requests.Transaction is not null && work.Grain.Options.Workers > 0)
             throw new InvalidOperationException($"A stateless worker cannot call the observer method {method} in a transaction. Use another grain.");
         if (arguments.Length > Limits.MaxValueBytes)
             throw new ArgumentException($"The arguments of {method} have {arguments.Length} bytes; the limit is {Limits.MaxValueBytes}.");
-
-        if (work.Method == "OnDeactivateAsync")
-        {
-            hub.Local.Log.Dropped(DropReason.Deactivated, 1);
-            return true;
-        }
 
         var notification = new ObserverNotification { Observer = observer.Number, Method = method, Arguments = arguments, Kind = work.Grain.Kind };
         var bytes = NotificationQueue.SizeOf(notification);

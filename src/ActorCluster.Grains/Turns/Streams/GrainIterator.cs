@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
@@ -10,12 +11,13 @@ namespace ActorCluster.Grains.Streams;
 /// </summary>
 sealed class GrainIterator
 {
-    readonly IteratorContext _context = new();
+    readonly ContinuationQueue _context = new();
     readonly CancellationTokenSource _cancellation = new();
-    readonly EarlierCopies _copies = new();
+    readonly IteratorReferences _references = new();
     readonly CallScope _scope;
     StreamBatch _batch = new();
     int _batchBytes;
+    int _maxItems;
     object? _enumerator;
     bool _isCanceled;
 
@@ -29,9 +31,9 @@ sealed class GrainIterator
     public bool CanContinue => HasEnded || _context.HasWork;
 
     /// <summary>The size of the last batch and of the earlier copies.</summary>
-    public long KeptBytes => _batchBytes + _copies.Bytes;
+    public long KeptBytes => _batchBytes + _references.Bytes;
 
-    bool IsBatchFull => _batch.Items.Count >= StreamLimits.BatchItems || _batchBytes >= StreamLimits.BatchBytes;
+    bool IsBatchFull => _batch.Items.Count >= _maxItems || _batchBytes >= StreamLimits.BatchBytes;
 
     public static GrainIterator Of<T>(Func<CancellationToken, IAsyncEnumerable<T>> method, Func<T, ByteString> write)
     {
@@ -40,20 +42,30 @@ sealed class GrainIterator
         return iterator;
     }
 
-    /// <inheritdoc cref="IteratorContext.WhenPosted"/>
-    public Task WhenPosted() => _context.WhenPosted();
+    /// <summary>Returns a task that completes when the iterator can continue. The task of an earlier call then never completes.</summary>
+    public Task WhenPosted()
+    {
+        var posted = new TaskCompletionSource<bool>();
+        _context.WhenReady(() => posted.CompleteWithoutContext(true));
+        return posted.Task;
+    }
 
     /// <summary>Runs the iterator as part of a turn, until it ends, has to wait, or has filled a batch.</summary>
     /// <returns>The items, and whether the turn has anything to commit.</returns>
     /// <exception cref="InvalidOperationException">The iterator changed a copy of stored data from an earlier turn.</exception>
     public (StreamBatch Batch, bool HasChanges) Advance(Turn turn)
     {
-        (_batch, _batchBytes, _scope.Forward) = (new StreamBatch(), 0, turn.Requests);
-        _copies.Begin(turn.Work);
+        var work = turn.Work ?? throw new InvalidOperationException("An iterator cannot advance outside a turn.");
+        _batch = new StreamBatch();
+        _batchBytes = 0;
+        _scope.Forward = turn.Requests;
+        // Producing an item can consume it, so only a read-only iterator runs ahead of its consumer.
+        _maxItems = work.IsReadOnly ? StreamLimits.BatchItems : 1;
+        _references.BeginTurn(work);
         for (var steps = 0; steps < StreamLimits.StepsPerTurn && !IsBatchFull && _context.TryRunNext();) steps++;
-        var after = turn.Work.Mark();
-        _copies.Check(turn, after.State, HasEnded ? null : _enumerator);
-        return (_batch, !turn.Work.IsReadOnly && after != (turn.Work.Applied, 0));
+        var hasChanges = work.Save() != new Revision(work.Basis.State, 0);
+        _references.EndTurn(work, hasChanges, HasEnded ? null : _enumerator);
+        return (_batch, hasChanges);
     }
 
     /// <summary>Cancels the iterator's token in its next turn, and disposes the iterator as soon as it yields.</summary>
@@ -68,7 +80,8 @@ sealed class GrainIterator
     public void Abandon(SynchronizationContext activation)
     {
         Cancel();
-        _context.ForwardTo(activation);
+        _references.Release();
+        _context.Detach(code => activation.Post(_ => code(), null));
     }
 
     async Task EnumerateAsync<T>(Func<CancellationToken, IAsyncEnumerable<T>> method, Func<T, ByteString> write)

@@ -12,15 +12,22 @@ sealed class StreamHandler<TInterface, TMessage, TItem>(
 {
     const int MaxIdLength = 64;
 
-    public GrainHandler Create(bool isReadOnly)
+    public GrainHandler Create(MethodTraits traits)
     {
         var wait = new GrainHandler(method.Step.Name, Read, static reply => new(StreamBatch.Descriptor.FullName, ((IMessage)reply).ToByteString()))
         {
             RunAsync = RunAsync,
             IsReadOnly = true,
+            IsLongPoll = true,
             Shape = new MethodShape(typeof(TMessage), typeof(TItem), codec) { IsStream = true },
         };
-        return wait with { IsReadOnly = isReadOnly, Select = request => ((Request)request).Step.Operation == Operation.Wait ? wait : null };
+        return wait with
+        {
+            IsReadOnly = method.Step.IsReadOnly,
+            IsLongPoll = false,
+            Traits = traits,
+            Select = request => ((Request)request).Step.Operation == Operation.Wait ? wait : null,
+        };
     }
 
     Request Read(ByteString bytes)
@@ -33,8 +40,9 @@ sealed class StreamHandler<TInterface, TMessage, TItem>(
 
     async ValueTask<object?> RunAsync(object request, CancellationToken deadline)
     {
-        var ((step, arguments), turn) = ((Request)request, Turn.Current!);
-        var table = StreamTable.Of(turn.Work.Grain);
+        var (step, arguments) = (Request)request;
+        var turn = Turn.Required;
+        var table = StreamTable.Of(turn.Grain);
         var stream = table.Find(step.Id) ?? (step is { Operation: Operation.Pull, Batch: 0 } ? Open(table, turn, step, arguments) : null);
         if (stream?.Matches(method.Step.Name, step) != true) return OpenStream.Lost("its activation has ended or its consumer was idle for too long");
         if (step.Operation == Operation.Pull) return stream.Pull(turn, step.Batch);

@@ -3,7 +3,7 @@ namespace ActorCluster.Grains.Streams;
 /// <summary>The limits of the streams that grain methods return.</summary>
 static class StreamLimits
 {
-    /// <summary>A batch ends with the item that reaches either limit. An iterator is at most one batch ahead of its consumer.</summary>
+    /// <summary>A batch ends with the item that reaches either limit. A read-only iterator is at most one batch ahead of its consumer.</summary>
     public const int BatchItems = 256, BatchBytes = 64 * 1024;
 
     /// <summary>An item of this size still fits in a reply after an almost full batch.</summary>
@@ -19,9 +19,6 @@ static class StreamLimits
 
     /// <summary>What a stream counts toward <see cref="NodeBytes"/> in addition to its data.</summary>
     public const int OverheadBytes = 8 * 1024;
-
-    /// <summary>The most earlier turns whose copies of stored data an iterator can refer to.</summary>
-    public const int EarlierTurns = 16;
 
     /// <summary>A stream without a call for this long is closed within the same time again.</summary>
     public static readonly TimeSpan Idle = TimeSpan.FromMinutes(1);

@@ -220,7 +220,9 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
             return LinePlan.DeadLetter;
 
         // A conflict means that an earlier leader closed the number and could not commit what it had planned.
-        var needsNumber = retry.Last.Code == ErrorCode.Conflict || HoldsBackChannel(line);
+        // A handler that still runs could never commit under a closed number.
+        var mayBeRunning = retry.Last is { Code: ErrorCode.DeadlineExceeded, Outcome: OutcomeKind.Unknown };
+        var needsNumber = retry.Last.Code == ErrorCode.Conflict || (!mayBeRunning && HoldsBackChannel(line));
         return needsNumber && DeadLetters.IsSupported ? LinePlan.Renumber : LinePlan.Deliver;
     }
 

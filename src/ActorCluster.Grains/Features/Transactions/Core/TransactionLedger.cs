@@ -26,7 +26,6 @@ sealed class TransactionLedger
     public void Add(TransactionReport report)
     {
         if (report.FirstFailure is { } failure) Fail(failure, report.Health);
-        if (report.Prepared is not null) (Report.Prepared, Report.PreparedVersion) = (report.Prepared, report.PreparedVersion);
         for (var i = 0; i < report.Participants.Count; i++) Add(report.Participants[i]);
         for (var i = 0; i < report.Items.Count; i++) Add(report.Items[i]);
     }

@@ -43,7 +43,6 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
         if (_options.Workers > 0) throw new InvalidDataException($"the grains of kind '{kind}' are stateless workers");
         if (_options.IsSingleton && given.Identity != GrainKinds.SingletonIdentity)
             throw new InvalidDataException($"kind '{kind}' is a singleton, whose identity is '{GrainKinds.SingletonIdentity}'");
-        if (_options.Placement is not null && given.Collections.Count > 0) Warn("the kind has a placement, so its grains cannot read collections");
         var stored = new TransferGrain { Identity = given.Identity, Step = given.Step, Staging = given.Staging, StagedItems = given.StagedItems };
         if (given.Collections.Count > 0) stored.Collections.Add(ImportRules.Collections(given.Collections));
         if (given.Step != ImportStep.Commit) return stored;
@@ -63,13 +62,13 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
         return stored;
     }
 
-    ByteString FromOrleans(ByteString json) => _prototype.JsonStateType is { } type
+    ByteString FromOrleans(ByteString json) => _prototype.Model.JsonType is { } type
         ? _codec.FromJson(Orleans.Convert(type, json.Memory), allowUnknown: true)
         : throw new InvalidDataException($"kind '{kind}' stores protobuf, but a state from Orleans needs a Grain<TState>");
 
     void Validate(StoredGrain stored)
     {
-        if (_prototype.JsonStateType is not { } type || _options.Read(stored).State is not { IsEmpty: false } migrated)
+        if (_prototype.Model.JsonType is not { } type || _options.Read(stored, _prototype).State is not { IsEmpty: false } migrated)
         {
             _codec.Read(stored);
             return;

@@ -19,30 +19,19 @@ public sealed class GrainKinds
     /// <summary>The identity of the only grain of a singleton kind (see <see cref="GrainKindOptions.IsSingleton"/>).</summary>
     public const string SingletonIdentity = "singleton";
 
-    readonly SortedDictionary<string, Func<ReplicatedGrain>> _kinds = new(StringComparer.Ordinal);
-    readonly Dictionary<string, GrainKindOptions> _options = new(StringComparer.Ordinal);
-    readonly Dictionary<string, IReadOnlyList<NamedMethod>> _methods = new(StringComparer.Ordinal);
-    readonly Dictionary<string, ReplicatedGrain> _prototypes = new(StringComparer.Ordinal);
+    readonly Dictionary<string, KindDescriptor> _kinds = new(StringComparer.Ordinal);
+    readonly SortedSet<string> _names = new(StringComparer.Ordinal);
     readonly HashSet<FileDescriptor> _files = [];
 
-    readonly HashSet<string> _handleUndelivered = [];
     readonly List<IIncomingGrainFilter> _incoming = [];
-    readonly ConcurrentDictionary<string, IncomingFilters?> _filters = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, IIncomingGrainFilter[]> _filters = new(StringComparer.Ordinal);
     readonly List<IOutgoingGrainFilter> _outgoing = [];
-    readonly Dictionary<string, GrainMethods> _interfaceMethods = new(StringComparer.Ordinal);
-    readonly Dictionary<string, System.Type> _classes = new(StringComparer.Ordinal);
     readonly Dictionary<string, string> _notHosted = new(StringComparer.Ordinal);
-    readonly HashSet<string> _inferred = [];
     TypeRegistry? _types;
     InterfaceKinds? _interfaces;
 
     /// <summary>The names that no kind can use, because they belong to partitions and to a node's well-known actors.</summary>
     static readonly string[] Reserved = ["kv", "raft", "grains", "admin", "membership", "probe"];
-
-    static readonly GrainKindOptions Defaults = new();
-
-    /// <summary>The built-in kinds that the application has not replaced with a kind of the same name.</summary>
-    readonly HashSet<string> _replaceable = [];
 
     /// <summary>
     /// Registers the built-in kinds, <c>counter</c>, <c>topic</c> and <c>signalr</c>. An application's kind of the same name replaces them.
@@ -50,11 +39,11 @@ public sealed class GrainKinds
     public GrainKinds()
     {
         Add<CounterGrain>(CounterGrain.KindName).Add<TopicGrain>(TopicGrain.KindName).Add<HubLogGrain>(HubLogGrain.KindName);
-        _replaceable.UnionWith(_kinds.Keys);
+        foreach (var kind in _names) _kinds[kind] = _kinds[kind] with { IsBuiltIn = true };
     }
 
     /// <summary>Gets the names of all registered kinds, in sorted order.</summary>
-    public IReadOnlyCollection<string> Names => _kinds.Keys;
+    public IReadOnlyCollection<string> Names => _names;
 
     /// <summary>Gets the protobuf files of all messages and states, for the remote's serializer.</summary>
     public IReadOnlyCollection<FileDescriptor> Files => _files;
@@ -83,12 +72,9 @@ public sealed class GrainKinds
     public GrainKinds Configure(string kind, GrainKindOptions options)
     {
         if (!Contains(kind)) throw new ArgumentException($"kind '{kind}' is not registered", nameof(kind));
-        if (options.Check() is { } wrong) throw new ArgumentException($"kind '{kind}': {wrong}", nameof(options));
-        if (options.Workers > 0 && MethodsOf(kind).FirstOrDefault(method => method.Shape.IsStream) is { } stream)
-            throw new ArgumentException(
-                $"kind '{kind}': {stream.Name} returns a stream, which stateless workers cannot keep; return pages, or remove Workers",
-                nameof(options));
-        _options[kind] = options;
+        var configured = _kinds[kind] with { Options = options };
+        if (configured.Check() is { } wrong) throw new ArgumentException($"kind '{kind}': {wrong}", nameof(options));
+        _kinds[kind] = configured;
         return this;
     }
 
@@ -118,17 +104,10 @@ public sealed class GrainKinds
         var grain = first();
         _ = grain.Methods; // Throws if the class lacks required methods.
         _ = Indexes.KindIndexes.Of(grain.GetType(), kind, stateVersion: 0); // Throws if an index is invalid.
-        _methods[kind] = [.. grain.Handlers.Where(h => h.Shape is not null).Select(h => new NamedMethod(h.Key, h.Shape!, h.IsReadOnly)
-        {
-            Keys = [.. MethodKey.AllOf(h.Key, h.Shape), .. grain.Methods.BasesOf(h.Shape!).Select(inherited => inherited.Key)],
-        })];
         _files.UnionWith(grain.Files);
-        if (grain.Find(Undelivered.Descriptor.FullName) is null) _handleUndelivered.Remove(kind);
-        else _handleUndelivered.Add(kind);
-        _kinds[kind] = make;
-        _prototypes[kind] = grain;
-        (_classes[kind], _interfaceMethods[kind], _interfaces) = (grain.GetType(), grain.Methods, null);
-        _replaceable.Remove(kind);
+        _kinds[kind] = new KindDescriptor(make, grain) { Options = OptionsOf(kind) };
+        _names.Add(kind);
+        _interfaces = null;
         return this;
     }
 
@@ -142,31 +121,34 @@ public sealed class GrainKinds
         : null;
 
     /// <summary>Returns the class that the application registered for a kind, or null if the kind is unknown or built in.</summary>
-    internal System.Type? ClassOf(string kind) => _replaceable.Contains(kind) ? null : _classes.GetValueOrDefault(kind);
+    internal System.Type? ClassOf(string kind) => IsBuiltIn(kind) ? null : Find(kind)?.Class;
 
-    internal bool IsBuiltIn(string kind) => _replaceable.Contains(kind);
+    internal bool IsBuiltIn(string kind) => Find(kind)?.IsBuiltIn == true;
+
+    internal KindDescriptor? Find(string kind) => _kinds.GetValueOrDefault(kind);
 
     /// <summary>The classes that the application registered.</summary>
-    internal IEnumerable<System.Type> Classes => _classes.Keys.Select(ClassOf).OfType<System.Type>();
+    internal IEnumerable<System.Type> Classes => _kinds.Keys.Select(ClassOf).OfType<System.Type>();
 
     /// <summary>Removes a built-in kind, so that a plain virtual actor can have its name.</summary>
     internal void RemoveBuiltIn(string kind)
     {
-        if (!_replaceable.Remove(kind)) return;
+        if (!IsBuiltIn(kind)) return;
         _kinds.Remove(kind);
-        _classes.Remove(kind);
-        _methods.Remove(kind);
-        _options.Remove(kind);
-        _handleUndelivered.Remove(kind);
+        _names.Remove(kind);
     }
 
     /// <summary>Records that a kind was chosen from the several interfaces of its class, and not named by the application.</summary>
-    internal void MarkInferred(string kind) => _inferred.Add(kind);
+    internal void MarkInferred(string kind)
+    {
+        if (Find(kind) is { } known) _kinds[kind] = known with { IsInferred = true };
+    }
 
     /// <summary>Records why a class that was meant to serve a kind is not hosted. Calls to that kind fail with this reason.</summary>
     internal void MarkNotHosted(string kind, string reason) => _notHosted.TryAdd(kind, reason);
 
-    InterfaceKinds Interfaces => _interfaces ??= new InterfaceKinds([.. _classes.Where(c => !_replaceable.Contains(c.Key))]);
+    InterfaceKinds Interfaces => _interfaces ??= new InterfaceKinds(
+        [.. _kinds.Where(kind => !kind.Value.IsBuiltIn).Select(kind => KeyValuePair.Create(kind.Key, kind.Value.Class))]);
 
     /// <summary>
     /// Returns the kind whose grain handles a call. It differs from the requested kind when the caller uses another interface of the same class.
@@ -174,7 +156,7 @@ public sealed class GrainKinds
     /// </summary>
     internal string HostedKind(string kind, GrainCall? call) =>
         call is { Tick: null } && Interfaces.AliasOf(kind) is { } alias
-        && (call.IsCancellation() || alias.Covers(_interfaceMethods[alias.Kind].Find(call.MessageType)?.Shape))
+        && (call.IsCancellation() || alias.Covers(FindMethod(alias.Kind, call.MessageType)?.Shape))
             ? alias.Kind
             : kind;
 
@@ -200,21 +182,21 @@ public sealed class GrainKinds
     /// interfaces are added or reordered, and activating the grain then would give the identity a second state.
     /// </summary>
     internal string? FormerKind(GrainStatePart grains, string kind, string identity) =>
-        _inferred.Contains(kind) ? FormerKindsOf(kind).FirstOrDefault(other => grains.Find(other, identity).Version > 0) : null;
+        FormerKindsOf(kind).FirstOrDefault(other => grains.Find(other, identity).Version > 0);
 
     /// <summary>Returns the kinds that <see cref="FormerKind"/> checks.</summary>
     internal IEnumerable<string> FormerKindsOf(string kind) =>
-        _inferred.Contains(kind) ? GrainKindName.KindsOf(_classes[kind]).Where(other => !Contains(other)) : [];
+        Find(kind)?.IsInferred == true ? GrainKindName.KindsOf(_kinds[kind].Class).Where(other => !Contains(other)) : [];
 
     /// <summary>Returns the kinds whose calls of a method <see cref="HostedKind"/> redirects to a kind.</summary>
-    internal IEnumerable<string> OtherKindsOf(string kind, MethodShape method) => GrainKindName.AllInterfacesOf(_classes[kind])
+    internal IEnumerable<string> OtherKindsOf(string kind, MethodShape method) => GrainKindName.AllInterfacesOf(_kinds[kind].Class)
         .Select(contract => contract.Kind)
         .Where(other => Interfaces.AliasOf(other) is { } alias && alias.Kind == kind
-            && _interfaceMethods[kind].BasesOf(method).Select(inherited => inherited.Shape).Prepend(method).Any(alias.Covers))
+            && PrototypeOf(kind).Methods.BasesOf(method).Select(inherited => inherited.Shape).Prepend(method).Any(alias.Covers))
         .Distinct();
 
     /// <summary>Returns the handler of an interface method or a service method of a registered kind, or null.</summary>
-    internal GrainHandler? FindMethod(string kind, string key) => _interfaceMethods[kind].Find(key);
+    internal GrainHandler? FindMethod(string kind, string key) => PrototypeOf(kind).Methods.Find(key);
 
     /// <summary>Returns why a grain must not be activated from its stored state, or null.</summary>
     /// <param name="kind">The grain's kind.</param>
@@ -224,7 +206,7 @@ public sealed class GrainKinds
     internal Failure? CheckStored(string kind, string identity, StoredGrain stored, string? formerKind)
     {
         var reason = formerKind is not null
-            ? $"{_classes[kind]} has state for this identity under kind '{formerKind}'. Add [Grain(\"{formerKind}\")] to the class to keep that state"
+            ? $"{ClassOf(kind)} has state for this identity under kind '{formerKind}'. Add [Grain(\"{formerKind}\")] to the class to keep that state"
             : ClassOf(kind) is { } own && stored.StateVersion == OptionsOf(kind).StateVersion && BuiltInState.IsForeign(kind, stored.State, own)
             ? $"its state was written by the built-in kind '{kind}', which {own} replaces. Give the class another kind with [Grain(\"name\")], "
                 + "or convert the state with GrainKindOptions.Migrate"
@@ -235,25 +217,23 @@ public sealed class GrainKinds
     /// <summary>The filters for the calls that this node makes.</summary>
     internal IReadOnlyList<IOutgoingGrainFilter> OutgoingFilters => _outgoing;
 
-    /// <summary>Returns the filters for the turns of a kind, or null if there are none.</summary>
-    internal IncomingFilters? FiltersOf(string kind) => _incoming.Count == 0 ? null : _filters.GetOrAdd(
-        kind,
-        static (kind, all) => all.Where(f => f.Covers(kind)).ToArray() is { Length: > 0 } some ? new IncomingFilters(kind, some) : null,
-        _incoming);
+    /// <summary>Returns the filters for the turns of a kind.</summary>
+    internal IIncomingGrainFilter[] FiltersOf(string kind) =>
+        _incoming.Count == 0 ? [] : _filters.GetOrAdd(kind, static (kind, all) => [.. all.Where(filter => filter.Covers(kind))], _incoming);
 
     /// <summary>The singleton kinds.</summary>
-    internal IEnumerable<string> Singletons => _options.Where(o => o.Value.IsSingleton).Select(o => o.Key);
+    internal IEnumerable<string> Singletons => _names.Where(kind => OptionsOf(kind).IsSingleton);
 
     /// <summary>Whether any kind has stateless workers.</summary>
-    internal bool HasWorkers => _options.Values.Any(o => o.Workers > 0);
+    internal bool HasWorkers => _kinds.Values.Any(kind => kind.Options.Workers > 0);
 
-    internal GrainKindOptions OptionsOf(string kind) => _options.GetValueOrDefault(kind, Defaults);
+    internal GrainKindOptions OptionsOf(string kind) => Find(kind)?.Options ?? GrainKindOptions.Default;
 
     /// <summary>Returns the shortest idle timeout of all kinds.</summary>
-    internal TimeSpan ShortestIdle(TimeSpan usual) => _options.Values.Select(o => o.IdleOr(usual)).Append(usual).Min();
+    internal TimeSpan ShortestIdle(TimeSpan usual) => _kinds.Values.Select(kind => kind.Options.IdleOr(usual)).Append(usual).Min();
 
     /// <summary>Returns whether a kind's grains want to be notified of undeliverable messages.</summary>
-    internal bool HandlesUndelivered(string kind) => _handleUndelivered.Contains(kind);
+    internal bool HandlesUndelivered(string kind) => Find(kind)?.Prototype.Find(Undelivered.Descriptor.FullName) is not null;
 
     /// <summary>All protobuf message types that this node knows.</summary>
     internal TypeRegistry Types => _types ??= TypeRegistry.FromFiles(_files.Append(EmptyReflection.Descriptor));
@@ -262,22 +242,22 @@ public sealed class GrainKinds
     internal IMessage? ReadMessage(string type, ByteString bytes) => Types.Find(type)?.Parser.ParseFrom(bytes);
 
     /// <summary>Returns the instance that describes a registered kind. It is never activated.</summary>
-    internal ReplicatedGrain PrototypeOf(string kind) => _prototypes[kind];
+    internal ReplicatedGrain PrototypeOf(string kind) => _kinds[kind].Prototype;
 
     /// <summary>Returns the callable methods of a kind, or an empty list if the kind is not registered.</summary>
-    internal IReadOnlyList<NamedMethod> MethodsOf(string kind) => _methods.GetValueOrDefault(kind, []);
+    internal IReadOnlyList<NamedMethod> MethodsOf(string kind) => Find(kind)?.Methods ?? [];
 
     /// <summary>Returns the conversion between a kind's stored states and JSON, or null if the kind is not registered.</summary>
-    internal StateCodec? StateCodecOf(string kind) => Contains(kind) ? new StateCodec(_prototypes[kind], OptionsOf(kind), Types) : null;
+    internal StateCodec? StateCodecOf(string kind) => Contains(kind) ? new StateCodec(PrototypeOf(kind), OptionsOf(kind), Types) : null;
 
     /// <summary>Formats a committed state as human-readable JSON.</summary>
     internal string Show(string kind, StoredGrain stored)
     {
         try
         {
-            var state = OptionsOf(kind).Read(stored).State;
+            var state = OptionsOf(kind).Read(stored, PrototypeOf(kind)).State;
             // A class's state is already JSON.
-            return _prototypes[kind].ShowState(state) is IMessage message ? ProtobufJson.ToText(message)
+            return PrototypeOf(kind).Model.Show(state) is IMessage message ? ProtobufJson.ToText(message)
                 : state.IsEmpty ? "{}" : state.ToStringUtf8();
         }
         catch (InvalidDataException)
@@ -287,5 +267,10 @@ public sealed class GrainKinds
     }
 
     /// <summary>Creates a grain of a registered kind, without activating it.</summary>
-    internal ReplicatedGrain Make(string kind) => _kinds[kind]();
+    internal ReplicatedGrain Make(string kind)
+    {
+        var grain = _kinds[kind].Create();
+        grain.Options = OptionsOf(kind);
+        return grain;
+    }
 }

@@ -39,7 +39,7 @@ sealed class JsonMethod(NamedMethod method, TypeRegistry types)
         if (method.Shape.Arguments is { } arguments) return arguments.ReadHandWritten(json);
         try
         {
-            var descriptor = DescriptorOf(method.Shape.Message)!;
+            var descriptor = MethodShape.DescriptorOf(method.Shape.Message)!;
             var message = json.IsEmpty ? descriptor.Parser.ParseFrom(json) : _parser.Parse(json.ToStringUtf8(), descriptor);
             return (message, message.ToByteString());
         }
@@ -58,7 +58,7 @@ sealed class JsonMethod(NamedMethod method, TypeRegistry types)
     public (object? Message, ByteString Bytes) ReadProtobuf(ByteString bytes)
     {
         if (method.Shape.Arguments is { } arguments && bytes.IsEmpty && arguments.Method.Parameters.All(p => !p.IsRequired)) return Read(bytes);
-        if (method.Shape.Arguments is not null || DescriptorOf(method.Shape.Message) is not { } descriptor)
+        if (method.Shape.Arguments is not null || MethodShape.DescriptorOf(method.Shape.Message) is not { } descriptor)
             throw new InvalidDataException($"{method.Name} takes JSON, because its arguments are not protobuf messages");
         try
         {
@@ -80,7 +80,7 @@ sealed class JsonMethod(NamedMethod method, TypeRegistry types)
         // The host can run another version of the interface, so the reply's own type decides.
         if (method.Shape.Arguments is not null)
             return type == Empty.Descriptor.FullName ? ByteString.CopyFromUtf8(_formatter.Format(new Empty())) : bytes;
-        var descriptor = method.Shape.Reply is null ? null : DescriptorOf(method.Shape.Reply);
+        var descriptor = method.Shape.Reply is null ? null : MethodShape.DescriptorOf(method.Shape.Reply);
         var message = descriptor is null ? read(type, bytes) : descriptor.Parser.ParseFrom(bytes);
         return message is null
             ? throw new InvalidDataException($"{method.Name} returned {type}, a type that this node does not know")
@@ -101,10 +101,7 @@ sealed class JsonMethod(NamedMethod method, TypeRegistry types)
     }
 
     JsonNode SchemaOf(Type type) =>
-        DescriptorOf(type) is { } descriptor ? MessageSchema.Of(descriptor) : Options.GetJsonSchemaAsNode(type, ReferencesAsStrings);
-
-    public static MessageDescriptor? DescriptorOf(Type type) =>
-        type.IsAssignableTo(typeof(IMessage)) ? ((IMessage)Activator.CreateInstance(type)!).Descriptor : null;
+        MethodShape.DescriptorOf(type) is { } descriptor ? MessageSchema.Of(descriptor) : Options.GetJsonSchemaAsNode(type, ReferencesAsStrings);
 
     InvalidDataException Wrong(Exception e) => new($"invalid request body for {method.Name}: {e.Message}", e);
 }

@@ -27,10 +27,10 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
     public uint StateVersion => options.StateVersion;
 
     /// <summary>Gets whether the kind stores JSON instead of protobuf.</summary>
-    public bool StoresJson => prototype.JsonStateType is not null;
+    public bool StoresJson => prototype.Model.IsJson;
 
     /// <summary>Gets whether the result of <see cref="FromJson"/> continues the numbering of the replaced state's events.</summary>
-    public bool IsEventSourced => prototype.Appends;
+    public bool IsEventSourced => prototype.Model.IsEventSourced;
 
     static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
 
@@ -54,15 +54,15 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
 
     /// <summary>Migrates and deserializes a stored state.</summary>
     /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
-    public object Read(StoredGrain stored) => Guarded(() => prototype.ShowState(options.Read(stored).State));
+    public object Read(StoredGrain stored) => Guarded(() => prototype.Model.Show(options.Read(stored, prototype).State));
 
     /// <summary>Migrates a stored state and returns it as JSON. A protobuf state uses protobuf's standard mapping.</summary>
     /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
     public ByteString ToJson(StoredGrain stored) => Guarded(() =>
     {
-        var bytes = options.Read(stored).State;
-        var state = prototype.ShowState(bytes);
-        if (StoresJson) return Trimmed(bytes.IsEmpty ? prototype.StoreState(state) : bytes);
+        var bytes = options.Read(stored, prototype).State;
+        var state = prototype.Model.Show(bytes);
+        if (StoresJson) return Trimmed(bytes.IsEmpty ? prototype.Model.Store(state) : bytes);
         var settings = JsonFormatter.Settings.Default.WithFormatDefaultValues(true).WithTypeRegistry(types);
         return ByteString.CopyFromUtf8(new JsonFormatter(settings).Format((IMessage)state));
     });
@@ -85,7 +85,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         if (readable is not null && HasHiddenData(readable))
             throw new InvalidDataException(
                 "the stored state has data that JSON does not show, such as events or another version's fields; use allow-unknown to discard it");
-        var bytes = prototype.JsonStateType is { } type ? JsonState(type, json, allowUnknown, readable) : ProtobufState(json, replaced);
+        var bytes = prototype.Model.JsonType is { } type ? JsonState(type, json, allowUnknown, readable) : ProtobufState(json, replaced);
         return RequestValidation.CheckValue("state", bytes.Length) is { } large ? throw new InvalidDataException(large.Message) : bytes;
     });
 
@@ -96,7 +96,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         {
             // A property that another version of the application stored is not a typing mistake.
             var stored = replaced is null ? null : Serializer.Decode(type, replaced.Memory).Unknown;
-            if (NamesIn(unknown).Except(NamesIn(stored), StringComparer.Ordinal).Take(MaxNamesInError).ToList() is [_, ..] names)
+            if (JsonCodec.NamesIn(unknown).Except(JsonCodec.NamesIn(stored), StringComparer.Ordinal).Take(MaxNamesInError).ToList() is [_, ..] names)
                 throw new InvalidDataException(
                     $"{TypeNames.Display(type)} has no property '{string.Join("', '", names)}'; check its spelling and case, or use allow-unknown");
         }
@@ -108,9 +108,9 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
 
     ByteString ProtobufState(ReadOnlyMemory<byte> json, StoredGrain? replaced)
     {
-        var descriptor = ((IMessage)prototype.ShowState(ByteString.Empty)).Descriptor;
+        var descriptor = ((IMessage)prototype.Model.Show(ByteString.Empty)).Descriptor;
         var state = new JsonParser(JsonParser.Settings.Default.WithTypeRegistry(types)).Parse(Encoding.UTF8.GetString(json.Span), descriptor);
-        return prototype.ReplaceState(state, replaced?.State ?? ByteString.Empty);
+        return prototype.Model.Store(state, replaced?.State ?? ByteString.Empty);
     }
 
     /// <summary>Returns the migrated bytes of a state, or null if it is empty or unreadable.</summary>
@@ -119,8 +119,8 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         if (stored is not { State.IsEmpty: false } grain) return null;
         try
         {
-            var bytes = options.Read(grain).State;
-            prototype.ShowState(bytes);
+            var bytes = options.Read(grain, prototype).State;
+            prototype.Model.Show(bytes);
             return bytes.IsEmpty ? null : bytes;
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
@@ -138,19 +138,8 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         }
 
         if (IsEventSourced && EventLog.Parser.ParseFrom(bytes).Events.Count > 0) return true;
-        var state = (IMessage)prototype.ShowState(bytes);
+        var state = (IMessage)prototype.Model.Show(bytes);
         return state.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(state.ToByteString()).CalculateSize() != state.CalculateSize();
-    }
-
-    static IEnumerable<string> NamesIn(UnknownProperties? unknown)
-    {
-        var seen = new HashSet<Origin>();
-        for (var pending = new Queue<Origin>(unknown is null ? [] : [unknown.Root]); pending.TryDequeue(out var origin);)
-        {
-            if (!seen.Add(origin)) continue;
-            foreach (var property in origin.Unknown ?? []) yield return property.Key;
-            foreach (var child in (origin.Named?.Values.AsEnumerable() ?? []).Concat(origin.Elements ?? [])) pending.Enqueue(child);
-        }
     }
 
     static ByteString Trimmed(ByteString json) => UnsafeByteOperations.UnsafeWrap(json.Memory.TrimEnd(Whitespace));

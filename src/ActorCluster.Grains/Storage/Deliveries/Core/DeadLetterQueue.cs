@@ -44,6 +44,7 @@ sealed class DeadLetterQueue
         SenderIdentity = pending.Sender.Identity,
         TraceParent = pending.Message.TraceParent,
         WasRetried = pending.Message.WasRetried,
+        IdempotencyKey = pending.Message.IdempotencyKey,
     };
 
     public static DeadLetter LetterOf(GrainRef grain, ReminderState reminder, DeliveryAttempts tried, Failure last) => new(LetterOf(tried, last))

@@ -7,22 +7,6 @@ namespace ActorCluster.Grains.Transactions;
 /// <summary>The rules that all parts of a grain transaction share.</summary>
 static class TransactionRules
 {
-    /// <summary>Returns why a method cannot run with, or without, the transaction of its call; otherwise, null.</summary>
-    public static Failure? Check(GrainHandler handler, GrainCall call) => (handler.Transaction, call.Transaction) switch
-    {
-        (TransactionOption.Join, null) => TransactionFailures.Invalid($"{handler.Key} can be called only inside a transaction"),
-        (TransactionOption.Create, { HoldsNothing: false }) => TransactionFailures.Invalid(
-            $"{handler.Key} creates a transaction, so it cannot be called inside one; use {nameof(TransactionOption.CreateOrJoin)}"),
-        (not null, null) => new Failure
-        {
-            Outcome = OutcomeKind.NotExecuted,
-            Code = ErrorCode.InvalidArgument,
-            Message = "a timer or an actor message cannot start a transaction; use a reminder or a grain reference",
-            NeedsTransaction = true,
-        },
-        _ => null,
-    };
-
     /// <summary>Returns whether a transaction wins a conflict with another. Only progress depends on the clocks that this compares.</summary>
     public static bool IsOlderThan(this TransactionContext one, TransactionContext other) =>
         (one.BeganTicks, one.Attempt).CompareTo((other.BeganTicks, other.Attempt)) < 0;

@@ -5,6 +5,8 @@ namespace ActorCluster.Grains;
 /// <summary>Options for one kind of replicated grain. Options that are not set fall back to the node's <c>GrainOptions</c>.</summary>
 public sealed record GrainKindOptions
 {
+    internal static readonly GrainKindOptions Default = new();
+
     /// <summary>Gets how long an activation may go without a message before it is unloaded.</summary>
     public TimeSpan? Idle { get; init; }
 
@@ -47,8 +49,8 @@ public sealed record GrainKindOptions
 
     /// <summary>
     /// Gets the maximum number of stateless workers per node. A value above 0 makes the kind's grains stateless workers, which handle the calls that
-    /// arrive on their node, regardless of the identity that is called. Nothing that they do is written to a log, so they cannot keep state, send
-    /// one-way messages or set reminders.
+    /// arrive on their node. Each worker serves one identity, and an idle one is replaced when another identity needs its place. Nothing that they do
+    /// is written to a log, so they cannot keep state, send messages or set reminders.
     /// </summary>
     public int Workers { get; init; }
 
@@ -60,9 +62,38 @@ public sealed record GrainKindOptions
 
     /// <summary>
     /// Gets the function that converts a stored state from an older version to <see cref="StateVersion"/>. It is called when a grain is activated,
-    /// and the result is stored with the grain's next change. It must return the same result on every node.
+    /// and the result is stored with the grain's next change. It must return the same result on every node. For an event-sourced grain, it
+    /// receives the state after all events. It is not called for a grain that has never stored a JSON state.
     /// </summary>
     public Func<uint, ByteString, ByteString>? Migrate { get; init; }
+
+    /// <summary>Gets how the grain handles a call that one of its own running calls waits for (A → B → A).</summary>
+    public CallbackMode Callbacks { get; init; }
+
+    /// <summary>
+    /// Gets a value that indicates whether read-only calls run one at a time like all others. Set it if the grain's methods share a service that
+    /// allows one operation at a time, such as a <c>DbContext</c>.
+    /// </summary>
+    public bool ExclusiveReads { get; init; }
+
+    /// <summary>
+    /// Gets a value that indicates whether a grain's topic subscriptions end when it is deleted or expires. An event for a grain that is not stored
+    /// then runs no handler, so create a grain before another caller subscribes it.
+    /// </summary>
+    public bool UnsubscribeOnDelete { get; init; }
+
+    internal StateMigration? Migrations { get; init; }
+
+    /// <summary>Returns these options with a conversion of the state to the next version, and raises <see cref="StateVersion"/> to that.</summary>
+    /// <typeparam name="TOld">The type of the state in that version. It must declare every stored property.</typeparam>
+    /// <typeparam name="TNew">The type of the state in the next version.</typeparam>
+    /// <param name="version">The version to convert. A state that was stored without one has version 0. Add versions in ascending order.</param>
+    /// <param name="convert">Converts a state. It must return the same result on every node.</param>
+    /// <exception cref="ArgumentException">The conversion does not continue from the version and the type of the previous one.</exception>
+    public GrainKindOptions MigrateFrom<TOld, TNew>(uint version, Func<TOld, TNew> convert)
+        where TOld : class
+        where TNew : class =>
+        this with { Migrations = StateMigration.After(Migrations, version, convert), StateVersion = Math.Max(StateVersion, version + 1) };
 
     /// <summary>The time to live in milliseconds, or 0 if there is none.</summary>
     internal ulong TimeToLiveMs => (ulong)((TimeToLive?.Ticks ?? 0) / TimeSpan.TicksPerMillisecond);
@@ -82,17 +113,28 @@ public sealed record GrainKindOptions
         : Workers > 0 && Placement is not null
             ? $"{nameof(Workers)} and {nameof(Placement)} are mutually exclusive: workers run on the node that receives the call"
         : Workers > 0 && WhenFull != WhenFull.Reject ? $"{nameof(Workers)} and {nameof(WhenFull)} = {WhenFull} are mutually exclusive"
-        : StateVersion > 0 && Migrate is null ? $"{nameof(StateVersion)} is {StateVersion}, but {nameof(Migrate)} is missing; "
+        : Workers > 0 && UnsubscribeOnDelete ? $"{nameof(UnsubscribeOnDelete)} does not apply to stateless workers"
+        : !Enum.IsDefined(Callbacks) ? $"{nameof(Callbacks)} is {Callbacks}; expected a {nameof(CallbackMode)}"
+        : Migrations?.From >= StateVersion ? $"{nameof(StateVersion)} is {StateVersion}, but a migration converts version {Migrations.From}"
+        : StateVersion > (Migrations?.From + 1 ?? 0) && Migrate is null ? $"{nameof(StateVersion)} is {StateVersion}, but {nameof(Migrate)} is missing; "
             + "if the stored bytes need no change, set it to (_, state) => state"
         : null;
 
     /// <summary>Returns a stored state, migrated to the current version if necessary.</summary>
     /// <exception cref="InvalidDataException">The state was written by a newer version.</exception>
-    internal StoredGrain Read(StoredGrain stored)
+    internal StoredGrain Read(StoredGrain stored, ReplicatedGrain grain)
     {
         if (stored.Version == 0 || stored.StateVersion == StateVersion) return stored with { StateVersion = StateVersion };
         if (stored.StateVersion > StateVersion)
             throw new InvalidDataException($"the stored state has version {stored.StateVersion}; this node knows versions up to {StateVersion}");
-        return stored with { State = Migrate!(stored.StateVersion, stored.State), StateVersion = StateVersion };
+        var state = grain.Model.Migrate(stored.State, bytes => Convert(bytes, stored.StateVersion, grain.GetType()));
+        return stored with { State = state, StateVersion = StateVersion };
+    }
+
+    ByteString Convert(ByteString state, uint version, Type grain)
+    {
+        for (; Migrations?.Find(version) is { } step; version++) state = step.Convert(grain, state);
+        if (version == StateVersion) return state;
+        return Migrate?.Invoke(version, state) ?? throw new InvalidDataException($"no migration converts state version {version}; add MigrateFrom");
     }
 }

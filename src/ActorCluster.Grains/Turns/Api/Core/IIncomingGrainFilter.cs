@@ -6,7 +6,7 @@ namespace ActorCluster.Grains;
 /// Intercepts the turns of replicated grains on the node that hosts them. All filters in the service container apply
 /// (<c>services.AddSingleton&lt;IIncomingGrainFilter, …&gt;()</c>), and the first one is the outermost. Without a container, use
 /// <see cref="GrainKinds.AddFilter(IIncomingGrainFilter)"/>. One instance serves all grains and is called concurrently. Timer and reminder messages
-/// bypass filters.
+/// bypass filters. A grain class that implements this interface is the innermost filter of its own calls.
 /// </summary>
 public interface IIncomingGrainFilter
 {
@@ -34,16 +34,16 @@ public sealed class IncomingGrainCall
     internal IncomingGrainCall(Turn turn, GrainRequest request) => (Turn, _request) = (turn, request);
 
     /// <summary>Gets the grain's kind.</summary>
-    public string Kind => Turn.Work.Grain.Kind;
+    public string Kind => Turn.Grain.Kind;
 
     /// <summary>Gets the grain's identity.</summary>
-    public string Identity => Turn.Work.Grain.Identity;
+    public string Identity => Turn.Grain.Identity;
 
     /// <summary>
     /// Gets <c>/package.Service/Method</c>, or the full name of the message. This is the wire name on this node, even if the caller used an alias or
     /// another namespace, so a filter that authorizes by name cannot be bypassed.
     /// </summary>
-    public string Method => Turn.Work.Grain.Find(_request.MessageType)?.Key ?? _request.MessageType;
+    public string Method => Turn.Grain.Find(_request.MessageType)?.Key ?? _request.MessageType;
 
     /// <summary>Gets the message that was sent. Do not modify it.</summary>
     public object? Message => _request.Argument is IBox box ? box.Content : _request.Argument;

@@ -5,11 +5,10 @@ using Google.Protobuf;
 namespace ActorCluster.Grains.Collections;
 
 /// <summary>A value that application code may hold and change in place.</summary>
-/// <param name="Collection">The name of its collection.</param>
-/// <param name="Codec">Its codec.</param>
-/// <param name="Value">The value, with its unknown properties.</param>
-/// <param name="Bytes">The bytes that the value was read from or written to.</param>
-sealed record TrackedValue(string Collection, ValueCodec Codec, Decoded Value, ByteString Bytes);
+readonly record struct TrackedValue(ValueCodec Codec, WorkingCopy Copy);
+
+/// <summary>A tracked value at one moment, with its location.</summary>
+readonly record struct CapturedValue(string Collection, string Shape, ByteString Row, ValueCodec Codec, WorkingCopy.Snapshot Snapshot);
 
 /// <summary>
 /// One collection as a turn sees it: a map from encoded keys to values. It returns the same object for a key throughout the turn, and saves the
@@ -25,11 +24,14 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
     public const char ReservedPrefix = '$';
 
     /// <summary>The approximate memory size of a tracked value, excluding its bytes.</summary>
-    const int OverheadBytes = 128;
+    public const int OverheadBytes = 128;
 
-    readonly CollectionInfo _info = stored?.Clone() ?? new CollectionInfo { Shape = shape };
+    CollectionInfo _info = stored?.Clone() ?? new CollectionInfo { Shape = shape };
     readonly Dictionary<ByteString, TrackedValue> _tracked = [];
     CollectionInfo? _saved = stored;
+
+    /// <summary>The values that a read-only turn has released. They keep their identity for as long as its code refers to them.</summary>
+    Dictionary<ByteString, WeakReference>? _released;
 
     public string Name => name;
 
@@ -47,7 +49,7 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
     /// <summary>Gets or sets a number that changes whenever the enumerators of the collection become invalid.</summary>
     public int Version { get; set; }
 
-    public IEnumerable<TrackedValue> Tracked => _tracked.Values;
+    public IEnumerable<WorkingCopy> Copies => _tracked.Values.Select(tracked => tracked.Copy);
 
     public bool Contains(byte[] key) => _info.Count > 0 && turn.View.Find(RowOf(key)) is not null;
 
@@ -67,9 +69,9 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
     {
         turn.CheckWritable(adds: true);
         object? boxed = value;
-        var unknown = turn.UnknownOf(boxed, codec, replaces is null ? null : _tracked.GetValueOrDefault(RowOf(replaces))?.Value.Unknown);
+        var unknown = turn.UnknownOf(boxed, codec, replaces is null ? null : _tracked.GetValueOrDefault(RowOf(replaces)).Copy?.Unknown);
         var decoded = new Decoded(boxed, unknown);
-        return new TrackedValue(name, codec, decoded, Checked(codec.Write(decoded)));
+        return new TrackedValue(codec, codec.Track(decoded, Checked(codec.Write(decoded))));
     }
 
     /// <summary>Stores a value.</summary>
@@ -86,7 +88,7 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
 
         if (_info.Prefix.IsEmpty) _info.Prefix = turn.Create();
         var row = RowOf(key);
-        turn.Change(row, value.Bytes);
+        turn.Change(row, value.Copy.Bytes);
         _tracked.Remove(row);
         Track(row, value);
         if (!isNew) return;
@@ -121,18 +123,33 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
         Forget();
     }
 
-    /// <summary>Returns the rows in a range of keys. A null bound is the start or the end of the collection.</summary>
-    public IEnumerable<(ByteString Row, ByteString Bytes)> Scan(byte[]? from, byte[]? to, bool backwards)
+    /// <summary>Returns the rows in a range of keys. If the turn ends between two rows, the scan continues in the turn that resumes it.</summary>
+    /// <param name="from">The first key, or null for the start of the collection.</param>
+    /// <param name="to">The end of the range, or null for the end of the collection.</param>
+    /// <param name="backwards">Whether to start with the last row.</param>
+    /// <param name="itemsMove">Whether keys are positions, so that another turn may have moved the items.</param>
+    public IEnumerable<(CollectionOfTurn Items, ByteString Row, ByteString Bytes)> Scan(
+        byte[]? from, byte[]? to, bool backwards, bool itemsMove = false)
     {
-        if (_info.Count == 0) yield break;
-        var version = Version;
-        var end = to is null ? UnsafeByteOperations.UnsafeWrap(CollectionKeys.EndOf(_info.Prefix.Span)) : RowOf(to);
-        foreach (var row in CollectionView.Scan(() => turn.View, RowOf(from ?? []), end, backwards))
+        for (CollectionOfTurn? items = this, resumed; items is { Count: > 0 }; items = resumed)
         {
-            yield return row;
-            turn.CheckRunning();
-            if (version != Version) throw new InvalidOperationException($"Collection '{name}' was modified while it was being enumerated.");
-            if (_info.Count == 0) yield break;
+            resumed = null;
+            var version = items.Version;
+            var prefixLength = items._info.Prefix.Length;
+            foreach (var (row, bytes) in items.RowsIn(from, to, backwards))
+            {
+                yield return (items, row, bytes);
+                var current = items.InRunningTurn();
+                if (items.Version != version) throw Modified();
+                if (items.Count == 0) yield break;
+                if (current == items) continue;
+
+                if (current.Version != 0 || (itemsMove && current.HasMoved(row, items))) throw Modified();
+                if (backwards) to = [.. row.Span[prefixLength..]];
+                else from = [.. row.Span[prefixLength..], 0];
+                resumed = current;
+                break;
+            }
         }
     }
 
@@ -144,32 +161,52 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
     {
         if (_tracked.TryGetValue(row, out var known))
         {
-            return ReferenceEquals(known.Codec, codec) ? (T)known.Value.Value!
-                : throw new InvalidOperationException($"Collection '{name}' is used with two different value types in one turn.");
+            if (known.Codec != codec) throw new InvalidOperationException($"Collection '{name}' is used with two different value types in one turn.");
+            if (!turn.IsReadOnly) turn.UsedValues.Add(known.Copy.Value);
+            return (T)known.Copy.Value!;
         }
 
-        var read = Decode(bytes, codec);
+        var read = _released?.GetValueOrDefault(row)?.Target is T alive ? new Decoded(alive, null) : Decode(bytes, codec);
         turn.NoteUnknown(read);
-        Track(row, new TrackedValue(name, codec, read, bytes));
+        Track(row, new TrackedValue(codec, codec.Track(read, bytes)));
         return (T)read.Value!;
+    }
+
+    public IEnumerable<CapturedValue> Capture(Func<object?, bool> matches) =>
+        from tracked in _tracked
+        where tracked.Value.Codec.IsMutable && matches(tracked.Value.Copy.Value)
+        select new CapturedValue(name, Shape, tracked.Key, tracked.Value.Codec, tracked.Value.Copy.Capture());
+
+    public void Continue(CapturedValue value) => _tracked[value.Row] = new TrackedValue(value.Codec, value.Snapshot.Copy);
+
+    /// <summary>Returns to an earlier description, without any tracked values.</summary>
+    public void Reset(CollectionInfo? info, int version)
+    {
+        _saved = info;
+        _info = info?.Clone() ?? new CollectionInfo { Shape = Shape };
+        _tracked.Clear();
+        Version = version;
+    }
+
+    /// <summary>Checks the values of a read-only turn, and stops keeping them in memory.</summary>
+    public void ReleaseValues()
+    {
+        Save();
+        _released = _released?.Where(released => released.Value.IsAlive).ToDictionary() ?? [];
+        foreach (var (row, tracked) in _tracked) _released[row] = new WeakReference(tracked.Copy.Value);
+        _tracked.Clear();
     }
 
     /// <summary>Records the values that were changed in place, and the collection's description, as changes of the turn.</summary>
     public void Save()
     {
-        List<(ByteString Row, TrackedValue Value)>? changed = null;
-        foreach (var (row, tracked) in _tracked)
+        foreach (var (row, (codec, copy)) in _tracked)
         {
-            var (_, codec, value, bytes) = tracked;
-            if (!codec.IsMutable || (turn.IsReadOnly ? codec.LooksUnchanged(value, bytes) : codec.IsUnchanged(value, bytes))) continue;
-            if (turn.IsReadOnly) throw new InvalidOperationException($"A read-only handler changed a value of collection '{name}'.");
-            (changed ??= []).Add((row, tracked with { Bytes = Checked(codec.Write(value)) }));
-        }
-
-        foreach (var (row, value) in changed ?? [])
-        {
-            turn.Change(row, value.Bytes);
-            _tracked[row] = value;
+            if (!codec.IsMutable || (turn.IsReadOnly ? copy.LooksUnchanged() : copy.IsUnchanged())) continue;
+            if (turn.IsReadOnly) throw turn.Fail($"A read-only handler changed a value of collection '{name}'.");
+            var bytes = copy.Save();
+            if (bytes.Length > GrainLimits.CollectionValueBytes) throw turn.Fail(TooLarge(bytes));
+            turn.Change(row, bytes);
         }
 
         var info = _info.Count == 0 ? null : _info;
@@ -180,11 +217,26 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
 
     public InvalidDataException Damaged() => new($"Collection '{name}' lacks an item. A restore may still be in progress.");
 
+    InvalidOperationException Modified() => new($"Collection '{name}' was modified while it was being enumerated.");
+
+    CollectionOfTurn InRunningTurn() => turn.Current == turn ? this : turn.Current.Open(name, Shape);
+
+    ByteString? Find(ByteString row) => turn.View.Find(row);
+
+    bool HasMoved(ByteString row, CollectionOfTurn before) =>
+        _info.Prefix != before._info.Prefix || (!_info.Equals(before._info) && Find(row) != before.Find(row));
+
+    IEnumerable<(ByteString Row, ByteString Bytes)> RowsIn(byte[]? from, byte[]? to, bool backwards)
+    {
+        var end = to is null ? UnsafeByteOperations.UnsafeWrap(CollectionKeys.EndOf(_info.Prefix.Span)) : RowOf(to);
+        return CollectionView.Scan(() => turn.View, RowOf(from ?? []), end, backwards);
+    }
+
     Decoded Decode(ByteString bytes, ValueCodec codec)
     {
         try
         {
-            return codec.Read(bytes);
+            return codec.Decode(bytes);
         }
         catch (InvalidDataException e)
         {
@@ -195,8 +247,11 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
     void Track(ByteString row, TrackedValue value)
     {
         // The runtime never changes the values of its own collections in place.
-        if (name[0] == ReservedPrefix || value.Value.Value is null || (!value.Codec.IsMutable && value.Value.Unknown is null)) return;
-        if (turn.TryTrack(OverheadBytes + value.Bytes.Length)) _tracked[row] = value;
+        if (name[0] == ReservedPrefix || value.Copy.Value is null || (!value.Codec.IsMutable && value.Copy.Unknown is null)) return;
+        turn.Reserve(OverheadBytes + value.Copy.Bytes.Length);
+        if (!turn.IsReadOnly) turn.UsedValues.Add(value.Copy.Value);
+        value.Copy.Collection = name;
+        _tracked[row] = value;
     }
 
     /// <summary>Makes the collection empty. Its next item gets a new prefix, so no read ever passes over the removed rows.</summary>
@@ -209,6 +264,8 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
 
     ByteString RowOf(byte[] key) => UnsafeByteOperations.UnsafeWrap((byte[])[.. _info.Prefix.Span, .. key]);
 
-    ByteString Checked(ByteString value) => value.Length <= GrainLimits.CollectionValueBytes ? value : throw new ArgumentException(
-        $"A value of collection '{name}' has {value.Length} bytes; the limit is {GrainLimits.CollectionValueBytes}.", nameof(value));
+    ByteString Checked(ByteString value) =>
+        value.Length <= GrainLimits.CollectionValueBytes ? value : throw new ArgumentException(TooLarge(value), nameof(value));
+
+    string TooLarge(ByteString value) => $"A value of collection '{name}' has {value.Length} bytes; the limit is {GrainLimits.CollectionValueBytes}.";
 }

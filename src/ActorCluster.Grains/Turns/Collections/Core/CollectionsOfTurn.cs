@@ -12,10 +12,10 @@ sealed class CollectionsOfTurn
     /// <summary>The size of a change in the log, excluding its key and its value.</summary>
     const int OverheadBytes = 8;
 
-    /// <summary>A read-only turn saves nothing. It checks this many bytes of values for changes, to report a faulty handler.</summary>
-    const int ReadOnlyTrackedBytes = 64 * 1024;
+    /// <summary>A read-only turn can scan any number of values, so it checks and releases them whenever they reach this size.</summary>
+    const int ReadOnlyTrackedBytes = 8 * 1024 * 1024;
 
-    readonly TurnWork _work;
+    readonly UnitOfWork _work;
     readonly CollectionBasis _basis;
     readonly CollectionView _began;
     readonly Dictionary<string, CollectionOfTurn> _open = new(StringComparer.Ordinal);
@@ -32,13 +32,13 @@ sealed class CollectionsOfTurn
     long _trackedBytes;
 
     /// <exception cref="InvalidOperationException">The grain cannot use collections.</exception>
-    public CollectionsOfTurn(TurnWork work, CollectionBasis basis)
+    public CollectionsOfTurn(UnitOfWork work, CollectionBasis basis)
     {
         if (!basis.IsAvailable)
         {
             throw new InvalidOperationException(
-                $"Kind '{work.Grain.Kind}' cannot use durable collections, because its grains may run on a node that does not hold their rows. "
-                + $"Register it without {nameof(GrainKindOptions.Placement)} and {nameof(GrainKindOptions.Workers)}.");
+                $"Kind '{work.Grain.Kind}' cannot use durable collections, because it stores nothing. " +
+                $"Register it without {nameof(GrainKindOptions.Workers)}.");
         }
 
         (_work, _basis, _lastId, _collections) = (work, basis, basis.Header.LastId, basis.Header.Collections);
@@ -51,7 +51,10 @@ sealed class CollectionsOfTurn
     public bool IsReadOnly => _work.IsReadOnly;
 
     /// <summary>Gets the values that application code may hold and change in place.</summary>
-    public IEnumerable<TrackedValue> Tracked => _open.Values.SelectMany(collection => collection.Tracked);
+    public IEnumerable<WorkingCopy> Copies => _open.Values.SelectMany(collection => collection.Copies);
+
+    /// <summary>Gets the mutable values that the turn's own code has read or stored.</summary>
+    public HashSet<object?> UsedValues => field ??= new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Gets the number of changes so far. Call <see cref="Save"/> first to include values that were changed in place.</summary>
     public int Revision { get; private set; }
@@ -61,19 +64,16 @@ sealed class CollectionsOfTurn
     {
         if (!_open.TryGetValue(name, out var collection))
         {
-            var stored = View.Find(CollectionKeys.InfoOf(name)) is { } bytes ? CollectionInfo.Parser.ParseFrom(bytes) : null;
-            _open[name] = collection = new CollectionOfTurn(this, name, stored, shape);
+            _open[name] = collection = new CollectionOfTurn(this, name, StoredInfoOf(name), shape);
         }
 
         return collection.Shape == shape ? collection : throw new InvalidOperationException(
             $"Collection '{name}' is a {collection.Shape}, so it cannot be used as a {shape}. Use another name, and move the items.");
     }
 
-    /// <exception cref="InvalidOperationException">The turn has ended.</exception>
-    public void CheckRunning()
-    {
-        if (_work.IsSealed) throw _work.Grain.CollectionOutsideTurn();
-    }
+    /// <summary>Gets these collections, or those of the running turn if this one has ended.</summary>
+    /// <exception cref="InvalidOperationException">No turn is running.</exception>
+    public CollectionsOfTurn Current => _work.IsSealed ? _work.Grain.CollectionsOfTurn : this;
 
     /// <summary>Throws unless the turn may change collections.</summary>
     /// <param name="adds">Whether the change stores a value.</param>
@@ -81,7 +81,7 @@ sealed class CollectionsOfTurn
     {
         if (IsReadOnly) throw new InvalidOperationException("A read-only handler cannot change a durable collection.");
         if (_work.HasEnded) throw new InvalidOperationException("A durable collection cannot be changed after the activation or the turn has ended.");
-        if (adds && _work.Effects is { DeleteState: true })
+        if (adds && _work.DeletesState)
             throw new InvalidOperationException("A value cannot be stored after DeleteState, because the deletion would discard it.");
         if (_work.Grain.Scope.Level() is < Capabilities.Collections and var level)
         {
@@ -122,14 +122,53 @@ sealed class CollectionsOfTurn
     }
 
     /// <summary>Reserves memory for a value that is checked for changes at the end of the turn.</summary>
-    /// <returns>Whether the value must be tracked.</returns>
-    public bool TryTrack(int bytes)
+    public void Reserve(int bytes)
     {
-        if (IsReadOnly && _trackedBytes >= ReadOnlyTrackedBytes) return false;
+        if (IsReadOnly && _trackedBytes >= ReadOnlyTrackedBytes)
+        {
+            foreach (var collection in _open.Values) collection.ReleaseValues();
+            _trackedBytes = 0;
+        }
+
         _trackedBytes += bytes;
-        return _trackedBytes <= GrainLimits.TrackedBytesPerTurn ? true : throw Fail(
-            $"A turn that may write can use at most {GrainLimits.TrackedBytesPerTurn} bytes of values from its collections, because it must "
-            + "check them for changes. Read a smaller range, or use a read-only method.");
+        if (_trackedBytes <= GrainLimits.TrackedBytesPerTurn) return;
+        throw Fail(
+            $"A turn that may write can use at most {GrainLimits.TrackedBytesPerTurn} bytes of values from its collections, because it must " +
+            "check them for changes. Read a smaller range, or use a read-only method.");
+    }
+
+    /// <summary>Captures the saved values that match a condition.</summary>
+    public List<CapturedValue> Capture(Func<object?, bool> matches) => [.. _open.Values.SelectMany(collection => collection.Capture(matches))];
+
+    /// <summary>Makes a value of an earlier turn the object of its row. It counts toward this turn's limit.</summary>
+    public void Continue(CapturedValue value)
+    {
+        var copy = value.Snapshot.Copy;
+        NoteUnknown(new Decoded(copy.Value, copy.Unknown));
+        _trackedBytes += CollectionOfTurn.OverheadBytes + copy.Bytes.Length;
+        Open(value.Collection, value.Shape).Continue(value);
+    }
+
+    /// <summary>Returns a function that undoes all changes after the last <see cref="Save"/>, and returns false if a part of them remains.</summary>
+    public Func<bool> Savepoint()
+    {
+        var view = View;
+        var changes = _changes?.ToArray();
+        var dropped = _dropped?.ToArray();
+        var counters = (_collections, _changedBytes, Revision);
+        var values = Capture(static _ => true);
+        var versions = _open.Values.ToDictionary(collection => collection, collection => collection.Version);
+        return () =>
+        {
+            View = view;
+            _changes = changes?.ToDictionary();
+            _dropped = dropped?.ToList();
+            (_collections, _changedBytes, Revision) = counters;
+            _trackedBytes = 0;
+            foreach (var collection in _open.Values) collection.Reset(StoredInfoOf(collection.Name), versions.GetValueOrDefault(collection));
+            values.ForEach(Continue);
+            return values.TrueForAll(value => value.Snapshot.TryRestore());
+        };
     }
 
     /// <summary>Remembers the unknown properties of a value that was read, so that they follow it to another key or collection.</summary>
@@ -160,21 +199,13 @@ sealed class CollectionsOfTurn
     }
 
     /// <summary>Returns the basis of a read-only call within the turn.</summary>
-    public CollectionBasis Snapshot()
-    {
-        Save();
-        return _basis.FixedAt(_work.Grain, View);
-    }
+    public CollectionBasis Snapshot() => _basis.FixedAt(_work.Grain.Address, View);
 
     /// <summary>Adds the changes to the turn's effects after its handlers have returned.</summary>
     /// <returns>The basis of the next turn, or null if nothing has changed.</returns>
-    public CollectionBasis? Complete()
-    {
-        Save();
-        var next = _changes is null && _dropped is null ? null : Record(_work.Effects ??= new TurnEffects());
-        (next ?? _basis).Kept?.Check(_work.Grain, Tracked, IsReadOnly);
-        return next;
-    }
+    public CollectionBasis? Write() => _changes is null && _dropped is null ? null : Record(_work.Effects.Recorded);
+
+    CollectionInfo? StoredInfoOf(string name) => View.Find(CollectionKeys.InfoOf(name)) is { } bytes ? CollectionInfo.Parser.ParseFrom(bytes) : null;
 
     CollectionBasis Record(TurnEffects effects)
     {
@@ -189,9 +220,9 @@ sealed class CollectionsOfTurn
             Collections = _collections,
         };
         effects.RowsHeader = header.ToByteString();
-        return _basis.After(_work.Grain, _began, View, header, effects.RowsHeader);
+        return _basis.After(_work.Grain.Address, _began, View, header, effects.RowsHeader);
     }
 
     /// <summary>An operation may have stopped halfway, so the turn fails even if its handler catches the exception.</summary>
-    Exception Fail(string message) => _work.Fault = new InvalidOperationException(message);
+    public Exception Fail(string message) => _work.Fault = new InvalidOperationException(message);
 }

@@ -7,7 +7,7 @@ namespace ActorCluster.Grains;
 /// <summary>
 /// A sorted dictionary that belongs to a grain and stores each entry as a separate row. A turn reads only the entries that it uses. Its changes,
 /// including those that it makes to a value in place, commit atomically with the state and the reply. The dictionary can be used only in a handler of
-/// its grain. Enumerations read entries as they advance, and are valid until the turn ends or a key is added.
+/// its grain. Enumerations read entries as they advance, and are valid until the handler adds a key.
 /// </summary>
 /// <typeparam name="TKey">
 /// The type of the keys: <see cref="string"/> (in ordinal order), an integer type, an enum, <see cref="Guid"/>, <see cref="DateTimeOffset"/>
@@ -32,8 +32,7 @@ public sealed class DurableDictionary<TKey, TValue> : IDictionary<TKey, TValue>,
     {
         get
         {
-            var entries = Open();
-            foreach (var (row, _) in entries.Scan(null, null, backwards: false)) yield return _keys.Read(entries.KeyOf(row));
+            foreach (var (entries, row, _) in Open().Scan(null, null, backwards: false)) yield return _keys.Read(entries.KeyOf(row));
         }
     }
 
@@ -129,8 +128,7 @@ public sealed class DurableDictionary<TKey, TValue> : IDictionary<TKey, TValue>,
 
     IEnumerable<KeyValuePair<TKey, TValue>> Read(byte[]? from, byte[]? to, bool backwards)
     {
-        var entries = Open();
-        foreach (var (row, bytes) in entries.Scan(from, to, backwards))
+        foreach (var (entries, row, bytes) in Open().Scan(from, to, backwards))
             yield return new(_keys.Read(entries.KeyOf(row)), entries.Read<TValue>(row, bytes, _values));
     }
 

@@ -80,7 +80,7 @@ public sealed class DurableList<T> : IList<T>, IReadOnlyList<T>
         return _items.Read(index, count);
     }
 
-    /// <summary>Returns an enumerator that reads the items in order. It is valid until the turn ends, or until items are added or removed.</summary>
+    /// <summary>Returns an enumerator that reads the items in order. It is valid until items are added or removed.</summary>
     public IEnumerator<T> GetEnumerator() => _items.Read(0, int.MaxValue).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

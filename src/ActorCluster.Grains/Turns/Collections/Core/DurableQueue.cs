@@ -49,7 +49,7 @@ public sealed class DurableQueue<T> : IReadOnlyCollection<T>
     /// <summary>Removes all items. The cost does not depend on their number.</summary>
     public void Clear() => _items.Clear();
 
-    /// <summary>Returns an enumerator that reads the items in order. It is valid until the turn ends, or until items are added or removed.</summary>
+    /// <summary>Returns an enumerator that reads the items in order. It is valid until items are added or removed.</summary>
     public IEnumerator<T> GetEnumerator() => _items.Read(0, int.MaxValue).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

@@ -72,8 +72,9 @@ sealed class DurableSequence<T>(ReplicatedGrain grain, string name)
     public IEnumerable<T> Read(int index, int count)
     {
         var items = Open();
-        foreach (var (row, bytes) in items.Scan(KeyOf(items, index), KeyOf(items, Math.Min((long)index + count, items.Count)), backwards: false))
-            yield return items.Read<T>(row, bytes, _codec);
+        var end = KeyOf(items, Math.Min((long)index + count, items.Count));
+        foreach (var (current, row, bytes) in items.Scan(KeyOf(items, index), end, backwards: false, itemsMove: true))
+            yield return current.Read<T>(row, bytes, _codec);
     }
 
     CollectionOfTurn Open() => grain.CollectionsOfTurn.Open(name, Shape);

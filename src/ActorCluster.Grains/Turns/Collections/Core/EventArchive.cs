@@ -6,7 +6,7 @@ namespace ActorCluster.Grains.Collections;
 /// <summary>
 /// Stores the events that an event-sourced grain has folded into its snapshot, for as long as they belong to its history.
 /// Invariant: the positions are consecutive. The archive counts only if it ends at the snapshot's position, because a grain that cannot use
-/// collections, such as one of a kind with a placement, folds events without archiving them.
+/// collections, as in an earlier release, folds events without archiving them.
 /// </summary>
 sealed class EventArchive(ReplicatedGrain grain)
 {

@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
@@ -11,24 +12,55 @@ namespace ActorCluster.Grains.Effects;
 /// </summary>
 /// <param name="grain">The grain that runs the turn.</param>
 /// <param name="before">The reminders that the turn begins from.</param>
-/// <param name="effects">The message in which the effects are recorded.</param>
-sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before, TurnEffects effects)
+sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
 {
-    ReminderSet _reminders = effects.Tick is { } tick ? before.After(tick) : before;
+    ReminderSet _reminders = before;
+
+    public TurnEffects Recorded { get; private set; } = new();
+
+    /// <summary>The number of effects that handlers have recorded.</summary>
+    public int Revision => Recorded.Messages.Count + Recorded.Reminders.Count + (Recorded.DeleteState ? 1 : 0);
+
+    public int RemindersSet => Recorded.Reminders.Count(change => !change.Cancel);
 
     /// <summary>The grain's reminders, including this turn's changes.</summary>
-    public ReminderSet Reminders => effects.DeleteState ? ReminderSet.Empty : _reminders;
+    public ReminderSet Reminders => Recorded.DeleteState ? ReminderSet.Empty : _reminders;
 
-    public void DeleteState() => effects.DeleteState = true;
-
-    public void Send(string kind, string identity, string messageType, ByteString message)
+    /// <summary>Makes the turn's entry settle a reminder's tick, whatever the handler does.</summary>
+    public void Settle(ReminderTick tick)
     {
+        Recorded.Tick = tick;
+        _reminders = _reminders.After(tick);
+    }
+
+    /// <summary>Returns a function that removes all later effects.</summary>
+    public Action Savepoint()
+    {
+        var recorded = Recorded.Clone();
+        var reminders = _reminders;
+        return () =>
+        {
+            Recorded = recorded.Clone();
+            _reminders = reminders;
+        };
+    }
+
+    public void Send(string kind, string identity, string messageType, ByteString message, string idempotencyKey = "")
+    {
+        CheckSize(CallLimits.CheckIdempotencyKey(idempotencyKey), nameof(idempotencyKey));
         if (GrainAddress.CheckKind(kind) is { } badKind) throw new ArgumentException(badKind, nameof(kind));
         CheckSize(Keyspace.RequestValidation.CheckKey(identity), nameof(identity));
         CheckSize(Keyspace.RequestValidation.CheckValue("message", message.Length), nameof(message));
-        if (effects.Messages.Count >= ReplicatedGrain.MaxMessagesPerTurn)
+        if (Recorded.Messages.Count >= ReplicatedGrain.MaxMessagesPerTurn)
             throw new InvalidOperationException($"a turn can send at most {ReplicatedGrain.MaxMessagesPerTurn} messages");
-        effects.Messages.Add(new OutgoingMessage
+        if (idempotencyKey.Length > 0 && grain.Scope.Level() < Capabilities.MessageKeys)
+        {
+            // Rejecting the message would stop a working application in the middle of its upgrade.
+            grain.FaultLog?.KeyIgnored(grain.Kind, messageType, "a message can have one only after all members are upgraded");
+            idempotencyKey = "";
+        }
+
+        Recorded.Messages.Add(new OutgoingMessage
         {
             Partition = grain.Scope.PartitionOf(identity),
             Kind = kind,
@@ -36,6 +68,7 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before, TurnEffect
             MessageType = messageType,
             Message = message,
             TraceParent = GrainTracing.Sent,
+            IdempotencyKey = idempotencyKey,
         });
     }
 
@@ -72,7 +105,7 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before, TurnEffect
         if (Reminders.Count >= ReplicatedGrain.MaxReminders && Reminders.Find(name) is null)
             throw new InvalidOperationException($"a grain can have at most {ReplicatedGrain.MaxReminders} reminders");
         // The due time must be in the future, so that it differs from the tick that this turn may be handling.
-        dueMs = Math.Max(dueMs, Math.Max(Milliseconds(grain.Now), effects.Tick?.DueMs ?? 0) + 1);
+        dueMs = Math.Max(dueMs, Math.Max(Milliseconds(grain.Now), Recorded.Tick?.DueMs ?? 0) + 1);
         Change(new ReminderChange
         {
             Name = name,
@@ -86,7 +119,7 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before, TurnEffect
 
     void Change(ReminderChange change)
     {
-        effects.Reminders.Add(change);
+        Recorded.Reminders.Add(change);
         _reminders = _reminders.With(change);
     }
 

@@ -22,22 +22,27 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     public bool NeverAwaits { get; init; }
 
     /// <summary>Whether the handler changes nothing, so that it may run while another turn waits.</summary>
-    public bool IsReadOnly { get; init; }
+    public bool IsReadOnly { get => field || Traits.IsReadOnly; init; }
 
-    /// <summary>Whether the method or its interface has the <see cref="ReentrantAttribute"/>.</summary>
-    public bool IsReentrant { get; init; }
+    public bool MayAwait => Run is null && !NeverAwaits;
+
+    /// <summary>Whether the handler only waits for a stream to have items, and runs no application code.</summary>
+    public bool IsLongPoll { get; init; }
+
+    public MethodTraits Traits { get; init; } = MethodTraits.None;
 
     /// <summary>Selects another handler for a deserialized message, or null to use this one.</summary>
     public Func<object, GrainHandler?>? Select { get; init; }
-
-    /// <summary>The option of the handler's <see cref="TransactionAttribute"/>, or null if it has none.</summary>
-    public TransactionOption? Transaction { get; init; }
 
     /// <summary>The handler's parameter and return types, or null if it cannot be called from outside.</summary>
     public MethodShape? Shape { get; init; }
 
     /// <summary>The protobuf files of the handler's messages, for the remote's serializer.</summary>
     public IReadOnlyList<FileDescriptor> Files => Shape?.Files ?? [];
+
+    /// <summary>Returns whether no call could choose between two handlers.</summary>
+    public bool CollidesWith(GrainHandler other) =>
+        Key == other.Key && (Shape?.Event is null || other.Shape?.Event is null || Shape.Event == other.Shape.Event);
 
     /// <summary>Returns a handler template whose message and reply are protobuf messages.</summary>
     public static GrainHandler Of<TMessage>(string? key = null) where TMessage : class, IMessage<TMessage>, new() =>

@@ -22,7 +22,22 @@ public sealed class GrainMethods
     readonly Dictionary<string, GrainHandler> _handlers = new(StringComparer.Ordinal);
     readonly List<string> _missing = [];
 
-    internal GrainMethods(Type @class) => _class = @class;
+    internal GrainMethods(Type @class)
+    {
+        _class = @class;
+        IsReentrant = MethodTraits.Read(@class).IsReentrant;
+        Activate = TraitsOfHook("OnActivateAsync");
+        Deactivate = TraitsOfHook("OnDeactivateAsync");
+    }
+
+    /// <summary>Whether the class makes all its handlers reentrant.</summary>
+    internal bool IsReentrant { get; }
+
+    /// <summary>The attributes of the lifecycle method, or null if the class does not override it.</summary>
+    internal MethodTraits? Activate { get; }
+
+    /// <inheritdoc cref="Activate"/>
+    internal MethodTraits? Deactivate { get; }
 
     internal IEnumerable<GrainHandler> All => _handlers.Values;
 
@@ -67,10 +82,10 @@ public sealed class GrainMethods
         Register(new GrainHandler(
             method.Name, bytes => method.Message.Read(bytes), reply => new(method.Reply.Name, method.Reply.Write((TReply)reply)))
         {
-            Run = atOnce is null ? null : message => run((TGrain)Turn.Current!.Work.Grain, (TMessage)message),
-            RunAsync = waiting is null ? null : Waiting.For(wait),
-            IsReadOnly = method.IsReadOnly || filled.IsDefined(typeof(ReadOnlyAttribute), inherit: false),
-            IsReentrant = filled.IsDefined(typeof(ReentrantAttribute)),
+            Run = atOnce is null ? null : message => run((TGrain)Turn.Required.Grain, (TMessage)message),
+            RunAsync = waiting is null ? null : HandlerDelegates.OfService(wait),
+            IsReadOnly = method.IsReadOnly,
+            Traits = MethodTraits.Read(filled),
             Shape = new MethodShape(typeof(TMessage), typeof(TReply)),
         });
     }
@@ -131,7 +146,7 @@ public sealed class GrainMethods
     /// <summary>A caller checks the full name of a protobuf reply, so a reply that moved with its service gets the caller's package.</summary>
     static GrainHandler WithReplyInPackage(GrainHandler handler, string own, string callers)
     {
-        if (JsonMethod.DescriptorOf(handler.Shape!.Reply!) is not { } reply || reply.File.Package != own) return handler;
+        if (MethodShape.DescriptorOf(handler.Shape!.Reply!) is not { } reply || reply.File.Package != own) return handler;
         var type = $"{callers}.{reply.FullName[own.Length..].TrimStart('.')}".TrimStart('.');
         return handler with { Write = value => handler.Write(value) with { Type = type } };
     }
@@ -146,4 +161,6 @@ public sealed class GrainMethods
         Array.Find(
             _class.GetMethods(Members),
             m => m.Name == name && m.IsVirtual && m.DeclaringType != declaring && m.GetBaseDefinition().DeclaringType == declaring);
+
+    MethodTraits? TraitsOfHook(string name) => Override(typeof(ReplicatedGrain), name) is { } hook ? MethodTraits.Read(hook) : null;
 }

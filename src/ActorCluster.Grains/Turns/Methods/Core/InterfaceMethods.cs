@@ -21,10 +21,8 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         {
             RunAsync = InterfaceCall.For(call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
-            IsReadOnly = method.IsReadOnly || target?.IsDefined(typeof(ReadOnlyAttribute)) == true,
-            Transaction = (target?.GetCustomAttribute<TransactionAttribute>() ?? declared.GetCustomAttribute<TransactionAttribute>())?.Option,
-            IsReentrant = Array.Exists<MemberInfo?>(
-                [target, declared, declared.DeclaringType, typeof(TInterface)], member => member?.IsDefined(typeof(ReentrantAttribute)) == true),
+            IsReadOnly = method.IsReadOnly,
+            Traits = MethodTraits.Read(target, declared, declared.DeclaringType, typeof(TInterface)),
             Shape = new MethodShape(typeof(TMessage), typeof(TReply), codec),
         });
 
@@ -44,11 +42,10 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         GrainStreamMethod<TMessage, TItem> method, string name, Func<TInterface, TMessage, CancellationToken, IAsyncEnumerable<TItem>> call)
     {
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
-        var target = TargetOf(codec.Method.Method);
-        if (target?.IsDefined(typeof(TransactionAttribute)) == true)
+        var traits = MethodTraits.Read(TargetOf(codec.Method.Method), codec.Method.Method);
+        if (traits.Transaction is not null)
             throw new InvalidOperationException($"{codec.Method} returns a stream, so it cannot have [Transaction]. Return a list instead.");
-        var isReadOnly = method.Step.IsReadOnly || target?.IsDefined(typeof(ReadOnlyAttribute)) == true;
-        add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(isReadOnly));
+        add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(traits));
     }
 
     /// <summary>Returns the implementation of a method, which a base interface may declare.</summary>

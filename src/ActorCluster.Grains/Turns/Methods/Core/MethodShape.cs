@@ -1,3 +1,5 @@
+using ActorCluster.Calls;
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
 namespace ActorCluster.Grains;
@@ -14,8 +16,14 @@ sealed record MethodShape(Type Message, Type? Reply = null, IHandWrittenArgument
     /// <summary>Whether the method returns a stream, whose items have the type <see cref="Reply"/>.</summary>
     public bool IsStream { get; init; }
 
+    /// <summary>The type of a topic event that can share its name with other types, or null.</summary>
+    public EventType? Event { get; init; }
+
     /// <summary>The protobuf files that must be registered with the remote's serializer.</summary>
     public IReadOnlyList<FileDescriptor> Files { get; init; } = [];
+
+    public static MessageDescriptor? DescriptorOf(Type type) =>
+        type.IsAssignableTo(typeof(IMessage)) ? ((IMessage)Activator.CreateInstance(type)!).Descriptor : null;
 }
 
 /// <summary>A callable method of a grain kind.</summary>

@@ -18,6 +18,18 @@ sealed class TurnNotifications
     /// <summary>Adds the notifications of a later turn that commits in the same entry.</summary>
     public void Add(TurnNotifications later) => Add(later.End, later.Bytes);
 
+    /// <summary>Returns a function that removes all later notifications.</summary>
+    public Action Savepoint()
+    {
+        var count = _sends.Count;
+        var bytes = Bytes;
+        return () =>
+        {
+            _sends.RemoveRange(count, _sends.Count - count);
+            Bytes = bytes;
+        };
+    }
+
     /// <summary>Sends the notifications after the turn has been committed or confirmed. It never blocks and runs no application code.</summary>
     public void Release() => End(isCommitted: true);
 

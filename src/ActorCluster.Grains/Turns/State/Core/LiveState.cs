@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace ActorCluster.Grains;
 
 /// <summary>Limits the memory of the deserialized states that a node keeps between turns.</summary>
@@ -15,14 +17,11 @@ interface ILiveStateBudget
 /// </summary>
 sealed class LiveState
 {
-    /// <summary>The copy that read-only turns share.</summary>
-    public SharedState? Shared { get; set; }
+    /// <summary>The copy that the last read-only turn has left unchanged. No writing turn begins from it.</summary>
+    WorkingCopy? _forReads;
 
-    /// <summary>The copy that the next writing turn begins from. Read-only turns never share it.</summary>
+    /// <summary>The copy that the next writing turn begins from.</summary>
     public object? Spare { get; set; }
-
-    /// <summary>Whether the grain's code has changed or kept a shared copy, so that each of its read-only turns needs its own.</summary>
-    public bool IsSharingUnsafe { get; private set; }
 
     /// <summary>The bytes that the budget has reserved for it.</summary>
     public int ReservedBytes { get; set; }
@@ -30,7 +29,25 @@ sealed class LiveState
     /// <summary>Whether it was used since the budget last looked for idle states.</summary>
     public bool IsInUse { get; set; }
 
-    public void StopSharing() => (IsSharingUnsafe, Shared) = (true, null);
+    /// <summary>Gives a read-only turn a copy for its exclusive use. A copy is reused only if no field of it has changed since it was read.</summary>
+    public WorkingCopy Borrow(StateModel model, ByteString bytes)
+    {
+        var reused = Interlocked.Exchange(ref _forReads, null);
+        if (reused is not null && ReferenceEquals(reused.Bytes, bytes) && reused.IsIntact()) return reused;
+        var copy = model.Read(bytes);
+        copy.Capture();
+        return copy;
+    }
 
-    public void Release() => (ReservedBytes, Shared, Spare) = (0, null, null);
+    public void Return(WorkingCopy copy)
+    {
+        if (!copy.IsKept && copy.Bytes.Length <= ReservedBytes) _forReads = copy;
+    }
+
+    public void Release()
+    {
+        ReservedBytes = 0;
+        Spare = null;
+        _forReads = null;
+    }
 }

@@ -1,0 +1,42 @@
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Calls;
+
+/// <summary>The turn whose handler makes a call.</summary>
+interface ICallingTurn
+{
+    /// <summary>Gets the turn of the code that runs now, or null if that code is not a handler or has outlived its handler.</summary>
+    static ICallingTurn? Current => CallScope.Current?.Owner is ICallingTurn { IsRunning: true } turn ? turn : null;
+
+    /// <summary>Gets whether the handler has yet to return.</summary>
+    bool IsRunning { get; }
+
+    GrainRef Grain { get; }
+
+    /// <summary>Gets the turns that wait for the call, outermost first.</summary>
+    TurnRef[] Chain { get; }
+
+    /// <summary>Gets the token that the handler sees, which the turn's caller can cancel.</summary>
+    CancellationToken Deadline { get; }
+
+    /// <summary>Gets a token that only the turn's deadline or the end of its activation cancels.</summary>
+    CancellationToken Expired { get; }
+
+    /// <summary>Gets how long the handler may run in total.</summary>
+    TimeSpan Timeout { get; }
+
+    /// <summary>Waits until the code that runs now has awaited, returned or blocked.</summary>
+    Task SliceEndedAsync();
+
+    /// <summary>Begins to track the changes that one attempt of a transaction block makes to the turn's own grain.</summary>
+    IBlockChanges BeginBlock();
+}
+
+/// <summary>The changes that one attempt of a transaction block makes to the grain that runs it.</summary>
+interface IBlockChanges
+{
+    Task<T> RunAsync<T>(Func<Task<T>> block);
+
+    /// <summary>Keeps the changes if the attempt has committed, and otherwise rolls them back.</summary>
+    void End(bool isCommitted);
+}

@@ -1,0 +1,33 @@
+using ActorCluster.Protocol;
+using Proto;
+using Failure = ActorCluster.Protocol.Failure;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>The actor of an activation, as the parts that run its calls see it.</summary>
+interface IActivationActor
+{
+    /// <summary>Sends a message to the actor. This is safe from any thread.</summary>
+    void Post(object message);
+
+    /// <summary>Ends the activation, from within its mailbox.</summary>
+    /// <param name="why">The reason that the grain's own code sees.</param>
+    /// <param name="reason">The reason for callers and operators.</param>
+    /// <param name="activationFailure">Why <c>OnActivateAsync</c> failed, if it did. The waiting calls are then not retried.</param>
+    void End(DeactivationReason why, string reason, Failure? activationFailure = null);
+}
+
+/// <summary>Continues in the mailbox of an activation, unless that has ended.</summary>
+sealed record MailboxAction(Action Run) : IIgnoreDeadLetterLogging;
+
+/// <summary>Ends an activation if it is still idle by then.</summary>
+sealed record Passivate(long IdleMs, string Reason) : IIgnoreDeadLetterLogging;
+
+/// <summary>Ends an activation after the calls that it has started.</summary>
+sealed record Retire(DeactivationReason Why, string Reason) : IIgnoreDeadLetterLogging
+{
+    public static readonly Retire ToMove = new(DeactivationReason.Moved, "it moves to a node that has the code for a call");
+}
+
+/// <summary>Notifies the host of an activation that it has ended.</summary>
+sealed record ActivationEnded(Activation Activation, GrainEventKind What, string Reason);

@@ -1,0 +1,327 @@
+using ActorCluster.Membership;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>
+/// Takes the calls of one activation through their stages: the scheduler admits them, the runner executes them, the pipeline commits them, and they
+/// get their replies. It runs in the mailbox.
+/// Invariant: the mailbox waits neither for application code nor for the log. So retries join their originals, and limits, deadlines and
+/// cancellations apply, however slow a handler or a commit is.
+/// </summary>
+sealed class CallDispatcher
+{
+    /// <summary>Reads whose confirmation saw a version that the writer may be about to report as its own.</summary>
+    List<Batch>? _unconfirmed;
+
+    /// <summary>The size of the next batch. It follows what the last one had capacity for, so that few calls lose their turn again.</summary>
+    int _batchSize = GrainLimits.TurnsPerBatch;
+
+    /// <summary>Segments and queued calls alternate.</summary>
+    bool _prefersSegments;
+
+    public CallDispatcher(Activation activation, GrainTurns turns, IGrainLog log, IActivationActor actor, ExecutionServices services)
+    {
+        Activation = activation;
+        Turns = turns;
+        Actor = actor;
+        Services = services;
+        Scheduler = new TurnScheduler(turns.Grain, turns.Grain.Options.MaxWaiting ?? services.Options.MaxWaiting);
+        Commits = new CommitPipeline(activation, turns, log, actor, services);
+        Runner = new TurnRunner(turns, Commits, services);
+    }
+
+    public Activation Activation { get; }
+
+    public GrainTurns Turns { get; }
+
+    public IActivationActor Actor { get; }
+
+    public ExecutionServices Services { get; }
+
+    public TurnScheduler Scheduler { get; }
+
+    public CommitPipeline Commits { get; }
+
+    public TurnRunner Runner { get; }
+
+    /// <summary>Gets or sets the transactions that hold the grain or wait for it, or null.</summary>
+    public TransactionQueue? Transactions { get; set; }
+
+    /// <summary>Gets or sets the detector, which exists while calls of other turns are blocked here.</summary>
+    public DeadlockDetector? Deadlocks { get; set; }
+
+    /// <summary>Gets or sets the request to end the activation after the calls that have started, or null.</summary>
+    public Retire? Retirement { get; set; }
+
+    /// <summary>Gets or sets whether the activation has ended, so that nothing starts anymore.</summary>
+    public bool HasEnded { get; set; }
+
+    public Replies Replies => new(this);
+
+    public Interleaving Interleaving => new(this);
+
+    GrainKindOptions Options => Turns.Grain.Options;
+
+    /// <summary>Runs code in the mailbox. This is safe from any thread.</summary>
+    public void Post(Action action) => Actor.Post(new MailboxAction(action));
+
+    public void PostAfter(TimeSpan delay, Action action) => Services.After(delay, () => Post(action));
+
+    public void Admit(Invocation call)
+    {
+        if (Scheduler.Find(call.Key) is { } original && original.Request.Hash == call.Request.Hash)
+        {
+            original.Attach(call);
+            return;
+        }
+
+        Scheduler.Remember(call);
+        if (call.Mode == CallMode.JoinsTransaction)
+        {
+            (Transactions ??= Services.Transactions.NewQueue(this)).Admit(call);
+            return;
+        }
+
+        while (Scheduler.Waiting >= Scheduler.Capacity && Scheduler.Next is Invocation oldest && oldest.HasExpired(Services.NowMs))
+            Replies.Expire(oldest);
+        Follow(Scheduler.Decide(call), call);
+    }
+
+    /// <summary>Queues a callback or a transaction's call within the writing turn.</summary>
+    public void Nest(Invocation call)
+    {
+        var stack = Scheduler.Stack ?? throw new InvalidOperationException($"{Activation.Address} has no turn that {call.Method} could join.");
+        var parent = Scheduler.ParentOf(call);
+        if (Options.Callbacks == CallbackMode.Rejected && stack.IsRunning(parent)) Replies.RejectCallback(call);
+        else if (stack.WaitingCount >= Math.Max(Scheduler.Capacity, Services.Options.MaxWaiting)) Replies.Reject(call, Replies.QueueFull());
+        else stack.Add(call, parent);
+        Continue();
+        if (call.Position is not null) NoteWaiting(call);
+    }
+
+    /// <summary>Starts everything that may run now.</summary>
+    public void Continue()
+    {
+        if (HasEnded) return;
+        if (Scheduler.Writer is { Stack: { } stack } open) StartNested(open, stack);
+        if (Scheduler.Writer is not null) return;
+
+        var reads = _unconfirmed;
+        _unconfirmed = null;
+        for (var i = 0; i < reads?.Count && !HasEnded; i++) Conclude(reads[i]);
+        if (Retirement is { } retire && Scheduler.Interleaved is null) Actor.End(retire.Why, retire.Reason);
+
+        while (!HasEnded && Scheduler.Writer is null)
+        {
+            var next = Scheduler.Next;
+            var segmentsGoFirst = next is null || (_prefersSegments && next is not Invocation { Mode: CallMode.Read });
+            if (segmentsGoFirst && Scheduler.Interleaved is { HasReady: true } interleaved) StartSegments(interleaved);
+            else if (next is null) return;
+            else StartQueued(next);
+        }
+    }
+
+    /// <summary>Replies to the calls of a batch whose report is complete, and starts what waited for it.</summary>
+    public void Conclude(Batch batch)
+    {
+        if (batch.IsRead && batch.Report.Read?.Version > Turns.Version && Scheduler.Writer is not null)
+        {
+            (_unconfirmed ??= []).Add(batch);
+            return;
+        }
+
+        var outcome = Commits.Conclude(batch);
+        batch.Work?.Seal();
+        if (!batch.IsRead) Scheduler.End(batch);
+        // A single call that was not reached has the reply of its earlier attempt.
+        var reached = batch.Kind == BatchKind.Single ? 1 : batch.Reached;
+        for (var i = batch.Calls.Count - 1; i >= reached; i--) Requeue(batch.Calls[i]);
+        for (var i = 0; i < reached; i++) ConcludeCall(batch.Calls[i], batch, outcome);
+        if (batch.Calls.Count > 1) _batchSize = Math.Clamp(2 * reached, reached == batch.Calls.Count ? _batchSize : 2, GrainLimits.TurnsPerBatch);
+
+        if (batch.Calls is [{ Request.Origin: CallOrigin.Lifecycle, Result.Failure: { } cause }])
+            Actor.End(DeactivationReason.Failed, cause.Message, cause);
+        else if (outcome.Ends is { } reason)
+            Actor.End(outcome.Why, reason);
+        if (batch.Stack is { } stack) Readmit(stack);
+        if (!batch.IsRead) Continue();
+    }
+
+    public void Prepare(Invocation call) => call.Prepare(Turns, Services, OnLate);
+
+    /// <summary>Logs why a call waits, and watches for a deadlock if other turns wait for the call.</summary>
+    public void NoteWaiting(Invocation call)
+    {
+        if (Services.FaultLog.LogsWaits && Scheduler.Writer is { } writer)
+            Services.FaultLog.Waits(Activation.Kind, Activation.Identity, call.Method, writer.Describe(), Scheduler.Waiting);
+        if (!call.HasChain) return;
+        Deadlocks ??= DeadlockDetector.Start(this);
+        if (call.Mode != CallMode.JoinsTransaction) Transactions?.Advance();
+    }
+
+    void Follow(Admission admission, Invocation call)
+    {
+        switch (admission)
+        {
+            case Admission.Start:
+                StartAlone(call);
+                break;
+            case Admission.Nest:
+                Nest(call);
+                break;
+            case Admission.Interleave:
+                Interleaving.Admit(call);
+                break;
+            case Admission.Wait:
+                Scheduler.Enqueue(call);
+                if (Scheduler.Waiting > Scheduler.Capacity) Replies.Displace(Scheduler.Queue.OfType<Invocation>().First());
+                NoteWaiting(call);
+                break;
+            case Admission.TurnEnded:
+                Replies.Reject(call, Replies.TurnEnded());
+                break;
+            case Admission.Full:
+                Replies.Reject(call, Replies.QueueFull());
+                break;
+        }
+    }
+
+    void StartQueued(Waiter next)
+    {
+        _prefersSegments = true;
+        if (next is TransactionQueue transactions)
+        {
+            var turn = new Batch(BatchKind.Transaction, [], Turns) { KeepsTurn = true };
+            Scheduler.Dequeue(next);
+            Scheduler.Begin(turn);
+            transactions.Grant(turn);
+        }
+        else if (next is Invocation call)
+        {
+            if (call.HasExpired(Services.NowMs)) Replies.Expire(call);
+            else if (TakeGroup() is { Count: > 1 } group) Start(BatchKind.Group, group);
+            else StartAlone(call);
+        }
+    }
+
+    List<Invocation>? TakeGroup()
+    {
+        if (Scheduler.Waiting < 2 || !Options.GroupCommit || Commits.Log is not LocalGrainLog) return null;
+        var nowMs = Services.NowMs;
+        if (Services.Capability < Capabilities.GroupCommit || Services.BatchExclusions.IsPaused(Activation, nowMs)) return null;
+        return [.. Scheduler.Queue.Take(_batchSize).TakeWhile(waiter => waiter is Invocation call && MayShareCommit(call, nowMs)).Cast<Invocation>()];
+    }
+
+    bool MayShareCommit(Invocation call, long nowMs)
+    {
+        // The runtime cannot hold back a handler's own HTTP or database request, so a handler that may await runs only on committed state.
+        if (call.Mode != CallMode.Turn || call.Handler.MayAwait) return false;
+        // A retry may have been committed already, and would then cause the whole batch to be rejected.
+        if (call.Request.Call is not { Repeated: false } || call.Request.Session?.IdempotencyKey.Length > 0) return false;
+        if (call.Request.Origin is not (CallOrigin.Call or CallOrigin.OneWay or CallOrigin.Message)) return false;
+        return !Services.BatchExclusions.IsExcluded(Activation.Kind, call.Handler.Key) && !call.HasExpired(nowMs);
+    }
+
+    void StartSegments(InterleavedCalls interleaved)
+    {
+        _prefersSegments = false;
+        // A call that may keep its turn across an await must begin from committed data, so it runs alone.
+        var ready = interleaved.Ready.Take(_batchSize).TakeWhile(call => call.Mode == CallMode.Interleaved && !call.Turn.RunsBlock).ToList();
+        if (ready.Count == 0) ready.Add(interleaved.Ready.First());
+        Start(ready[0].Mode == CallMode.Interleaved ? BatchKind.Segments : BatchKind.Single, ready);
+    }
+
+    void StartAlone(Invocation call)
+    {
+        if (call.Mode == CallMode.InterleavedUntilChange) Interleaving.AdmitDelivery(call);
+        Start(BatchKind.Single, [call]);
+    }
+
+    void Start(BatchKind kind, IReadOnlyList<Invocation> calls)
+    {
+        for (var i = 0; i < calls.Count; i++)
+        {
+            Scheduler.Dequeue(calls[i]);
+            if (!calls[i].IsPrepared) Prepare(calls[i]);
+        }
+
+        var batch = new Batch(kind, calls, Turns) { BlocksReads = calls[0].Request.Origin == CallOrigin.Lifecycle };
+        Scheduler.Begin(batch);
+        Services.Scheduler.Watch?.Invoke(batch.ReportedAsync());
+        if (kind == BatchKind.Single && MayHaveCommitted(calls[0])) _ = StartUnlessCommittedAsync(batch);
+        else Runner.Start(batch);
+    }
+
+    /// <summary>What a handler does outside the state must not happen again when an earlier attempt has committed.</summary>
+    static bool MayHaveCommitted(Invocation call) =>
+        call.Request.Call is { Repeated: true, Session: not null } && call.Mode != CallMode.Read && !call.HasStarted;
+
+    async Task StartUnlessCommittedAsync(Batch batch)
+    {
+        if (await Commits.FindEarlierAttemptAsync(batch.Calls[0].Request).ConfigureAwait(false) is { } earlier) Commits.Report(batch, earlier);
+        else Runner.Start(batch);
+    }
+
+    void StartNested(Batch writer, CallStack stack)
+    {
+        while (stack.TakeNext() is { } call)
+        {
+            if (call.HasExpired(Services.NowMs))
+            {
+                Replies.Expire(call);
+                continue;
+            }
+
+            Prepare(call);
+            stack.Start(call);
+            Services.Scheduler.Watch?.Invoke(call.HandlerEndedAsync());
+            Runner.StartNested(writer, call, () => Post(() =>
+            {
+                Replies.Send(call);
+                Continue();
+            }));
+        }
+    }
+
+    void ConcludeCall(Invocation call, Batch batch, BatchOutcome outcome)
+    {
+        if (call.HasReplied) return;
+        if (!call.IsOwn) Activation.Used(Services.NowMs);
+        // A retry of a committed call has run on a later state. The stored reply replaces the result of that run.
+        if (batch.Report.Read?.Stored is not null) call.Result = null;
+        var replacement = outcome.Replacement?.Reply.Failure is { } failure ? CallResponse.Of(failure.Clone()) : outcome.Replacement;
+        if (call.Segments is { } segments) Interleaving.Conclude(call, segments, replacement);
+        else Replies.Send(call, replacement);
+    }
+
+    void Requeue(Invocation call)
+    {
+        if (call.HasReplied) return;
+        if (call.Segments is { } segments)
+        {
+            Scheduler.Interleaved?.MarkReady(call, atFront: true);
+            if (segments.Interruption is { } failure) Interleaving.Interrupt(call, failure);
+            return;
+        }
+
+        call.Unprepare();
+        Scheduler.Enqueue(call, atFront: true);
+    }
+
+    /// <summary>The callbacks that a turn did not wait for become ordinary calls.</summary>
+    void Readmit(CallStack stack)
+    {
+        foreach (var call in stack.Members.Concat(stack.Waiting).Where(call => !call.HasReplied).ToList())
+        {
+            Scheduler.Dequeue(call);
+            call.Unprepare();
+            if (HasEnded) Replies.Reject(call, Replies.TurnEnded());
+            else Follow(Scheduler.DecideOwnTurn(call), call);
+        }
+    }
+
+    void OnLate(Invocation call, Lateness lateness)
+    {
+        if (call.Phase is CallPhase.Queued or CallPhase.Running) Post(() => new LateCalls(this).Handle(call, lateness));
+    }
+}

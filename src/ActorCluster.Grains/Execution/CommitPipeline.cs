@@ -1,0 +1,206 @@
+using System.Diagnostics;
+using System.Runtime.ExceptionServices;
+using ActorCluster.Calls;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>The result of committing or confirming a batch in the partition's log. It is empty if the batch needed neither.</summary>
+sealed record CommitReport
+{
+    public static readonly CommitReport Empty = new();
+
+    /// <summary>Why the log could not be written or read.</summary>
+    public Failure? Failure { get; init; }
+
+    /// <summary>How the batch's entry was applied, and its version.</summary>
+    public (CommandReply Reply, ulong Index)? Applied { get; init; }
+
+    /// <summary>The result of the linearizable read that confirms a batch without changes.</summary>
+    public GrainVersionRead? Read { get; init; }
+}
+
+/// <summary>How a batch ended.</summary>
+/// <param name="Replacement">The response that replaces the results of its calls, or null if those count.</param>
+/// <param name="Ends">Why the activation must end, or null if it continues.</param>
+/// <param name="Why">The reason that the grain's own code sees.</param>
+readonly record struct BatchOutcome(CallResponse? Replacement = null, string? Ends = null, DeactivationReason Why = DeactivationReason.Failed);
+
+/// <summary>
+/// Commits or confirms all batches of an activation. A batch that changed something is committed before its replies are sent. Any other is confirmed
+/// by a ReadIndex that began after its calls arrived. A superseded activation therefore cannot reply (guarantee G3).
+/// </summary>
+sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog log, IActivationActor actor, ExecutionServices services)
+{
+    public IGrainLog Log => log;
+
+    /// <summary>Log operations have their own deadline, because a handler's external effects have happened even if its caller is gone.</summary>
+    CancellationToken Deadline => services.Deadlines.After(services.Options.RequestTimeout);
+
+    /// <summary>
+    /// Commits or confirms a batch outside the mailbox, and then sends it to the actor. The version that it builds on cannot change meanwhile,
+    /// because only the conclusion of the one writing batch changes it.
+    /// </summary>
+    public void Commit(Batch batch) => _ = CommitAsync(batch);
+
+    /// <summary>Sends a batch to the actor with a broken invariant.</summary>
+    public void Fail(Batch batch, Exception error)
+    {
+        batch.TrySetReport(null, error);
+        actor.Post(new MailboxAction(ExceptionDispatchInfo.Capture(error).Throw));
+    }
+
+    public void Report(Batch batch, CommitReport report)
+    {
+        if (batch.TrySetReport(report)) actor.Post(batch);
+    }
+
+    /// <summary>Reads the record that an earlier attempt of a call has left, and returns null if the call must run.</summary>
+    public async Task<CommitReport?> FindEarlierAttemptAsync(GrainRequest request)
+    {
+        var report = ReportOf(await log.ReadVersionAsync(request.Session, request.Hash, Deadline).ConfigureAwait(false));
+        return report.Failure is null && report.Read?.Stored is null ? null : report;
+    }
+
+    /// <summary>Applies a batch's report to the activation, and releases what waited for it. Only the actor calls this method.</summary>
+    public BatchOutcome Conclude(Batch batch)
+    {
+        var outcome = OutcomeOf(batch);
+        var failure = outcome.Replacement?.Reply.Failure;
+        batch.OpenGates(isCommitted: outcome.Replacement is null);
+        if (outcome.Replacement is null) batch.Changes.Notifications?.Release();
+        else if (failure?.Outcome == OutcomeKind.Unknown) batch.Changes.Notifications?.ReportLoss();
+
+        // A read that could not be confirmed in time says nothing about the other turns.
+        if (batch.IsRead && failure?.Code != ErrorCode.StaleEpoch) return outcome with { Ends = null };
+        if (batch.Kind != BatchKind.Group || failure is null || outcome.Ends is not null) return outcome;
+        // The calls are retried one by one, but not on this instance, whose fields they may have changed.
+        services.BatchExclusions.Pause(activation, services.NowMs);
+        return Failed(Lost(failure.Message));
+    }
+
+    public GrainCommand EntryOf(TurnResult changes)
+    {
+        var entry = turns.Command(changes);
+        var level = services.Capability;
+        if (level >= Capabilities.Effects)
+        {
+            entry.OnlyInTerm = true;
+            turns.Shorten(entry);
+        }
+
+        if (level < Capabilities.Tables && entry.Effects is { } effects)
+        {
+            // Older members would not store the trace parent, and the replicas would diverge.
+            foreach (var reminder in effects.Reminders) reminder.TraceParent = "";
+        }
+
+        if (level < Capabilities.GrainIndexes) entry.IndexValues = ByteString.Empty;
+        if (level >= Capabilities.GroupCommit) turns.ToDelta(entry);
+        return entry;
+    }
+
+    async Task CommitAsync(Batch batch)
+    {
+        // The log must not capture the grain's context. An async method restores that for its caller.
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            var single = batch.Kind == BatchKind.Single ? batch.Calls[0] : null;
+            var records = single is null ? SessionRecords.Of(batch) : null;
+            // Empty effects give the grain a new version, which keeps every other activation from acting on an outdated record.
+            if (batch.Kind == BatchKind.Segments && records?.Calls.Count > 0) batch.Add(TurnResult.Nothing with { Effects = new TurnEffects() });
+            var session = single?.Request.Session;
+            var hash = single?.Request.Hash ?? 0;
+
+            if (!batch.TryBeginCommit())
+            {
+                Report(batch, new CommitReport { Failure = Lost("it was discarded") });
+            }
+            else if (batch.Changes.ChangesSomething)
+            {
+                var entry = EntryOf(batch.Changes);
+                entry.Records = records;
+                Report(batch, ReportOf(await ProposeAsync(entry, session, hash, single?.Trace)));
+            }
+            else if (batch.Kind == BatchKind.Group && log is LocalGrainLog local && records is not null)
+            {
+                Report(batch, ReportOf(await local.ReadVersionAsync(records.Calls, Deadline)));
+            }
+            else
+            {
+                Report(batch, NeedsConfirmation(batch) ? ReportOf(await log.ReadVersionAsync(session, hash, Deadline)) : CommitReport.Empty);
+            }
+        }
+        catch (Exception e)
+        {
+            Fail(batch, e);
+        }
+    }
+
+    ValueTask<(CommandReply?, Failure?, ulong)> ProposeAsync(GrainCommand entry, SessionRef? session, ulong hash, Activity? trace) =>
+        trace is null ? log.CommitAsync(entry, session, hash, Deadline) : ProposeTracedAsync(entry, session, hash, trace);
+
+    async ValueTask<(CommandReply?, Failure?, ulong)> ProposeTracedAsync(GrainCommand entry, SessionRef? session, ulong hash, Activity trace)
+    {
+        Activity.Current = trace;
+        using var activity = GrainTracing.Commit();
+        return await log.CommitAsync(entry, session, hash, Deadline);
+    }
+
+    static bool NeedsConfirmation(Batch batch)
+    {
+        for (var i = 0; i < batch.Reached; i++)
+        {
+            var call = batch.Calls[i];
+            if (call.NeedsConfirmation && ((call.Result is not null && call.IsAwaited) || batch.Changes.Notifications is not null)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// A turn without changes saw the newest state when it began, even if turns of this activation have committed since: the applied version is then
+    /// one of theirs, and each was computed from the previous one. Any other version belongs to another activation.
+    /// </summary>
+    BatchOutcome OutcomeOf(Batch batch)
+    {
+        var report = batch.Report;
+        if (report.Failure is { } failure) return Failed(failure);
+        if (report.Applied is var (reply, index)) return Applied(batch.Changes, reply, index);
+        if (report.Read is not { } read) return default;
+        if (read.Stored is { } stored) return new BatchOutcome(CallResponse.Of(stored));
+        if (read.IsBetween(batch.Seen, turns.Version)) return default;
+        return Failed(Failures.NotExecuted(
+            ErrorCode.StaleEpoch,
+            $"{activation.Address} is stale: it has state version {turns.Version}, but the committed version is {read.Version}"));
+    }
+
+    BatchOutcome Applied(TurnResult changes, CommandReply reply, ulong index)
+    {
+        // An earlier attempt of the same call was applied, and this one changed nothing.
+        if (reply.Version != index)
+            return new BatchOutcome(CallResponse.Of(reply), reply.Version > turns.Version ? "another activation changed the state" : null);
+        turns.Committed(changes, index);
+        return changes.Effects is { DeleteState: true } ? new BatchOutcome(null, "it deleted its state", DeactivationReason.StateDeleted) : default;
+    }
+
+    Failure Lost(string why) => Failures.NotExecuted(ErrorCode.StaleEpoch, $"a batch of {activation.Address} did not commit: {why}");
+
+    static CommitReport ReportOf((GrainVersionRead Value, Failure? Failure) read) =>
+        new() { Failure = read.Failure, Read = read.Failure is null ? read.Value : null };
+
+    static CommitReport ReportOf((CommandReply? Reply, Failure? Failure, ulong Index) commit) => commit.Reply is { Failure: null }
+        ? new CommitReport { Applied = (commit.Reply, commit.Index) }
+        : new CommitReport { Failure = commit.Reply?.Failure ?? commit.Failure };
+
+    static BatchOutcome Failed(Failure failure) => new(CallResponse.Of(failure), EndsActivation(failure) ? failure.Message : null);
+
+    static bool EndsActivation(Failure failure) => failure.Outcome == OutcomeKind.Unknown
+        ? failure.Code != ErrorCode.SessionExpired
+        : failure.Code is not (ErrorCode.Overloaded or ErrorCode.Conflict or ErrorCode.SessionExpired or ErrorCode.GrainFailed);
+}

@@ -1,0 +1,192 @@
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>The decision about an arriving call.</summary>
+enum Admission
+{
+    /// <summary>It runs now, as the writer or as a read.</summary>
+    Start,
+
+    /// <summary>The writing turn waits for it, so it runs within that turn.</summary>
+    Nest,
+
+    /// <summary>Its segments run between the turns of other calls.</summary>
+    Interleave,
+
+    Wait,
+
+    /// <summary>It is rejected, because it may have run within a turn that has ended, or that turn's activation was replaced.</summary>
+    TurnEnded,
+
+    /// <summary>It is rejected, because the activation is at its capacity.</summary>
+    Full,
+}
+
+/// <summary>
+/// Decides when the calls of an activation may run, and recognizes their retries.
+/// Invariant: at most one batch that may change the grain is running or committing.
+/// </summary>
+/// <param name="grain">The grain.</param>
+/// <param name="capacity">The maximum number of waiting calls, of concurrent reads, and of reentrant calls.</param>
+sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
+{
+    // Each is null or default while it would be empty, so an idle grain has none of them.
+    LinkedList<Waiter>? _waiting;
+    EndedParts? _endedParts;
+    CallMap<CallKey, ByKey> _known;
+    CallMap<ulong, ByTurn> _reads;
+
+    public int Capacity => capacity;
+
+    /// <summary>Gets the batch that has the writer's place.</summary>
+    public Batch? Writer { get; private set; }
+
+    /// <summary>Gets the reentrant calls in progress, or null if there are none.</summary>
+    public InterleavedCalls? Interleaved { get; private set; }
+
+    public int Waiting => _waiting?.Count ?? 0;
+
+    /// <summary>Gets what waits for the writer's place, oldest first.</summary>
+    public IEnumerable<Waiter> Queue => _waiting ?? Enumerable.Empty<Waiter>();
+
+    public Waiter? Next => _waiting?.First?.Value;
+
+    public bool IsIdle => Writer is null && _waiting is null && _reads.Count == 0 && Interleaved is null;
+
+    /// <summary>Gets the calls within the writing turn, or null if callbacks cannot join it.</summary>
+    public CallStack? Stack => Writer is { KeepsTurn: true } open ? open.Stack ??= new(open.Calls.FirstOrDefault(), grain.Options) : null;
+
+    /// <summary>Gets all calls that run or wait.</summary>
+    public IEnumerable<Invocation> Calls => (Writer?.Calls ?? [])
+        .Concat(Writer?.Stack?.Members.Concat(Writer.Stack.Waiting) ?? [])
+        .Concat(_reads.Calls)
+        .Union(Interleaved?.Calls ?? [])
+        .Concat(Queue.OfType<Invocation>());
+
+    /// <summary>Returns the accepted call that has a key, or null.</summary>
+    public Invocation? Find(CallKey? key) => key is { } known ? _known.Find(known) : null;
+
+    /// <summary>Returns the running read or reentrant call that has a turn number, or null.</summary>
+    public Invocation? FindConcurrent(ulong turn) => _reads.Find(turn) ?? Interleaved?.Find(turn);
+
+    /// <summary>Returns the number of the innermost turn of this activation in a call's chain, or null.</summary>
+    public ulong? ParentOf(Invocation call) => OwnTurnIn(call) is { } turn && Epoch.From(turn.Epoch) == grain.Epoch ? turn.Turn : null;
+
+    /// <summary>Returns whether a call within the writing turn waits for a call, directly or through other grains.</summary>
+    public bool IsCallback(Invocation call) => ParentOf(call) is { } parent && Stack?.IsRunning(parent) == true;
+
+    public Admission Decide(Invocation call)
+    {
+        if (IsCallback(call)) return Admission.Nest;
+        return MayHaveRunInEndedTurn(call) ? Admission.TurnEnded : DecideOwnTurn(call);
+    }
+
+    /// <summary>Decides about a call that does not join a turn.</summary>
+    public Admission DecideOwnTurn(Invocation call)
+    {
+        if (call.Mode == CallMode.Interleaved) return Admission.Interleave;
+        if (call.Mode == CallMode.Read && !MustWait(call)) return _reads.Count < capacity ? Admission.Start : Admission.Full;
+        if (Writer is null && _waiting is null) return Admission.Start;
+        return Waiting < capacity || grain.Options.WhenFull == WhenFull.DropOldest ? Admission.Wait : Admission.Full;
+    }
+
+    /// <summary>Lets retries and cancellations find a call.</summary>
+    public void Remember(Invocation call)
+    {
+        if (call.Key is not null) _known.Set(call);
+    }
+
+    public void Enqueue(Waiter waiter, bool atFront = false)
+    {
+        Dequeue(waiter);
+        _waiting ??= [];
+        waiter.Position = atFront ? _waiting.AddFirst(waiter) : _waiting.AddLast(waiter);
+    }
+
+    /// <summary>Takes a waiter out of whichever queue it is in.</summary>
+    public void Dequeue(Waiter waiter)
+    {
+        waiter.Position?.List?.Remove(waiter.Position);
+        waiter.Position = null;
+        if (_waiting?.Count == 0) _waiting = null;
+    }
+
+    public void BeginInterleaving(Invocation call) => (Interleaved ??= new()).Add(call);
+
+    public void Begin(Batch batch)
+    {
+        Raft.Invariant.Check(batch.IsRead || Writer is null, $"{grain.Kind}/{grain.Identity}: one writer at a time");
+        if (batch.IsRead) _reads.Set(batch.Calls[0]);
+        else Writer = batch;
+    }
+
+    /// <summary>Frees the writer's place, because its batch was committed or discarded.</summary>
+    public void End(Batch writer)
+    {
+        Writer = null;
+        if (writer.BlocksReads && _waiting is not null) PutReadsFirst();
+        if (writer.Stack is null) return;
+        foreach (var nested in writer.Stack.Members.Where(nested => nested.HasReplied))
+        {
+            var mayHaveChanged = nested.HasStarted && !nested.Handler.IsReadOnly && writer.Kind != BatchKind.Transaction;
+            if (mayHaveChanged && ParentOf(nested) is { } parent) (_endedParts ??= new()).Add(parent, nested.Key);
+            Forget(nested);
+        }
+    }
+
+    /// <summary>Removes a call that has replied. No session records a call within a turn, so that is remembered until the turn ends.</summary>
+    public void Remove(Invocation call)
+    {
+        Dequeue(call);
+        var isNested = Writer?.Stack?.End(call) == true;
+        if (!isNested || !call.HasStarted) Forget(call);
+        if (call.Mode == CallMode.Read && call.IsPrepared) _reads.Remove(call);
+        if (call.Segments is not null) Interleaved?.Remove(call);
+        if (Interleaved?.Calls.Count == 0) Interleaved = null;
+    }
+
+    void Forget(Invocation call)
+    {
+        if (call.Key is not null) _known.Remove(call);
+    }
+
+    /// <summary>Several workers can have the same identity, so a call is never a callback to one of them.</summary>
+    TurnRef? OwnTurnIn(Invocation call) => call.HasChain && grain.Options.Workers == 0
+        ? call.Request.Call?.Chain.LastOrDefault(turn => turn.Kind == grain.Kind && turn.Identity == grain.Identity)
+        : null;
+
+    bool MayHaveRunInEndedTurn(Invocation call)
+    {
+        if (ParentOf(call) is not { } parent) return OwnTurnIn(call) is not null;
+        if (_endedParts is null) return false;
+        return _endedParts.Contains(parent, call.Key) || (_endedParts.HasForgotten(parent) && FindConcurrent(parent) is null);
+    }
+
+    /// <summary>Plain Proto.Actor messages with synchronous handlers keep their order.</summary>
+    bool MustWait(Invocation read)
+    {
+        if (Writer is { BlocksReads: true }) return true;
+        if (read.Request.Call is not null) return false;
+        return IsPlainAndSynchronous(Writer?.Calls.FirstOrDefault()) || IsPlainAndSynchronous(_waiting?.Last?.Value);
+    }
+
+    static bool IsPlainAndSynchronous(Waiter? waiter) => waiter is Invocation { Request.Call: null, Handler.Run: not null };
+
+    /// <summary>The reads that waited for one turn do not wait for the turns after it.</summary>
+    void PutReadsFirst()
+    {
+        var reads = Queue.OfType<Invocation>().Where(call => call.Mode == CallMode.Read && call.Request.Call is not null);
+        foreach (var read in reads.Reverse().ToList()) Enqueue(read, atFront: true);
+    }
+
+    readonly struct ByTurn : ICallIndex<ulong>
+    {
+        public static ulong KeyOf(Invocation call) => call.Turn.Number;
+    }
+
+    readonly struct ByKey : ICallIndex<CallKey>
+    {
+        public static CallKey KeyOf(Invocation call) => call.Key.GetValueOrDefault();
+    }
+}

@@ -1,0 +1,47 @@
+using ActorCluster.Grains.Statistics;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Links;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>What the activations of one node need to run their calls.</summary>
+sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, GrainOptions options, TimeProvider time, string nodeName)
+{
+    readonly long _start = time.GetTimestamp();
+
+    public KeyspaceState State => state;
+
+    public GrainOptions Options => options;
+
+    public TimeProvider Time => time;
+
+    public DeadlineTokens Deadlines => deadlines;
+
+    /// <summary>Signals, by the clock of <see cref="NowMs"/>, that the deadlines of turns are near.</summary>
+    public DeadlineTokens TurnDeadlines { get; } = new(time);
+
+    public long NowMs => (long)time.GetElapsedTime(_start).TotalMilliseconds;
+
+    public uint Capability => state.Members.Capability;
+
+    public CallTimeouts CallTimeouts => new(options.RequestTimeout, time);
+
+    public HandlerLog FaultLog { get; } = new(Proto.Log.CreateLogger("ActorCluster.Grains"), time, nodeName);
+
+    public BatchExclusions BatchExclusions { get; } = new();
+
+    public PendingDeactivations PendingDeactivations { get; } = new();
+
+    public CodeScheduler Scheduler { get; set; } = CodeScheduler.ThreadPool;
+
+    public ITransactionParticipants Transactions { get => field ?? throw NotStarted(); set; }
+
+    public WaitForGraph WaitForGraph { get => field ?? throw NotStarted(); set; }
+
+    public Func<string, KindStatistics>? StatisticsOf { get; set; }
+
+    public void After(TimeSpan delay, Action action) => _ = Task.Delay(delay, time)
+        .ContinueWith(_ => action(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+    static InvalidOperationException NotStarted() => new("The grain features of this node have not been started.");
+}

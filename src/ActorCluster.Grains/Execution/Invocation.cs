@@ -1,0 +1,194 @@
+using System.Diagnostics;
+using ActorCluster.Calls;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>The progress of a call's handler. The actor and the activation's context race for each transition.</summary>
+enum CallPhase
+{
+    Queued,
+    Running,
+    Returned,
+
+    /// <summary>The handler never starts.</summary>
+    Dropped,
+
+    /// <summary>The activation ended while the handler ran, so its turn is never committed.</summary>
+    Abandoned,
+}
+
+/// <summary>Identifies all attempts of one call: its session and sequence number, or its reminder and due time.</summary>
+readonly record struct CallKey(ulong Session, ulong Sequence, string? Reminder, ulong Principal, ulong Transaction)
+{
+    /// <summary>Returns null if the retries of a call cannot be recognized.</summary>
+    public static CallKey? Of(GrainCall? call)
+    {
+        var attempt = call?.Transaction?.Attempt ?? 0;
+        if (call?.Session is { } session) return new CallKey(session.SessionId, session.Sequence, null, session.Principal, attempt);
+        return call?.Tick is { } tick ? new CallKey(0, tick.DueMs, tick.Name, 0, attempt) : null;
+    }
+}
+
+/// <summary>Something that can wait for a turn.</summary>
+abstract class Waiter
+{
+    /// <summary>Gets or sets its position in a queue, or null if it does not wait.</summary>
+    public LinkedListNode<Waiter>? Position { get; set; }
+}
+
+/// <summary>A call from its arrival to its reply. The actor owns it, and lends it to the runner while it has a turn.</summary>
+/// <param name="request">The message and its handler.</param>
+/// <param name="caller">Its sender, which is the default value if the activation has made the call itself.</param>
+/// <param name="expiresMs">When its caller stops waiting, by the node's own clock.</param>
+sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs) : Waiter
+{
+    long _expiresMs = expiresMs;
+    List<ReplyTarget>? _retries;
+    CallResponse? _response;
+    LazyTask<Invocation> _handlerEnded;
+    Turn? _turn;
+    volatile CallPhase _phase;
+
+    public GrainRequest Request => request;
+
+    public GrainHandler Handler => request.Handler;
+
+    public string Method => request.MessageType;
+
+    public CallKey? Key => CallKey.Of(request.Call);
+
+    public CallMode Mode { get; set; } = request.Mode;
+
+    /// <summary>Gets whether the activation has made the call itself.</summary>
+    public bool IsOwn => request.Origin is CallOrigin.Timer or CallOrigin.Lifecycle;
+
+    /// <summary>Gets whether a sender waits for the reply.</summary>
+    public bool IsAwaited => caller.IsAwaited;
+
+    /// <summary>Gets whether the turns of other calls wait for it.</summary>
+    public bool HasChain => request.Call?.Chain.Count > 0;
+
+    /// <summary>Gets how long the handler may run from its start, or null if the caller's deadline applies.</summary>
+    public TimeSpan? Timeout { get; init; }
+
+    /// <summary>Gets the deadline that its first attempt implies. Retries can extend the real one.</summary>
+    public long FirstDeadlineMs { get; } = expiresMs;
+
+    /// <summary>Gets whether a majority must confirm the activation before a turn without changes replies.</summary>
+    public bool NeedsConfirmation { get; init; }
+
+    /// <summary>Gets whether its changes are logged as a mistake instead of being committed.</summary>
+    public bool DiscardsChanges { get; init; }
+
+    public GrainTimer? Timer { get; init; }
+
+    /// <summary>Gets the token of a caller in this process.</summary>
+    public CancellationToken Cancellation { get; init; }
+
+    public ITransactionPart? Transaction { get; set; }
+
+    /// <summary>Gets or sets its progress across turns, if it interleaves.</summary>
+    public Segments? Segments { get; set; }
+
+    /// <summary>Gets the context of its handler, which exists from <see cref="Prepare"/> on.</summary>
+    public Turn Turn => _turn ?? throw new InvalidOperationException($"{Method} has no turn yet.");
+
+    public bool IsPrepared => _turn is not null;
+
+    public CallDeadline? Deadline { get; private set; }
+
+    public Activity? Trace { get; private set; }
+
+    public CallPhase Phase => _phase;
+
+    public bool HasStarted => _phase is not (CallPhase.Queued or CallPhase.Dropped);
+
+    /// <summary>Gets what its handler has returned or thrown, or null while it runs.</summary>
+    public HandlerOutcome? Outcome { get; private set; }
+
+    /// <summary>Gets or sets the result of its last turn, which counts only if that turn commits.</summary>
+    public TurnResult? Result { get; set; }
+
+    public bool HasReplied => _response is not null;
+
+    /// <summary>Returns whether its caller's deadline has passed. Background work does not expire in a queue.</summary>
+    public bool HasExpired(long nowMs) => IsAwaited && !request.Origin.IsBackground() && _expiresMs <= nowMs;
+
+    /// <summary>Starts its deadline and creates its turn, because its handler is about to run.</summary>
+    public void Prepare(GrainTurns turns, ExecutionServices services, Action<Invocation, Lateness> onLate)
+    {
+        var nowMs = services.NowMs;
+        var timeout = Timeout ?? TimeSpan.FromMilliseconds(_expiresMs - nowMs);
+        Deadline = new CallDeadline(services, nowMs + (long)timeout.TotalMilliseconds, lateness => onLate(this, lateness));
+        if (Cancellation.CanBeCanceled) Deadline.CancelWith(Cancellation);
+        _turn = turns.NewTurn(request, Deadline.Signal);
+        _turn.Expired = Deadline.Expired;
+        _turn.Timeout = timeout;
+        _turn.Requests.Transaction = Transaction?.Begin(_turn);
+        Trace ??= GrainTracing.Turn(turns.Grain.Kind, turns.Grain.Identity, Method, request.Call);
+    }
+
+    /// <summary>Undoes <see cref="Prepare"/>, because the call must wait again.</summary>
+    public void Unprepare()
+    {
+        Deadline?.Stop();
+        Deadline = null;
+        _turn = null;
+    }
+
+    /// <summary>Moves to the next phase unless another thread has moved first.</summary>
+    public bool TryMove(CallPhase from, CallPhase to) => Interlocked.CompareExchange(ref _phase, to, from) == from;
+
+    /// <summary>Keeps its handler from starting, and returns false if it is too late for that.</summary>
+    public bool TryDrop() => TryMove(CallPhase.Queued, CallPhase.Dropped) && _handlerEnded.TrySet(this, null);
+
+    public void Return(HandlerOutcome outcome)
+    {
+        Outcome = outcome;
+        TryMove(CallPhase.Running, CallPhase.Returned);
+        _handlerEnded.TrySet(this, null);
+    }
+
+    /// <summary>Waits until its handler has returned or is known never to start.</summary>
+    public Task HandlerEndedAsync() => _handlerEnded.AsTask();
+
+    /// <summary>Attaches another attempt of the same call, which shows that its caller still waits.</summary>
+    public void Attach(Invocation retry)
+    {
+        if (_response is { } response)
+        {
+            retry.Reply(response);
+            return;
+        }
+
+        // Background work can last for many attempts, of which only the latest ones are still awaited.
+        if (request.Origin.IsBackground() && _retries?.Count > 1) _retries.RemoveAt(0);
+        (_retries ??= []).Add(retry.Caller);
+        _expiresMs = Math.Max(_expiresMs, retry._expiresMs);
+        if (Timeout is null) Deadline?.Extend(_expiresMs);
+    }
+
+    /// <summary>Changes <c>NotExecuted</c> to <c>Unknown</c> if requests of the handler may take effect.</summary>
+    public CallResponse WithAccurateOutcome(CallResponse response)
+    {
+        var mayHaveWritten = _phase == CallPhase.Abandoned || _turn?.Requests.MayHaveWritten == true;
+        // A message without a session has no protection against retries, and its sender relies on being redirected to the next activation.
+        var mustBeRedirected = request.Session is null && response.IsActivationGone;
+        return mayHaveWritten && !mustBeRedirected ? response.AfterPossibleWrites() : response;
+    }
+
+    /// <summary>Replies to all attempts. A later attempt gets the same reply for as long as the scheduler remembers the call.</summary>
+    public void Reply(CallResponse response)
+    {
+        _response = response;
+        Trace?.End(response.Reply.Failure ?? response.Reply.Transaction?.CallFailure);
+        caller.Answer(response);
+        for (var i = 0; i < _retries?.Count; i++) _retries[i].Answer(response);
+        // Calls that the handler did not await still end at its deadline.
+        if (_turn?.Requests.HasRequestsInFlight != true) Deadline?.Stop();
+        Timer?.Again();
+    }
+
+    ReplyTarget Caller => caller;
+}

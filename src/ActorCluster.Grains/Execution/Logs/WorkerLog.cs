@@ -1,0 +1,26 @@
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>The log of a stateless worker. It has nothing to confirm, and rejects every change.</summary>
+sealed class WorkerLog : IGrainLog
+{
+    public static readonly WorkerLog Instance = new();
+
+    public bool NeedsConfirmation => false;
+
+    /// <summary>The entry of a sent message that changed nothing only consumes a sequence number, which a worker does not record.</summary>
+    public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
+        GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline)
+    {
+        var version = turn.BaseVersion + 1;
+        if (!turn.HasState && turn.Effects.CalculateSize() == 0) return new((new CommandReply { Version = version }, null, version));
+        var error = $"{turn.Kind}/{turn.Identity}: a stateless worker cannot change state, send messages or set reminders";
+        return new((null, Failures.NotExecuted(ErrorCode.GrainFailed, error), 0));
+    }
+
+    public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
+        default;
+}

@@ -1,0 +1,78 @@
+using ActorCluster.Protocol;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Ends the calls of an activation. Every reply and every rejection passes through here.</summary>
+/// <remarks>It has no state of its own, so it is a struct that an idle activation does not keep.</remarks>
+readonly struct Replies(CallDispatcher calls)
+{
+    Activation Activation => calls.Activation;
+
+    /// <summary>Replies with the result of a call's handler, or with the response that replaces it.</summary>
+    public void Send(Invocation call, CallResponse? replacement = null)
+    {
+        if (call.HasReplied) return;
+        call.TryDrop();
+        var response = call.WithAccurateOutcome(
+            replacement ?? CallResponse.Of(call.Result ?? throw new InvalidOperationException($"{call.Method} has no result.")));
+        Record(call, response.Reply.Failure);
+        if (call.HasStarted && !call.Handler.IsReadOnly) response = calls.Commits.Log.Remember(call.Request, response);
+        if (call.Transaction is { } transaction) response = new CallResponse(transaction.Report(call, response.Reply), null);
+        // Its first attempt was the first that the caller sent, so nothing of the call can have happened elsewhere.
+        if (call.Request.Call is { Repeated: false } && response.Reply.Failure is not null) response.Reply.ForAllAttempts = true;
+
+        calls.Scheduler.Remove(call);
+        if (call.Segments is { } segments) calls.Interleaving.End(call, segments);
+        call.Reply(response);
+    }
+
+    public void Reject(Invocation call, Failure failure) => Send(call, CallResponse.Of(failure));
+
+    /// <summary>Fails a call because its activation ends, and signals its handler.</summary>
+    public void Abort(Invocation call, Failure failure)
+    {
+        if (call.HasReplied) return;
+        if (!call.TryDrop()) call.TryMove(CallPhase.Running, CallPhase.Abandoned);
+        if (call.IsPrepared) call.Turn.Stop();
+        call.Deadline?.Abort();
+        call.Transaction?.Abandon();
+        call.Transaction = null;
+        // The retry of a reentrant call learns from its session whether it has committed anything.
+        Reject(call, call.Segments is not null && call.HasStarted ? new Failure(failure) { Outcome = OutcomeKind.Unknown } : failure);
+    }
+
+    public void Expire(Invocation call) =>
+        Reject(call, Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"{Activation.Address} was busy until the deadline"));
+
+    /// <summary>The code is not <c>Overloaded</c>, because clients would retry the call and displace a newer one.</summary>
+    public void Displace(Invocation call) => Reject(
+        call, Failures.NotExecuted(ErrorCode.Refused, $"the queue of {Activation.Address} was full, so this message was dropped for a newer one"));
+
+    public void RejectCallback(Invocation call) => Reject(call, Failures.NotExecuted(
+        ErrorCode.Deadlock,
+        $"deadlock: {Activation.Kind}/{Activation.Identity} waits for this call of {call.Method}, and its kind rejects callbacks; use Send"));
+
+    /// <summary>The failure is transient, so a caller that still waits retries.</summary>
+    public Failure NotStarted(string why) =>
+        Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"{Activation.Kind}/{Activation.Identity} did not start the call: {why}");
+
+    public Failure QueueFull() => Failures.NotExecuted(
+        ErrorCode.Overloaded, $"the queue of {Activation.Address} is full ({calls.Scheduler.Capacity} messages); retry later or raise MaxWaiting");
+
+    public Failure TurnEnded() =>
+        Failures.NotExecuted(ErrorCode.TurnEnded, $"the turn of {Activation.Kind}/{Activation.Identity} that waited for this call has ended");
+
+    void Record(Invocation call, Failure? failure)
+    {
+        var log = calls.Services.FaultLog;
+        var endsWithActivation = call.IsOwn && calls.HasEnded;
+        if (call.Result is { Error: { } error } result && call.Transaction?.HasLost != true)
+            log.Threw(Activation.Kind, Activation.Identity, call.Method, error, call.Trace, result.Failure?.Exception);
+        else if (failure is not null && !call.IsAwaited && !endsWithActivation)
+            log.FailedUnobserved(Activation.Kind, Activation.Identity, call.Method, failure);
+
+        // The node counts all other calls when it routes them.
+        if (call.Request.Origin is CallOrigin.Timer or CallOrigin.ActorMessage && !endsWithActivation)
+            calls.Services.StatisticsOf?.Invoke(Activation.Kind).RecordUntimed(call.Method, failure);
+    }
+}

@@ -1,0 +1,19 @@
+using System.Runtime.CompilerServices;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Decides on which threads application code runs. A simulation, which has one thread, provides its own.</summary>
+/// <param name="Schedule">Queues application code, which never runs in a mailbox.</param>
+/// <param name="Watch">Receives a task for each running call, so that a simulation can detect a handler that awaits real work.</param>
+sealed record CodeScheduler(Action<Action> Schedule, Action<Task>? Watch = null)
+{
+    public static CodeScheduler ThreadPool { get; } =
+        new(GrainScheduler.Shared.Schedule) { Continuations = TaskCreationOptions.RunContinuationsAsynchronously };
+
+    /// <summary>Gets the options of a task whose continuations must leave the thread that completes it, if there are other threads.</summary>
+    public TaskCreationOptions Continuations { get; private init; }
+
+    /// <summary>Leaves a mailbox or a replica's thread, before application code or slow work continues.</summary>
+    public ConfiguredTaskAwaitable YieldAsync() =>
+        Task.CompletedTask.ConfigureAwait(Continuations == TaskCreationOptions.None ? default : ConfigureAwaitOptions.ForceYielding);
+}

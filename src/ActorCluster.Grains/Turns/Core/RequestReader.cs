@@ -1,0 +1,110 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Effects;
+using ActorCluster.Keyspace;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+
+namespace ActorCluster.Grains;
+
+/// <summary>Validates and deserializes what is sent to a grain, and applies <see cref="CallRules"/> to it.</summary>
+static class RequestReader
+{
+    /// <returns>The request, or the reason for rejecting it as <c>NotExecuted</c>.</returns>
+    public static (GrainRequest? Request, Failure? Failure) Read(GrainTurns turns, IMessage received, bool isTimer = false)
+    {
+        var grain = turns.Grain;
+        var call = received as GrainCall;
+        if (Validate(received, call) is { } invalid) return (null, invalid);
+        var name = call?.MessageType ?? received.Descriptor.FullName;
+        if (HandlerOf(turns, call, name) is not { } handler) return (null, Unhandled(grain, name));
+        if (call is { OnlyReads: true } && !handler.IsReadOnly) return (null, ReadOnlyViolation(name));
+
+        var origin = isTimer ? CallOrigin.Timer : call is null ? CallOrigin.ActorMessage : CallOrigins.Of(call);
+        var (mode, error) = CallRules.Decide(FormOf(grain, grain.Options), FormOf(grain, handler), origin);
+        if (mode == CallMode.Rejected) return (null, Failures.NotExecuted(ErrorCode.InvalidArgument, $"{handler.Key} {error}"));
+        if (mode == CallMode.StartsTransaction) return (null, NeedsTransaction());
+        if (mode == CallMode.Read && grain.Options.ExclusiveReads) mode = CallMode.Turn;
+        if (call is null) return (new GrainRequest(received, name, null, 0) { Handler = handler, Origin = origin, Mode = mode }, null);
+        try
+        {
+            var argument = handler.Read(CallSignature.MessageOf(call));
+            handler = handler.Select?.Invoke(argument) ?? handler;
+            var message = argument as IMessage ?? new BytesValue { Value = call.Message };
+            var request = new GrainRequest(message, name, call.Session, HashOf(grain.Kind, grain.Identity, call))
+            {
+                Argument = argument,
+                Handler = handler,
+                Call = call,
+                Origin = origin,
+                Mode = handler.IsLongPoll ? CallMode.Read : mode,
+            };
+            return (request, null);
+        }
+        catch (NotDeployedException e)
+        {
+            return (null, DeploymentFailures.Of(ErrorCode.InvalidArgument, $"{name} cannot run on this node: {e.Message}"));
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            // Any exception from the deserializer means that the message is invalid.
+            return (null, Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid message for {name}: {e.Message}"));
+        }
+    }
+
+    public static GrainForm FormOf(ReplicatedGrain grain, GrainKindOptions options) =>
+        options.Workers > 0 ? GrainForm.Worker : grain is InMemoryGrain ? GrainForm.InMemory : GrainForm.Durable;
+
+    public static MethodForm FormOf(ReplicatedGrain grain, GrainHandler handler) => handler.Traits.Transaction switch
+    {
+        TransactionOption.Join => MethodForm.TransactionJoin,
+        TransactionOption.Create => MethodForm.TransactionCreate,
+        not null => MethodForm.Transaction,
+        _ when handler.IsReadOnly => MethodForm.ReadOnly,
+        // A stream lets other calls run between its pulls in any case.
+        _ when !handler.MayAwait || handler.Shape?.IsStream == true => MethodForm.Plain,
+        _ => handler.Traits.IsReentrant || grain.Methods.IsReentrant ? MethodForm.Reentrant : MethodForm.Plain,
+    };
+
+    /// <summary>Returns the hash that a retry of a call must match. It covers the request, not the result.</summary>
+    public static ulong HashOf(string kind, string identity, GrainCall call)
+    {
+        var hash = new RequestHash(100);
+        hash.Add(kind);
+        hash.Add(identity);
+        hash.Add(call.MessageType);
+        hash.Add(call.Message.Span);
+        return hash.Value;
+    }
+
+    /// <summary>Returns the failure for a read-only caller that calls a method that may write.</summary>
+    public static Failure ReadOnlyViolation(string method) =>
+        Failures.NotExecuted(ErrorCode.Refused, $"{method} is not read-only, and the caller has only read access");
+
+    public static Failure Unhandled(ReplicatedGrain grain, string messageType) => messageType.Length == 0
+        ? Failures.NotExecuted(ErrorCode.InvalidArgument, $"kind '{grain.Kind}' does not handle a message without a type")
+        : DeploymentFailures.Of(ErrorCode.InvalidArgument, $"kind '{grain.Kind}' does not handle {messageType}");
+
+    static GrainHandler? HandlerOf(GrainTurns turns, GrainCall? call, string name)
+    {
+        if (call is null) return turns.Grain.Find(name);
+        return TopicSubscriptions.IsOrphaned(turns, call) ? TopicSubscriptions.Unsubscriber(turns, call) : turns.Grain.Find(call);
+    }
+
+    static Failure? Validate(IMessage received, GrainCall? call)
+    {
+        if (call is null) return RequestValidation.CheckValue("message", received.CalculateSize());
+        return (call.Session is null ? null : RequestValidation.CheckCall(call.Session))
+            ?? RequestValidation.CheckValue("message", call.Message.Length)
+            ?? (call.Headers.Count > 0 ? OutgoingFilters.Check(call.Headers) : null);
+    }
+
+    static Failure NeedsTransaction() => new()
+    {
+        Outcome = OutcomeKind.NotExecuted,
+        Code = ErrorCode.InvalidArgument,
+        Message = "an actor message cannot start a transaction; use a grain reference",
+        NeedsTransaction = true,
+    };
+}

@@ -1,0 +1,194 @@
+using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Observers;
+using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains;
+
+/// <summary>Identifies the changes that a turn has made so far. Two revisions are equal if it changed nothing between them.</summary>
+readonly record struct Revision(ByteString State, int OtherChanges);
+
+/// <summary>
+/// Everything that one turn changes: its state, rows, messages, reminders and notifications. All of it commits together or not at all. Each resource
+/// is created when a handler first uses it.
+/// </summary>
+sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly = false)
+{
+    WorkingCopy? _state;
+    CollectionsOfTurn? _collections;
+    EffectsOfTurn? _effects;
+    Checkpoint? _continued;
+    (ByteString State, int Reminders)? _atDeletion;
+    volatile bool _hasEnded;
+    volatile bool _isSealed;
+
+    public ReplicatedGrain Grain => grain;
+
+    public GrainBasis Basis => basis;
+
+    public bool IsReadOnly => isReadOnly;
+
+    public WorkingCopy State => _state ??= LoadState();
+
+    /// <summary>Gets the state if a handler has used it.</summary>
+    public WorkingCopy? UsedState => _state;
+
+    public CollectionsOfTurn Collections => _collections ??= new CollectionsOfTurn(this, basis.Collections);
+
+    public EffectsOfTurn Effects => _effects ??= new EffectsOfTurn(grain, basis.Reminders);
+
+    /// <summary>Gets the effects for the log entry, or null if none were recorded.</summary>
+    public TurnEffects? RecordedEffects => _effects?.Recorded;
+
+    public ReminderSet Reminders => _effects?.Reminders ?? basis.Reminders;
+
+    public bool DeletesState => RecordedEffects?.DeleteState == true;
+
+    public TurnNotifications? Notifications { get; set; }
+
+    /// <summary>Gets or sets the tracker of the transaction blocks that its handlers run.</summary>
+    public BlockSavepoints? Blocks { get; set; }
+
+    /// <summary>Gets the claims of the methods that continue after the turn, or null.</summary>
+    public List<ObjectClaim>? Claims { get; private set; }
+
+    public bool HasCopies => _state is not null || _collections is not null;
+
+    /// <summary>Gets the state and the collection values that application code can change in place.</summary>
+    public IEnumerable<WorkingCopy> Copies => (_collections?.Copies ?? []).Concat(_state is null ? [] : [_state]);
+
+    /// <summary>Gets or sets whether the turn needs a log entry even without changes, to consume its call's sequence number or key.</summary>
+    public bool IsAlwaysLogged { get; set; }
+
+    /// <summary>Gets or sets an error after which nothing of the turn may commit, even if a handler has caught it.</summary>
+    public Exception? Fault { get; set; }
+
+    /// <summary>Gets whether the turn accepts no more effects and no more callbacks.</summary>
+    public bool HasEnded => _hasEnded;
+
+    /// <summary>Gets whether its handlers have returned, so that a later change would be lost although the turn may be acknowledged.</summary>
+    public bool IsSealed => _isSealed;
+
+    /// <summary>Notes that the turn will never commit. Its handlers can still read. This is safe from any thread.</summary>
+    public void Abandon() => _hasEnded = true;
+
+    public void Seal() => _isSealed = _hasEnded = true;
+
+    public void DeleteState()
+    {
+        Effects.Recorded.DeleteState = true;
+        _atDeletion = (Save().State, Effects.RemindersSet);
+    }
+
+    /// <summary>Returns whether the turn set a reminder or wrote more than a new state after its deletion, which discards that too.</summary>
+    public bool WroteAfterDeletion(ByteString state)
+    {
+        if (_atDeletion is not var (before, reminders)) return false;
+        return Effects.RemindersSet > reminders || (!state.Equals(before) && !state.IsEmpty && !State.LooksLike(ByteString.Empty));
+    }
+
+    /// <summary>Serializes what was changed in place.</summary>
+    /// <exception cref="InvalidOperationException">The turn is read-only, and has changed something.</exception>
+    public Revision Save()
+    {
+        _collections?.Save();
+        var others = (_effects?.Revision ?? 0) + (_collections?.Revision ?? 0) + (Notifications?.Bytes ?? 0);
+        if (!isReadOnly) return new Revision(_state?.Save() ?? basis.State, others);
+        if (others == 0 && _state?.LooksUnchanged() != false) return new Revision(basis.State, 0);
+        throw new InvalidOperationException("a handler that was declared read-only changed the state or sent something");
+    }
+
+    public bool HasChanged() => HasChangedSince(new Revision(basis.State, 0));
+
+    public bool HasChangedSince(Revision revision)
+    {
+        try
+        {
+            return Save() != revision;
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            return true; // The data cannot be serialized as it is now.
+        }
+    }
+
+    /// <summary>Returns a function that undoes all later changes of a writing turn. References into its data stay valid.</summary>
+    public Action Savepoint()
+    {
+        Save();
+        var state = _state?.Capture();
+        var tryRestoreRows = _collections?.Savepoint();
+        var restoreEffects = Effects.Savepoint();
+        var restoreNotifications = Notifications?.Savepoint();
+        var atDeletion = _atDeletion;
+        return () =>
+        {
+            _state = state?.Copy;
+            _atDeletion = atDeletion;
+            if (tryRestoreRows is null) _collections = null;
+            if (restoreNotifications is null) Notifications = null;
+            restoreEffects();
+            restoreNotifications?.Invoke();
+            if (state?.TryRestore() == false || tryRestoreRows?.Invoke() == false) Fault = CannotUndo();
+        };
+    }
+
+    /// <summary>Undoes all changes of a segment of a reentrant method.</summary>
+    public void RollBack()
+    {
+        _state = null;
+        _collections = null;
+        var tick = RecordedEffects?.Tick;
+        _effects = null;
+        if (tick is not null) Effects.Settle(tick);
+        _atDeletion = null;
+        Notifications = null;
+        if (_continued is not null && !TryContinueWith(_continued)) Fault = CannotUndo();
+    }
+
+    /// <summary>Returns the work of a read-only call within the turn, which has its own copy of the turn's changes so far.</summary>
+    public UnitOfWork ReadOnlyView() =>
+        new(grain, new GrainBasis(Save().State, Reminders, _collections?.Snapshot() ?? basis.Collections), isReadOnly: true);
+
+    /// <summary>Keeps the state, and the values that a method has used, valid for that method's next turn.</summary>
+    public void KeepFor(ObjectClaim claim)
+    {
+        if (!HasCopies) return;
+        claim.Values.UnionWith(_collections?.UsedValues ?? []);
+        (Claims ??= []).Add(claim);
+    }
+
+    /// <summary>Prepares the end of a turn whose handler continues later. Only its last turn consumes its tick, number or key.</summary>
+    public void Yield(ObjectClaim claim)
+    {
+        IsAlwaysLogged = false;
+        RecordedEffects?.Tick = null;
+        KeepFor(claim);
+    }
+
+    /// <summary>Captures the state and the specified values after the turn has saved them.</summary>
+    public Checkpoint Checkpoint(GrainBasis result, HashSet<object?> values) =>
+        new(result, _state?.Capture(), _collections?.Capture(values.Contains) ?? []);
+
+    /// <summary>Uses the objects of an earlier turn instead of new copies, after undoing what was changed in them since.</summary>
+    public bool TryContinueWith(Checkpoint earlier)
+    {
+        if (HasCopies || !earlier.Matches(basis) || earlier.State?.TryRestore() == false) return false;
+        if (!earlier.Values.TrueForAll(value => value.Snapshot.TryRestore())) return false;
+        if (earlier.Values.Count > 0 && !basis.Collections.CanOpen) return false;
+        _continued = earlier;
+        _state = earlier.State?.Copy;
+        foreach (var value in earlier.Values) Collections.Continue(value);
+        return true;
+    }
+
+    /// <summary>Adds the changed rows to the effects, and returns the collections that the turn leaves, or null if they are unchanged.</summary>
+    public CollectionBasis? WriteCollections() => DeletesState ? basis.Collections.AfterDeletion() : _collections?.Write();
+
+    WorkingCopy LoadState() =>
+        isReadOnly && grain.KeepLive(basis.State) is { } live ? live.Borrow(grain.Model, basis.State) : grain.Model.Read(basis.State);
+
+    static InvalidOperationException CannotUndo() =>
+        new("A change cannot be rolled back, because it is inside a framework type with a custom converter. Replace that value instead.");
+}

@@ -1,0 +1,27 @@
+using System.Diagnostics;
+
+namespace ActorCluster.Grains;
+
+/// <summary>What a handler has returned or thrown.</summary>
+readonly record struct HandlerOutcome(object? Reply, Exception? Error)
+{
+    /// <summary>Runs the handler of a turn until it ends.</summary>
+    public static async ValueTask<HandlerOutcome> OfAsync(Turn turn, Activity? trace)
+    {
+        try
+        {
+            return new HandlerOutcome(await turn.InvokeAsync(turn.Request.Handler, trace), null);
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            return new HandlerOutcome(null, e);
+        }
+        finally
+        {
+            turn.Stop();
+        }
+    }
+
+    /// <summary>Runs a handler that cannot await.</summary>
+    public static HandlerOutcome OfSynchronous(Turn turn) => OfAsync(turn, null).AsTask().GetAwaiter().GetResult();
+}

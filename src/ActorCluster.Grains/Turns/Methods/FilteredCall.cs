@@ -1,0 +1,63 @@
+namespace ActorCluster.Grains;
+
+/// <summary>Passes one call through its incoming filters to its handler.</summary>
+sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilter> filters, Turn turn)
+{
+    readonly IncomingGrainCall _call = new(turn, request);
+    readonly SynchronizationContext? _context = SynchronizationContext.Current as GrainContext;
+    Action? _undoFailedRun;
+    object? _reply;
+    bool _hasReturned;
+
+    /// <summary>Returns a copy of the request whose handler is wrapped in the filters.</summary>
+    public static GrainRequest Wrap(GrainRequest request, IReadOnlyList<IIncomingGrainFilter> filters) => request with
+    {
+        Handler = request.Handler with
+        {
+            Run = null,
+            RunAsync = (_, _) => new FilteredCall(request, filters, Turn.Required).RunAsync(),
+            NeverAwaits = false,
+        },
+    };
+
+    async ValueTask<object?> RunAsync()
+    {
+        await NextAsync(0);
+        return _hasReturned ? _reply : throw new InvalidOperationException(
+            $"a filter of kind '{_call.Kind}' returned without running the handler of {request.MessageType}; call next, " +
+            $"or throw {nameof(GrainRefusedException)} to reject the call");
+    }
+
+    async Task NextAsync(int at)
+    {
+        // A filter may resume outside the grain's context after an await, but the grain's code must run inside it.
+        if (_context is not null && SynchronizationContext.Current != _context)
+        {
+            SynchronizationContext.SetSynchronizationContext(_context);
+            await Task.Yield();
+        }
+
+        await (at < filters.Count ? filters[at].InvokeAsync(_call, () => NextAsync(at + 1)) : RunHandlerAsync());
+    }
+
+    async Task RunHandlerAsync()
+    {
+        if (_hasReturned) throw new InvalidOperationException($"a filter of kind '{_call.Kind}' called next twice for {request.MessageType}");
+        _undoFailedRun?.Invoke();
+        var first = turn.Work;
+        var savepoint = first is { IsReadOnly: false } && !turn.IsInterleaved ? first.Savepoint() : null;
+        try
+        {
+            _reply = await turn.InvokeAsync(request.Handler);
+            _call.Reply = _reply is IBox box ? box.Content : _reply;
+            _hasReturned = true;
+        }
+        catch
+        {
+            // A filter may retry the handler. It may also await before it rethrows, which would commit the segment of a reentrant method.
+            _undoFailedRun = savepoint;
+            if (turn.IsInterleaved) turn.Work?.RollBack();
+            throw;
+        }
+    }
+}

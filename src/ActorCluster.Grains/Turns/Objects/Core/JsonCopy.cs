@@ -1,0 +1,52 @@
+using ActorCluster.Serialization;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains;
+
+/// <summary>A working copy that is stored as JSON. Its comparisons ignore computed properties.</summary>
+class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(value, bytes)
+{
+    IReadOnlySet<object>? _parts;
+
+    /// <summary>
+    /// Gets or sets the result of <see cref="JsonCodec.Normalize"/> for the bytes, if it is known. The bytes can differ from it without a change:
+    /// another version wrote them, a computed property has another value, or a hash table enumerates in another order.
+    /// </summary>
+    public byte[]? Normalized { get; set; }
+
+    public override IReadOnlySet<object> Parts => _parts ?? Encode().Findings.Seen;
+
+    public override bool LooksLike(ByteString other) => codec.HasPublicMembersOf(Value, other) || codec.HasGeneratedMembers(other);
+
+    protected override bool MatchesBytes() => Matches(Encode());
+
+    protected override ByteString Write()
+    {
+        var encoded = Encode();
+        var readBack = codec.Serializer.Verify(encoded, encoded.Json, () => codec.Decode(Bytes).Value);
+        if (!Matches(encoded)) Bytes = UnsafeByteOperations.UnsafeWrap(encoded.Json);
+        Normalized = encoded.Findings.HasUnstableOrder ? null : encoded.StoredMembers();
+        OnVerified(readBack);
+        return Bytes;
+    }
+
+    protected virtual void OnVerified(Decoded readBack)
+    {
+    }
+
+    protected override void OnRestored()
+    {
+        Normalized = null;
+        _parts = null;
+    }
+
+    bool Matches(Encoded encoded) =>
+        Bytes.Span.SequenceEqual(encoded.Json) || encoded.StoredMembers().SequenceEqual(Normalized ??= codec.Normalize(Bytes));
+
+    Encoded Encode()
+    {
+        var encoded = codec.Encode(new Decoded(Value, Unknown));
+        _parts = encoded.Findings.Seen;
+        return encoded;
+    }
+}

@@ -1,0 +1,41 @@
+using System.Runtime.CompilerServices;
+using ActorCluster.Serialization;
+
+namespace ActorCluster.Grains;
+
+/// <summary>The field values of a stored object graph at one moment. Restoring them undoes a change, and keeps all references valid.</summary>
+sealed class ObjectImage
+{
+    readonly List<(object Original, object Copy, ObjectLayout Layout)> _objects = [];
+
+    public ObjectImage(object? root) => _ = new ObjectGraph(root, Record);
+
+    /// <summary>Gets whether the image shows every change. Otherwise, only the serializer can compare the graph.</summary>
+    public bool IsComplete { get; private set; } = true;
+
+    /// <summary>Returns true if the graph has certainly not changed.</summary>
+    public bool IsCurrent() => IsComplete && _objects.TrueForAll(static known => known.Layout.HaveSameFields(known.Original, known.Copy));
+
+    public void Restore()
+    {
+        foreach (var (original, copy, layout) in _objects)
+        {
+            if (layout.HaveSameFields(original, copy)) continue;
+            if (original is Array items) Array.Copy((Array)copy, items, items.Length);
+            foreach (var field in layout.Fields) field.SetValue(original, field.GetValue(copy));
+        }
+    }
+
+    bool Record(object value, ObjectLayout layout)
+    {
+        if (layout.IsImmutable) return false;
+        if (layout.HidesData) IsComplete = false;
+        // The object that contains a struct has a copy of it. A boxed struct can be changed only through an interface.
+        var canChange = value is not ValueType || !TypeRules.IsFramework(value.GetType());
+        if (layout.IsData && canChange) _objects.Add((value, MemberwiseClone(value), layout));
+        return layout.IsData;
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    static extern object MemberwiseClone(object value);
+}

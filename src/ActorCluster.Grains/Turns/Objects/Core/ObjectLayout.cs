@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using ActorCluster.Serialization;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains;
+
+/// <summary>Describes the fields of a type, for code that walks, compares and restores objects.</summary>
+sealed class ObjectLayout
+{
+    static readonly ConcurrentDictionary<(Type Type, int Generation), ObjectLayout> Known = new();
+
+    static readonly Type[] ImmutableTypes =
+    [
+        typeof(string), typeof(ByteString), typeof(Uri), typeof(Version), typeof(JsonDocument), typeof(Delegate), typeof(MemberInfo),
+        typeof(IAddressable), typeof(IGrain), typeof(IGrainObserver),
+    ];
+
+    readonly Type _type;
+
+    ObjectLayout(Type type)
+    {
+        _type = type;
+        var isFramework = TypeRules.IsFramework(type);
+        var isCollection = type.IsArray || IsIn(type, "System.Collections") || IsIn(type, "Google.Protobuf.Collections");
+        IsImmutable = type == typeof(object)
+            || Array.Exists(ImmutableTypes, type.IsAssignableTo)
+            || TypeRules.IsInfrastructure(type)
+            || (isFramework && type.Name.Contains("Comparer", StringComparison.Ordinal));
+        IsContainer = isCollection || type.IsValueType || type.IsAssignableTo(typeof(ITuple)) || MemberDiscovery.IsRecord(type);
+        IsData = IsContainer || !isFramework || type == typeof(System.Text.StringBuilder) || IsIn(type, "System.Text.Json.Nodes");
+        HasLinkedItems = type.GetElementType() is { } element && CanRefer(element);
+
+        Fields = type.IsArray ? [] : [.. MemberDiscovery.FieldsOf(type)];
+        var references = Array.FindAll(Fields, field => CanRefer(field.FieldType));
+        Links = isFramework || isCollection ? references : [.. references.Intersect(MemberDiscovery.DataFields(type))];
+        HidesData = !IsData || Links.Length < references.Length || type.IsVariableBoundArray || type.IsDefined(typeof(InlineArrayAttribute));
+    }
+
+    public bool IsImmutable { get; }
+
+    /// <summary>Gets whether the type is a collection, a tuple, a struct or a record, which is never a service.</summary>
+    public bool IsContainer { get; }
+
+    /// <summary>Gets whether it is safe to copy and restore the fields of a stored object of this type.</summary>
+    public bool IsData { get; }
+
+    /// <summary>Gets whether an object can change in a way that its fields and its links do not show.</summary>
+    public bool HidesData { get; }
+
+    public FieldInfo[] Fields { get; }
+
+    /// <summary>Gets the fields that can refer to other data.</summary>
+    public FieldInfo[] Links { get; }
+
+    /// <summary>Gets whether the type is an array whose items can refer to other data.</summary>
+    public bool HasLinkedItems { get; }
+
+    /// <summary>Gets a function that compares the fields or items of two objects, without following references.</summary>
+    public Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);
+
+    public static ObjectLayout Of(object value) =>
+        Known.GetOrAdd((value.GetType(), HotReload.Generation), static key => new ObjectLayout(key.Type));
+
+    static bool IsIn(Type type, string prefix) => type.Namespace?.StartsWith(prefix, StringComparison.Ordinal) == true;
+
+    static bool CanRefer(Type type)
+    {
+        if (type.IsPrimitive || type.IsPointer || type.IsFunctionPointer || type == typeof(string)) return false;
+        if (TypeRules.IsInfrastructure(type)) return false;
+        return !type.IsValueType || MemberDiscovery.FieldsOf(type).Any(field => CanRefer(field.FieldType));
+    }
+}

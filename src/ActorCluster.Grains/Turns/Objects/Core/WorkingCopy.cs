@@ -1,0 +1,90 @@
+using ActorCluster.Serialization;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains;
+
+/// <summary>A deserialized state or collection value, which application code can change in place. Only its bytes are ever committed.</summary>
+abstract class WorkingCopy(object? value, ByteString bytes)
+{
+    Snapshot? _snapshot;
+
+    public object? Value { get; set; } = value;
+
+    /// <summary>Gets the bytes that the value was read from or last saved to.</summary>
+    public ByteString Bytes { get; protected set; } = bytes;
+
+    /// <summary>Gets or sets the name of the value's collection, or null for a state.</summary>
+    public string? Collection { get; set; }
+
+    /// <summary>Gets or sets whether application code is known to keep the value beyond its turn.</summary>
+    public bool IsKept { get; set; }
+
+    /// <summary>Gets the stored properties that the value's type does not declare, or null.</summary>
+    public UnknownProperties? Unknown { get; init; }
+
+    /// <summary>Gets the mutable objects of the value, as of its last comparison or save.</summary>
+    public abstract IReadOnlySet<object> Parts { get; }
+
+    /// <summary>Returns true if no field has changed since <see cref="Capture"/>. This costs far less than serializing.</summary>
+    public bool IsIntact() => _snapshot?.IsCurrent() == true;
+
+    /// <summary>Returns whether the stored members equal <see cref="Bytes"/>.</summary>
+    public bool IsUnchanged() => IsIntact() || MatchesBytes();
+
+    /// <summary>Like <see cref="IsUnchanged"/>, but ignores private members, such as a cache that a read-only method has filled.</summary>
+    public bool LooksUnchanged() => IsUnchanged() || LooksLike(Bytes);
+
+    public virtual bool LooksLike(ByteString other) => false;
+
+    /// <summary>Serializes the value, and returns the same bytes as before if it has not changed.</summary>
+    /// <exception cref="NotSupportedException">The value does not round-trip.</exception>
+    public ByteString Save()
+    {
+        if (IsIntact()) return Bytes;
+        DropSnapshot();
+        return Bytes = Write();
+    }
+
+    /// <summary>Records the value, which must equal <see cref="Bytes"/>.</summary>
+    public Snapshot Capture() => _snapshot?.IsCurrent() == true ? _snapshot : _snapshot = new Snapshot(this);
+
+    protected void DropSnapshot() => _snapshot = null;
+
+    protected abstract bool MatchesBytes();
+
+    protected abstract ByteString Write();
+
+    protected virtual void OnRestored()
+    {
+    }
+
+    public sealed class Snapshot(WorkingCopy copy)
+    {
+        readonly object? _value = copy.Value;
+        readonly ByteString _bytes = copy.Bytes;
+        readonly ObjectImage _image = new(copy.Value);
+
+        public WorkingCopy Copy => copy;
+
+        public bool IsCurrent() => ReferenceEquals(copy.Value, _value) && _image.IsCurrent();
+
+        /// <summary>Undoes all later changes in the same objects, and returns false if a part of them remains.</summary>
+        public bool TryRestore()
+        {
+            if (copy._snapshot == this && IsCurrent()) return true;
+            _image.Restore();
+            copy.Value = _value;
+            copy.Bytes = _bytes;
+            copy._snapshot = this;
+            copy.OnRestored();
+            try
+            {
+                return _image.IsComplete || copy.MatchesBytes();
+            }
+            catch (NotSupportedException)
+            {
+                return false;
+            }
+        }
+    }
+}

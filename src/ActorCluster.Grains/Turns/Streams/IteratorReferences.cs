@@ -1,0 +1,62 @@
+using System.Reflection;
+using ActorCluster.Calls;
+using ActorCluster.Grains.Collections;
+using ActorCluster.Serialization;
+
+namespace ActorCluster.Grains.Streams;
+
+/// <summary>
+/// Keeps the references of an iterator valid across its turns. An iterator that has changed something shares its objects with other calls, like a
+/// reentrant method. Any other keeps a snapshot when another call changes the data, and fails if it then changes that snapshot.
+/// </summary>
+sealed class IteratorReferences
+{
+    /// <summary>The number of references that are followed from the iterator's variables. Beyond it, every copy counts as referred to.</summary>
+    const int MaxSteps = 10_000;
+
+    readonly KeptCopies _kept = new();
+    ObjectClaim? _claim;
+    bool _hasWritten;
+
+    public long Bytes => _kept.Copies.Sum(copy => (long)copy.Bytes.Length);
+
+    public void BeginTurn(UnitOfWork work)
+    {
+        if (_claim?.Own is { } own) work.TryContinueWith(own);
+    }
+
+    /// <param name="work">The turn's work, which has been saved.</param>
+    /// <param name="hasChanges">Whether the turn has changed something.</param>
+    /// <param name="enumerator">The iterator's enumerator, or null if it has ended.</param>
+    public void EndTurn(UnitOfWork work, bool hasChanges, object? enumerator)
+    {
+        Release();
+        _hasWritten |= hasChanges;
+        if (!work.HasCopies && !_kept.Copies.Any()) return;
+        var variables = new ObjectGraph(enumerator, IsVariable, MaxSteps);
+        var referrer = new Referrer("an iterator", variables.IsComplete ? variables.Objects : null);
+        var current = work.Copies.ToList();
+        if (_kept.Check(current, [referrer], copy => work.IsReadOnly ? !copy.LooksUnchanged() : !copy.IsUnchanged()) is not null)
+            throw new InvalidOperationException(
+                $"An iterator of {work.Grain.GetType().Name} changed an outdated part of State or of a collection, so the change cannot be " +
+                "stored. Keep a key or an index across an await or a yield, and read the value again.");
+
+        var referred = _kept.Copies.Intersect(current).ToList();
+        if (work.IsReadOnly || referred.Count == 0) return;
+        _claim = new ObjectClaim { IsShared = _hasWritten };
+        _claim.Values.UnionWith(referred.Select(copy => copy.Value));
+        work.KeepFor(_claim);
+    }
+
+    public void Release()
+    {
+        _claim?.Release();
+        _claim = null;
+    }
+
+    /// <summary>The runtime's own objects and services are not searched.</summary>
+    static bool IsVariable(object value, ObjectLayout layout) =>
+        value is not (MemberInfo or IGrainCaller or IServiceProvider or TimeProvider or SynchronizationContext or CallScope)
+        && value is not (ReplicatedGrain or GrainIterator or Turn or CollectionOfTurn or CollectionView or ValueCodec)
+        && !TypeRules.IsInfrastructure(value.GetType());
+}
