@@ -1,0 +1,70 @@
+using System.Globalization;
+using Xunit.Abstractions;
+
+namespace ActorCluster.Simulation.Tests.Model;
+
+/// <summary>
+/// Compares generated programs on the real runtime with <see cref="SequentialModel"/>. MODEL_PROGRAMS sets the number
+/// of programs, MODEL_FROM the first seed, and MODEL_REPORTS the number of failures to shrink and print.
+/// A seed determines its program. The schedule also depends on the other programs in the same cluster.
+/// </summary>
+public sealed class GrainModelTests(ITestOutputHelper output)
+{
+    const int QuickPrograms = 500;
+
+    [Fact]
+    public void Generated_programs_follow_the_rules()
+    {
+        var count = Setting("MODEL_PROGRAMS", QuickPrograms);
+        List<Counterexample> failures = [];
+        foreach (var seeds in Seeds(Setting("MODEL_FROM", 1), count).Chunk(ProgramRunner.ProgramsPerCluster))
+        {
+            Step[] programs = [.. seeds.Select(ProgramGenerator.Generate)];
+            foreach (var (seed, program, violation) in seeds.Zip(programs, ProgramRunner.Check(seeds[0], programs)))
+                if (violation is not null) failures.Add(new(seed, program, violation));
+        }
+
+        foreach (var failure in ShrinkDistinct(failures).Take(Setting("MODEL_REPORTS", 12))) output.WriteLine($"{failure}");
+        Assert.True(
+            failures.Count == 0,
+            $"{failures.Count} of {count} programs violate the rules. The test's output has shrunk programs. "
+                + $"First seeds: {string.Join(", ", failures.Take(20).Select(failure => failure.Seed))}");
+    }
+
+    [Fact]
+    public void The_quick_programs_use_every_feature()
+    {
+        Enum[] all =
+        [
+            .. Enum.GetValues<Op>().Except([Op.Pad]), .. Enum.GetValues<Store>(), .. Enum.GetValues<Method>(),
+            .. Enum.GetValues<Origin>(), .. Enum.GetValues<Form>(), .. Enum.GetValues<Situation>(),
+        ];
+        Assert.Empty(all.Except(Seeds(1, QuickPrograms).Select(ProgramGenerator.Generate).SelectMany(FeaturesOf)));
+    }
+
+    /// <summary>Shrinks small failures first, and skips a program that has all features of a reported one.</summary>
+    static IEnumerable<Counterexample> ShrinkDistinct(List<Counterexample> failures)
+    {
+        List<HashSet<Enum>> reported = [];
+        foreach (var failure in failures.OrderBy(failure => failure.Program.Flatten().Count()))
+        {
+            if (reported.Exists(FeaturesOf(failure.Program).IsSupersetOf)) continue;
+            var shrunk = ProgramShrinker.Shrink(failure);
+            var features = FeaturesOf(shrunk.Program);
+            if (reported.Exists(features.SetEquals)) continue;
+            reported.Add(features);
+            yield return shrunk;
+        }
+    }
+
+    static HashSet<Enum> FeaturesOf(Step program) =>
+    [
+        .. program.Flatten().SelectMany(step => new Enum[] { step.Op, step.Store, step.Method, step.Origin, step.Target.Form }),
+        .. SequentialModel.Predict(program)[0].Situations,
+    ];
+
+    static IEnumerable<ulong> Seeds(int first, int count) => Enumerable.Range(first, count).Select(seed => (ulong)seed);
+
+    static int Setting(string name, int fallback) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? int.Parse(value, CultureInfo.InvariantCulture) : fallback;
+}

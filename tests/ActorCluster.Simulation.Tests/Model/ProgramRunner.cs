@@ -1,0 +1,127 @@
+using ActorCluster.Simulation.Grains;
+
+namespace ActorCluster.Simulation.Tests.Model;
+
+/// <summary>The marks of a cell after its program has ended.</summary>
+sealed record Content(Cell Cell, int[] Marks, string When);
+
+/// <summary>What a program did on the real runtime.</summary>
+sealed class Outcome
+{
+    public Observation[] Replies { get; set; } = [];
+
+    public List<Content> Contents { get; } = [];
+
+    /// <summary>Gets or sets a failure that no program may cause.</summary>
+    public string? Error { get; set; }
+}
+
+/// <summary>Runs programs concurrently on one healthy simulated cluster, each with its own grains.</summary>
+sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
+{
+    public const int ProgramsPerCluster = 50;
+
+    static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan BackgroundTime = TimeSpan.FromSeconds(3);
+
+    static readonly GrainSimulationOptions Options = new()
+    {
+        Nodes = 3,
+        Partitions = 2,
+        Faults = [],
+        IsNetworkReliable = true,
+        KeepsStatesLive = true,
+        Grains = new() { Patience = TimeSpan.FromMilliseconds(200), IsMemoryShort = () => false },
+    };
+
+    IGrainCaller Client => cluster.Client(program.Tenant % Options.Clients);
+
+    /// <summary>Returns how each program violates the rules, or null for one that does not.</summary>
+    public static string?[] Check(ulong seed, Step[] programs)
+    {
+        Outcome[] outcomes = [.. programs.Select(_ => new Outcome())];
+        try
+        {
+            GrainSimulation.Run(seed, Forms.Register, cluster => RunAllAsync(cluster, programs, outcomes), Options);
+            return [.. programs.Zip(outcomes, Compare)];
+        }
+        catch (GrainSimulationException e)
+        {
+            // The simulator's own checks fail the whole cluster, so bisect to find the program.
+            var failure = $"the simulation of {programs.Length} programs failed: {e.InnerException}";
+            if (programs.Length == 1) return [failure];
+            var half = programs.Length / 2;
+            string?[] results = [.. Check(seed, programs[..half]), .. Check(seed, programs[half..])];
+            if (results.All(result => result is null)) results[0] = failure;
+            return results;
+        }
+    }
+
+    static string? Compare(Step program, Outcome outcome)
+    {
+        var differences = SequentialModel.Predict(program).Select(prediction => prediction.Compare(outcome)).ToList();
+        return differences.Contains(null) ? null : string.Join("\nor: ", differences.Distinct());
+    }
+
+    static async Task RunAllAsync(GrainCluster cluster, Step[] programs, Outcome[] outcomes)
+    {
+        var runners = programs
+            .Select((program, i) => new ProgramRunner(cluster, program.Map(step => step with { Tenant = i }), outcomes[i]))
+            .ToList();
+        await Task.Delay(ElectionTime, cluster.Time);
+        await Task.WhenAll(runners.Select(runner => runner.RunAsync()));
+        await Task.Delay(BackgroundTime, cluster.Time);
+        await cluster.HealAsync();
+        await Task.Delay(BackgroundTime, cluster.Time);
+        await Task.WhenAll(runners.Select(runner => runner.InspectAsync(hasRestarted: false)));
+
+        for (var node = 0; node < cluster.NodeCount; node++) await cluster.DeployAsync(node, (time, _) => Forms.Register(time));
+        await cluster.HealAsync();
+        await Task.WhenAll(runners.Select(runner => runner.InspectAsync(hasRestarted: true)));
+    }
+
+    async Task RunAsync()
+    {
+        foreach (var call in program.Calls().Where(call => call.Origin == Origin.Event).DistinctBy(call => call.Target))
+            await Client.SubscribeAsync(call.Identity(), call.Target.Form.Kind(), call.Identity());
+
+        // A large grain has been written and read before the program starts, whereas a small one is new.
+        foreach (var grain in program.Targets().Where(grain => grain.IsLarge && grain.Form.Has(Store.State)))
+        {
+            await CallAsync(grain, Method.Plain, [new(Op.Pad, [])]);
+            await CallAsync(grain, Method.ReadOnly, [new(Op.Read, [])]);
+        }
+
+        var start = cluster.Time.GetTimestamp();
+        outcome.Replies = await new Interpreter(Client, cluster.Time).ExecuteAsync(program);
+        // A timeout must not pass for an expected failure.
+        var elapsed = cluster.Time.GetElapsedTime(start);
+        if (elapsed >= Options.Grains.RequestTimeout * 0.75)
+            outcome.Error = $"the program stalled for {elapsed}: {string.Join(' ', outcome.Replies.Select(seen => seen.Error))}";
+    }
+
+    async Task InspectAsync(bool hasRestarted)
+    {
+        var when = hasRestarted ? "after a restart" : "at the end";
+        foreach (var grain in program.Targets())
+        {
+            var stores = Enum.GetValues<Store>().Where(store => grain.Form.Has(store)).ToList();
+            if (hasRestarted && grain.Form == Form.InMemory) stores.Remove(Store.State);
+            var reads = await CallAsync(grain, Method.ReadOnly, [.. stores.Select(store => new Step(Op.Read, []) { Store = store })]);
+            outcome.Contents.AddRange(stores.Zip(reads, (store, read) => new Content(new(grain, store), read.Marks, when)));
+        }
+    }
+
+    async Task<Observation[]> CallAsync(Target grain, Method method, Step[] body)
+    {
+        try
+        {
+            return await Client.InvokeAsync(new Step(Op.Call, body) { Tenant = program.Tenant, Target = grain, Method = method });
+        }
+        catch (Protocol.RequestFailedException e)
+        {
+            outcome.Error ??= $"a call of {grain} before or after the program failed: {e.Message}";
+            return [];
+        }
+    }
+}

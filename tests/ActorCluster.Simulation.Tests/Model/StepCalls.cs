@@ -1,0 +1,36 @@
+namespace ActorCluster.Simulation.Tests.Model;
+
+/// <summary>Calls the method that a step names.</summary>
+static class StepCalls
+{
+    /// <summary>Returns the identity of the target, which is also the name of the topic that it subscribes to.</summary>
+    public static string Identity(this Step call) => $"{call.Tenant}-{call.Target.Number}";
+
+    public static T Reference<T>(this IGrainCaller caller, Step call) where T : IGrain =>
+        caller.GetGrain<T>(call.Identity(), call.Target.Form.Kind());
+
+    public static Task<Observation[]> InvokeAsync(this IGrainCaller caller, Step call) => call.Method switch
+    {
+        _ when call.Target.Form == Form.Service => InvokeServiceAsync(caller, call),
+        Method.Synchronous => caller.Reference<ISteps>(call).Synchronous(call),
+        Method.ReadOnly => caller.Reference<ISteps>(call).View(call),
+        Method.Transaction => caller.Reference<ITransactionSteps>(call).Transact(call),
+        Method.Reentrant => caller.Reference<IReentrantSteps>(call).Interleave(call),
+        Method.Guarded => caller.Reference<IGuardedSteps>(call).Guarded(call),
+        _ => caller.Reference<ISteps>(call).Plain(call),
+    };
+
+    static async Task<Observation[]> InvokeServiceAsync(IGrainCaller caller, Step call)
+    {
+        var method = call.Method switch
+        {
+            Method.Synchronous => StepServiceMethods.Synchronous,
+            Method.ReadOnly => StepServiceMethods.View,
+            Method.Transaction => StepServiceMethods.Transact,
+            Method.Reentrant => StepServiceMethods.Interleave,
+            _ => StepServiceMethods.Plain,
+        };
+        var reply = await caller.CallAsync(method, Form.Service.Kind(), call.Identity(), JsonText.Of(call));
+        return reply.To<Observation[]>();
+    }
+}

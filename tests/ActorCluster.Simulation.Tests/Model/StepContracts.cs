@@ -1,0 +1,36 @@
+namespace ActorCluster.Simulation.Tests.Model;
+
+/// <summary>Each method runs the body of a step and returns its observations.</summary>
+interface ISteps : IGrain
+{
+    Task<Observation[]> Plain(Step call);
+
+    Task<Observation[]> Synchronous(Step call);
+
+    [ReadOnly]
+    Task<Observation[]> View(Step call);
+
+    [OneWay]
+    Task Notify(Step call);
+}
+
+interface ITransactionSteps : IGrain
+{
+    [Transaction]
+    Task<Observation[]> Transact(Step call);
+}
+
+interface IReentrantSteps : IGrain
+{
+    [Reentrant]
+    Task<Observation[]> Interleave(Step call);
+}
+
+interface IGuardedSteps : IGrain
+{
+    Task<Observation[]> Guarded(Step call);
+}
+
+sealed record PlainEvent(Step Call);
+
+sealed record TransactionEvent(Step Call);
