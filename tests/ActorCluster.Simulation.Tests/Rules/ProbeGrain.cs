@@ -1,0 +1,79 @@
+using ActorCluster.Grains;
+
+namespace ActorCluster.Simulation.Tests.Rules;
+
+/// <summary>Has a method for each way to run a handler. A script is the number of a handler's body, which the test supplies.</summary>
+[Grain(ProbeGrain.KindName)]
+public interface IProbe : IGrain
+{
+    Task Plain(int script);
+
+    [ReadOnly]
+    Task Reading(int script);
+
+    [Reentrant]
+    Task Interleaved(int script);
+
+    [Transaction]
+    Task Transactional(int script);
+
+    [OneWay]
+    Task OneWay(int script);
+
+    Task Add(int cents);
+
+    [ReadOnly]
+    Task<int> Balance();
+}
+
+public sealed class Money
+{
+    public int Cents { get; set; }
+
+    public string Note { get; set; } = "";
+}
+
+/// <summary>Gives scripts the protected members of a grain.</summary>
+public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, TimeProvider time) : Grain<Money>, IProbe
+{
+    public const string KindName = "subject";
+
+    public new Money State => base.State;
+
+    public new IGrainCaller Grains => base.Grains;
+
+    public new IReadOnlyList<GrainReminder> Reminders => base.Reminders;
+
+    public DurableDictionary<string, Money> Rows => GetDictionary<string, Money>("rows");
+
+    public DurableList<Money> List => GetList<Money>("list");
+
+    public IProbe Probe(string identity) => Grains.Probe(identity);
+
+    public Task Delay(int ms, CancellationToken ct = default) => Task.Delay(TimeSpan.FromMilliseconds(ms), time, ct);
+
+    public new void Send(Action<IGrainCaller> call) => base.Send(call);
+
+    public void Remind(int ms, Func<IProbe, Task> call) => Remind("probe", TimeSpan.FromMilliseconds(ms), me => call(me.Probe(Identity)));
+
+    public IDisposable StartTimer(int ms, Func<IProbe, Task> call) =>
+        StartTimer(TimeSpan.FromMilliseconds(ms), Timeout.InfiniteTimeSpan, me => call(me.Probe(Identity)));
+
+    public Task Plain(int script) => scripts[script](this);
+
+    public Task Reading(int script) => scripts[script](this);
+
+    public Task Interleaved(int script) => scripts[script](this);
+
+    public Task Transactional(int script) => scripts[script](this);
+
+    public Task OneWay(int script) => scripts[script](this);
+
+    public Task Add(int cents)
+    {
+        State.Cents += cents;
+        return Task.CompletedTask;
+    }
+
+    public Task<int> Balance() => Task.FromResult(State.Cents);
+}
