@@ -49,7 +49,8 @@ public sealed class CallbackTests : RuleTest
             me.State.Cents++; // The commit delays the reply, so the callback arrives first.
             _ = me.Probe("buyer").Add(5);
         });
-        await Probe("buyer").Add(100);
+        // The first call from a node opens a session, which would delay the callback.
+        await Probe("pricing").Plain(Script(me => me.Probe("buyer").Add(100)));
         await Probe("buyer").Plain(Script(async me =>
         {
             var cents = me.State.Cents;

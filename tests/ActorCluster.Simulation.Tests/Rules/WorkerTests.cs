@@ -1,5 +1,4 @@
 using ActorCluster.Grains;
-using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Simulation.Tests.Rules;
 
