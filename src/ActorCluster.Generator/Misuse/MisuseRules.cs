@@ -1,0 +1,23 @@
+using Microsoft.CodeAnalysis;
+
+namespace ActorCluster.Generator.Misuse;
+
+/// <summary>The diagnostics for grain code that runs, but probably does not do what it appears to do.</summary>
+static class MisuseRules
+{
+    public static readonly DiagnosticDescriptor DiscardedCall = Warning(
+        "ACTOR050", "A grain call is discarded before an await",
+        "The task of {0} is discarded before an await, so the call can run inside a turn that is waiting for this handler, "
+            + "and that turn can overwrite its changes. Await the call, make it with Send, or mark its interface method with [OneWay].");
+
+    public static readonly DiagnosticDescriptor UnstableIndex = Warning(
+        "ACTOR051", "An indexed property depends on more than the state",
+        "The index on {0} becomes stale, because the property depends on {1} and an index is updated only when the state changes. "
+            + "Index a stored value, such as a due date, and compare it in the query.");
+
+    public static readonly DiagnosticDescriptor IneffectiveAttribute = Warning(
+        "ACTOR052", "A grain attribute has no effect", "[{0}] has no effect on {1}. {2}", WellKnownDiagnosticTags.CompilationEnd);
+
+    static DiagnosticDescriptor Warning(string id, string title, string text, params string[] tags) =>
+        new(id, title, text, "ActorCluster", DiagnosticSeverity.Warning, isEnabledByDefault: true, customTags: tags);
+}

@@ -1,0 +1,76 @@
+using ActorCluster.Generator.RoundTrip;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace ActorCluster.Generator.Misuse;
+
+/// <summary>Searches a getter, and the members in source that it uses, for an input that can change while the state stays the same.</summary>
+sealed class UnstableInputs(Compilation compilation, CancellationToken ct)
+{
+    readonly HashSet<ISymbol> _visited = new(SymbolEqualityComparer.Default);
+
+    /// <summary>Describes the first such input, or returns null.</summary>
+    public string? Find(ISymbol member)
+    {
+        if (!_visited.Add(member.OriginalDefinition)) return null;
+        if (KindOf(member) is { } kind) return $"{kind} ({GrainSymbols.Display(member)})";
+        return CodeOf(member).SelectMany(MembersUsedBy).Select(Find).FirstOrDefault(found => found is not null);
+    }
+
+    static string? KindOf(ISymbol member) => (SymbolRules.NameOf(member.ContainingType), member.Name) switch
+    {
+        ("System.DateTime" or "System.DateTimeOffset", "Now" or "UtcNow" or "Today")
+            or ("System.TimeProvider", "GetUtcNow" or "GetLocalNow" or "GetTimestamp" or "GetElapsedTime")
+            or ("System.Environment", "TickCount" or "TickCount64")
+            or ("System.Diagnostics.Stopwatch", _)
+            or ("ActorCluster.Grains.Turn", "Now") => "the clock",
+        ("System.Guid", "NewGuid" or "CreateVersion7")
+            or ("System.Random", "Shared")
+            or ("System.Security.Cryptography.RandomNumberGenerator", _) => "randomness",
+        ("System.Random", ".ctor") when member is IMethodSymbol { Parameters.IsEmpty: true } => "randomness",
+        _ => member.IsStatic && IsMutable(member) ? "mutable static state" : null,
+    };
+
+    /// <summary>A read-only field that holds a collection is usually a constant table, so it does not count.</summary>
+    static bool IsMutable(ISymbol member) => member switch
+    {
+        IFieldSymbol field => field is { IsReadOnly: false, IsConst: false } || SymbolRules.NameOf(field.Type) == "System.Random",
+        IPropertySymbol property => property.SetMethod is not null,
+        _ => false,
+    };
+
+    /// <summary>The initializer of an instance member does not count, because its result is stored.</summary>
+    IEnumerable<IOperation> CodeOf(ISymbol member)
+    {
+        var method = member is IPropertySymbol property ? (property.PartialImplementationPart ?? property).GetMethod : member as IMethodSymbol;
+        var bodies = DeclarationsOf(method?.PartialImplementationPart ?? method);
+        var initializers = DeclarationsOf(member.IsStatic && member is not IMethodSymbol ? member : null)
+            .SelectMany(declaration => declaration.ChildNodes().OfType<EqualsValueClauseSyntax>());
+        return bodies.Concat(initializers)
+            .Select(syntax => compilation.GetSemanticModel(syntax.SyntaxTree).GetOperation(syntax, ct))
+            .OfType<IOperation>();
+    }
+
+    IEnumerable<SyntaxNode> DeclarationsOf(ISymbol? symbol) => symbol is null ? [] : symbol.DeclaringSyntaxReferences
+        .Where(reference => compilation.ContainsSyntaxTree(reference.SyntaxTree))
+        .Select(reference => reference.GetSyntax(ct));
+
+    static IEnumerable<ISymbol> MembersUsedBy(IOperation operation)
+    {
+        if (operation is INameOfOperation or IThrowOperation) return [];
+        var inner = operation.ChildOperations.SelectMany(MembersUsedBy);
+        return MemberOf(operation) is { } member ? inner.Prepend(member) : inner;
+    }
+
+    static ISymbol? MemberOf(IOperation operation) => operation switch
+    {
+        IMemberReferenceOperation reference => reference.Member,
+        IInvocationOperation call => call.TargetMethod,
+        IObjectCreationOperation creation => creation.Constructor,
+        IBinaryOperation binary => binary.OperatorMethod,
+        IUnaryOperation unary => unary.OperatorMethod,
+        IConversionOperation conversion => conversion.OperatorMethod,
+        _ => null,
+    };
+}
