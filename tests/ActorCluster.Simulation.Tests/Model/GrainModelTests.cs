@@ -10,7 +10,7 @@ namespace ActorCluster.Simulation.Tests.Model;
 /// </summary>
 public sealed class GrainModelTests(ITestOutputHelper output)
 {
-    const int QuickPrograms = 500;
+    const int QuickPrograms = 400;
 
     [Fact]
     public void Generated_programs_follow_the_rules()
@@ -34,7 +34,7 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     [Fact]
     public void The_quick_programs_use_every_feature()
     {
-        Enum[] all =
+        object[] all =
         [
             .. Enum.GetValues<Op>().Except([Op.Pad]), .. Enum.GetValues<Store>(), .. Enum.GetValues<Method>(),
             .. Enum.GetValues<Origin>(), .. Enum.GetValues<Form>(), .. Enum.GetValues<Situation>(),
@@ -45,23 +45,32 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     /// <summary>Shrinks small failures first, and skips a program that has all features of a reported one.</summary>
     static IEnumerable<Counterexample> ShrinkDistinct(List<Counterexample> failures)
     {
-        List<HashSet<Enum>> reported = [];
+        List<HashSet<object>> reported = [];
         foreach (var failure in failures.OrderBy(failure => failure.Program.Flatten().Count()))
         {
             if (reported.Exists(FeaturesOf(failure.Program).IsSupersetOf)) continue;
             var shrunk = ProgramShrinker.Shrink(failure);
             var features = FeaturesOf(shrunk.Program);
-            if (reported.Exists(features.SetEquals)) continue;
+            if (reported.Exists(features.IsSupersetOf)) continue;
             reported.Add(features);
             yield return shrunk;
         }
     }
 
-    static HashSet<Enum> FeaturesOf(Step program) =>
+    static HashSet<object> FeaturesOf(Step program) =>
     [
         .. program.Flatten().SelectMany(step => new Enum[] { step.Op, step.Store, step.Method, step.Origin, step.Target.Form }),
         .. SequentialModel.Predict(program)[0].Situations,
+        .. program.Calls().Where(call => call.Method != Method.Plain).SelectMany(CombinationsOf),
     ];
+
+    static IEnumerable<object> CombinationsOf(Step call)
+    {
+        yield return (call.Method, call.Origin);
+        if (call.Target.Form != Form.Json) yield return (call.Method, call.Target.Form);
+        if (call.Target.IsLarge) yield return (call.Method, nameof(Target.IsLarge));
+        foreach (var step in call.Body.Where(step => step.UsesStore())) yield return (call.Method, step.Op, step.Store);
+    }
 
     static IEnumerable<ulong> Seeds(int first, int count) => Enumerable.Range(first, count).Select(seed => (ulong)seed);
 

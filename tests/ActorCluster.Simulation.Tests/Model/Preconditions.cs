@@ -13,6 +13,10 @@ static class Preconditions
         if (step.Op == Op.Call && !HoldForCall(step, scope, past)) return false;
         if (scope.Chain is not [.., var handler]) return true;
 
+        // The model does not predict how far a rejected callback runs, so its effects must be local.
+        var caller = scope with { Chain = scope.Chain.Remove(handler) };
+        if (caller.WritesIntoReader(handler.Call)) return step.Op is Op.Write or Op.Read or Op.Delay && !handler.Interleaves;
+
         // Neither fields nor committed segments roll back when a block runs again.
         var isInOwnBlock = scope.Transaction is not null && scope.Transaction != handler.Work;
         var changesField = handler.Grain.Form == Form.InMemory && step.UsesStore() && step.Store == Store.State;
@@ -28,7 +32,7 @@ static class Preconditions
     static bool HoldForCall(Step call, Scope scope, IReadOnlySet<Situation> past)
     {
         if (call.IsMessage()) return true;
-        // Each attempt of a transaction would repeat the other forms of call.
+        // Each attempt of a transaction would duplicate the other forms of call.
         if (scope.Transaction is not null && call.Origin != Origin.Await) return false;
         if (!call.IsAwaited() || scope.Waiting(call.Target) is not { } waiting) return true;
         if (call.Origin == Origin.AwaitOnce) return false;
@@ -37,9 +41,9 @@ static class Preconditions
         if (needsHold && waiting.IsReadOnly) return false;
         if (needsHold && waiting.Interleaves) return scope.Transaction is null;
 
-        // The model makes one choice per program, and does not predict how far a rejected callback runs.
+        // The model makes one choice per program, for a callback that really writes.
         return !scope.WritesIntoReader(call)
-            || (!past.Contains(Situation.WriteIntoReader) && call is { Method: not Method.Guarded, Body: [{ Op: Op.Write }] });
+            || (!past.Contains(Situation.WriteIntoReader) && call.Method != Method.Guarded && call.Body.Any(step => step.Op == Op.Write));
     }
 
     static bool IsWellFormed(Step step, Step parent, Step? handler)
@@ -58,6 +62,9 @@ static class Preconditions
         // The runtime does not order the branches of one handler, and recognizes a discarded call only when the handler returns.
         if (parent.Op == Op.Parallel && !(step.Op == Op.Call && step.IsAwaited())) return false;
         if (step.Origin == Origin.Discard && !isLast) return false;
+
+        // A request leaves a reentrant method only if its segment commits.
+        if (handler.IsReentrant() && step.Origin == Origin.OneWay && !isLast) return false;
 
         // A reentrant method can lose an update. If a message calls it, the result must not depend on whether it interleaves.
         if (handler.IsReentrant() && handler.IsMessage()) return step.Op is Op.Write or Op.Delay;

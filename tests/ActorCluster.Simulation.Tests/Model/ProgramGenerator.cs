@@ -11,6 +11,9 @@ sealed class ProgramGenerator
     const int MaxDepth = 5;
     const int StepsPerRequest = 12;
 
+    /// <summary>Keeps a program well within the request timeout, even if nothing in it overlaps.</summary>
+    const int MaxSteps = 100;
+
     readonly Xoshiro256 _random;
     readonly Target[] _grains;
     readonly Op[] _ops;
@@ -22,10 +25,10 @@ sealed class ProgramGenerator
     {
         _random = new Xoshiro256(seed);
         _grains = Many(2, 4, number => new Target(number, Pick(Enum.GetValues<Form>()), _random.Chance(0.5)));
-        Op[] optional = [Op.Update, Op.Mutate, Op.Delay, Op.Throw, Op.Try, Op.Parallel, Op.Block];
-        _ops = [Op.Call, Op.Call, Op.Call, Op.Write, Op.Write, Op.Read, .. Some(optional, 0.6), .. Some([Op.InvalidCall], 0.1)];
-        _methods = [Method.Plain, .. Some(Enum.GetValues<Method>(), 0.5)];
-        _origins = [Origin.Await, Origin.Await, Origin.Await, .. Some(Enum.GetValues<Origin>(), 0.25)];
+        Op[] optional = [Op.Update, Op.Mutate, Op.Delay, Op.Throw, Op.Throw, Op.Try, Op.Parallel, Op.Block, Op.InvalidCall];
+        _ops = [Op.Call, Op.Call, Op.Call, Op.Write, Op.Write, Op.Read, .. Favor(optional, 4)];
+        _methods = [Method.Plain, .. Favor(Enum.GetValues<Method>(), 3)];
+        _origins = [Origin.Await, Origin.Await, .. _random.Chance(0.6) ? Favor(Enum.GetValues<Origin>(), 2) : []];
     }
 
     public static Step Generate(ulong seed)
@@ -34,6 +37,7 @@ sealed class ProgramGenerator
         var id = 0;
         var rounds = generator.Many(1, 3, _ => generator.Round());
         var program = new Step(Op.Try, rounds).Map(step => step with { Id = id++ });
+        while (program.Flatten().ElementAtOrDefault(MaxSteps) is { } excess) program = program.Replace(excess);
         while (SequentialModel.FindUnspecified(program) is { } step) program = program.Replace(step);
         return program;
     }
@@ -51,39 +55,61 @@ sealed class ProgramGenerator
     Step Parallel(Func<Step> branch)
     {
         var first = branch();
-        return new Step(Op.Parallel, [first, .. Many(1, 3, _ => _random.Chance(0.5) ? first : branch())]);
+        return new Step(Op.Parallel, [first, .. Many(1, 3, copy => _random.Chance(0.6) ? Copy(first, copy) : branch())]);
+    }
+
+    /// <summary>A copy may start at a grain of its own, so that the contention arises further down.</summary>
+    Step Copy(Step branch, int copy)
+    {
+        if (_random.Chance(0.5)) return branch;
+        var first = branch.Targets().First();
+        return branch.Retarget(first, first with { Number = first.Number + ((copy + 1) * _grains.Length) });
     }
 
     Step Call(Step[] chain, int depth, bool mustAwait = false)
     {
         var origin = Pick(_origins);
         if ((mustAwait || chain is []) && origin != Origin.AwaitOnce) origin = Origin.Await;
-        var target = origin is Origin.Timer or Origin.Reminder ? chain[^1].Target : Pick(_grains);
-        Method[] methods = [.. _methods.Where(method => target.Form.Has(method, origin)).DefaultIfEmpty()];
+        var target = origin is Origin.Timer or Origin.Reminder ? chain[^1].Target : PickTarget(chain);
+        // Few methods handle events, so the favored ones would rarely include them.
+        var offered = origin == Origin.Event ? Enum.GetValues<Method>() : _methods;
+        Method[] methods = [.. offered.Where(method => target.Form.Has(method, origin)).DefaultIfEmpty()];
         var call = new Step(Op.Call, []) { Target = target, Method = Pick(methods), Origin = origin };
         return call with { Body = Body([.. chain, call], depth) };
     }
 
-    Step[] Body(Step[] chain, int depth) => Many(1, _budget > 0 ? 3 : 1, _ => Next(chain, depth + 1));
+    Target PickTarget(Step[] chain) => chain is [.., var handler] && _random.Chance(0.7)
+        ? Pick([.. _grains.Where(grain => grain != handler.Target)])
+        : Pick(_grains);
+
+    /// <summary>The steps that end a body come last, so that the others are reached.</summary>
+    Step[] Body(Step[] chain, int depth) =>
+    [
+        .. Many(1, _budget > 0 ? 3 : 1, _ => Next(chain, depth + 1))
+            .OrderBy(step => step.Op is Op.Throw or Op.InvalidCall || step.Origin == Origin.Discard),
+    ];
 
     Step Next(Step[] chain, int depth)
     {
         var op = --_budget < 0 || depth >= MaxDepth ? Pick([Op.Write, Op.Write, Op.Read]) : Pick(_ops);
         var store = _random.Chance(0.3) ? Store.Rows : Store.State;
-        return op switch
+        var step = op switch
         {
             Op.Call => Call(chain, depth),
             Op.Parallel => Parallel(() => Call(chain, depth, mustAwait: true)),
-            Op.Try or Op.Block => new Step(op, Body(chain, depth)),
-            Op.Update => new Step(op, [_random.Chance(0.6) ? new Step(Op.Delay, []) : Call(chain, depth)]) { Store = store },
+            Op.Try => new Step(op, Body(chain, depth)),
+            Op.Block => new Step(op, [Next(chain, MaxDepth), Call(chain, depth, mustAwait: true), .. Body(chain, depth)]),
+            Op.Update => new Step(op, [_random.Chance(0.4) ? new Step(Op.Delay, []) : Call(chain, depth)]) { Store = store },
             Op.Read or Op.Write or Op.Mutate => new Step(op, []) { Store = store },
             _ => new Step(op, []),
         };
+        return op is Op.Block or Op.InvalidCall && _random.Chance(0.5) ? new Step(Op.Try, [step]) : step;
     }
 
     T Pick<T>(T[] items) => items[_random.Next(items.Length)];
 
-    T[] Some<T>(T[] items, double probability) => [.. items.Where(_ => _random.Chance(probability))];
+    /// <summary>Picks a few items, and gives each of them double weight.</summary>
+    T[] Favor<T>(T[] items, int max) => [.. Many(1, max, _ => Pick(items)).SelectMany(item => Enumerable.Repeat(item, 2))];
 
     T[] Many<T>(int min, int max, Func<int, T> create) => [.. Enumerable.Range(0, min + _random.Next(max - min + 1)).Select(create)];
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Grains;
 using ActorCluster.Simulation.Grains;
 
 namespace ActorCluster.Simulation.Tests.Model;
@@ -34,6 +35,10 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         Grains = new() { Patience = TimeSpan.FromMilliseconds(200), IsMemoryShort = () => false },
     };
 
+    // Registration costs more than a program, so all clusters share the kinds.
+    static readonly ClusterClock Clock = new();
+    static readonly GrainKinds Kinds = Forms.Register(Clock);
+
     IGrainCaller Client => cluster.Client(program.Tenant % Options.Clients);
 
     /// <summary>Returns how each program violates the rules, or null for one that does not.</summary>
@@ -42,7 +47,7 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         Outcome[] outcomes = [.. programs.Select(_ => new Outcome())];
         try
         {
-            GrainSimulation.Run(seed, Forms.Register, cluster => RunAllAsync(cluster, programs, outcomes), Options);
+            GrainSimulation.Run(seed, _ => Kinds, cluster => RunAllAsync(cluster, programs, outcomes), Options);
             return [.. programs.Zip(outcomes, Compare)];
         }
         catch (GrainSimulationException e)
@@ -65,6 +70,7 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
 
     static async Task RunAllAsync(GrainCluster cluster, Step[] programs, Outcome[] outcomes)
     {
+        Clock.Current.Value = cluster.Time;
         var runners = programs
             .Select((program, i) => new ProgramRunner(cluster, program.Map(step => step with { Tenant = i }), outcomes[i]))
             .ToList();
@@ -75,7 +81,7 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         await Task.Delay(BackgroundTime, cluster.Time);
         await Task.WhenAll(runners.Select(runner => runner.InspectAsync(hasRestarted: false)));
 
-        for (var node = 0; node < cluster.NodeCount; node++) await cluster.DeployAsync(node, (time, _) => Forms.Register(time));
+        for (var node = 0; node < cluster.NodeCount; node++) await cluster.DeployAsync(node, Kinds);
         await cluster.HealAsync();
         await Task.WhenAll(runners.Select(runner => runner.InspectAsync(hasRestarted: true)));
     }
@@ -123,5 +129,14 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
             outcome.Error ??= $"a call of {grain} before or after the program failed: {e.Message}";
             return [];
         }
+    }
+
+    /// <summary>Creates timers in the cluster that runs on the current thread.</summary>
+    sealed class ClusterClock : TimeProvider
+    {
+        public ThreadLocal<TimeProvider> Current { get; } = new();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            Current.Value!.CreateTimer(callback, state, dueTime, period);
     }
 }

@@ -3,10 +3,13 @@ namespace ActorCluster.Simulation.Tests.Model;
 /// <summary>A program that violates the rules, with the seed that it was generated or shrunk from.</summary>
 sealed record Counterexample(ulong Seed, Step Program, string Violation)
 {
+    /// <summary>Gets the first words of the violation, which name the check that failed.</summary>
+    public string Symptom => string.Concat(Violation.TakeWhile(letter => letter == ' ' || char.IsLower(letter)));
+
     public override string ToString() => $"Seed {Seed}: {Violation}\n{Program.Print()}";
 }
 
-/// <summary>Greedily removes steps and features from a program for as long as it violates the rules.</summary>
+/// <summary>Greedily removes steps and features from a program for as long as it fails the same check.</summary>
 static class ProgramShrinker
 {
     const int CandidatesPerCluster = 12;
@@ -27,7 +30,7 @@ static class ProgramShrinker
             // A failure can depend on the schedule, so each candidate runs twice.
             Step[] programs = [.. chunk.SelectMany(program => Enumerable.Repeat(program, 2))];
             foreach (var (program, violation) in programs.Zip(ProgramRunner.Check(failure.Seed, programs)))
-                if (violation is not null) return new(failure.Seed, program, violation);
+                if (violation?.StartsWith(failure.Symptom, StringComparison.Ordinal) == true) return new(failure.Seed, program, violation);
         }
 
         return null;
@@ -49,10 +52,8 @@ static class ProgramShrinker
         if (program.Flatten().Any(step => step.Store == Store.Rows)) yield return program.Map(step => step with { Store = Store.State });
         foreach (var grain in program.Targets())
         {
-            if (grain.Form != Form.Json) yield return Retarget(grain, grain with { Form = Form.Json });
-            if (grain.IsLarge) yield return Retarget(grain, grain with { IsLarge = false });
+            if (grain.Form != Form.Json) yield return program.Retarget(grain, grain with { Form = Form.Json });
+            if (grain.IsLarge) yield return program.Retarget(grain, grain with { IsLarge = false });
         }
-
-        Step Retarget(Target old, Target simpler) => program.Map(step => step.Target == old ? step with { Target = simpler } : step);
     }
 }

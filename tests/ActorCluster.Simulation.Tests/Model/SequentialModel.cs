@@ -43,8 +43,11 @@ sealed class SequentialModel(WriteIntoReader choice)
         {
             Order.ContinueAfter(call);
             var before = (_result.Commits.Count, _background.Count);
-            // A message that fails is retried, which repeats whatever its handler did outside the turn.
-            if (!Call(call, Scope.Client) && call.IsMessage()) Require(call, before == (_result.Commits.Count, _background.Count));
+            if (Call(call, Scope.Client) || !call.IsMessage()) continue;
+            // A message that fails is retried, which duplicates whatever its handler did outside the turn.
+            Require(call, before == (_result.Commits.Count, _background.Count));
+            // A reminder that keeps failing costs its grain the activation, with its fields and timers.
+            Require(call, call.Origin != Origin.Reminder);
         }
 
         Truncate(_result.Replies, replied);

@@ -26,6 +26,9 @@ static class Steps
     public static Step Map(this Step step, Func<Step, Step> change) =>
         change(step) with { Body = [.. step.Body.Select(inner => inner.Map(change))] };
 
+    public static Step Retarget(this Step step, Target old, Target replacement) =>
+        step.Map(inner => inner.Op == Op.Call && inner.Target == old ? inner with { Target = replacement } : inner);
+
     public static Step Replace(this Step step, Step old, params Step[] replacement) => step with
     {
         Body = [.. step.Body.SelectMany(inner => inner.Id == old.Id ? replacement : [inner.Replace(old, replacement)])],
