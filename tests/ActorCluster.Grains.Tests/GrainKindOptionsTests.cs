@@ -53,11 +53,11 @@ public class GrainKindOptionsTests
         Assert.Equal(2u, Stored().StateVersion);
         Run(Activate(), new Empty(), 9);
 
-        var older = Assert.Throws<InvalidDataException>(() => new GrainKindOptions().Read(Stored()));
+        var older = Assert.Throws<InvalidDataException>(() => new GrainKindOptions().Read(Stored(), new NumberGrain()));
         Assert.Contains("version 2", older.Message, StringComparison.Ordinal);
 
         StoredGrain Stored() => machine.Part<GrainStatePart>().Find("number", "x");
-        GrainTurns Activate() => new(new NumberGrain(), "number", "x", new Epoch(1, 1, 3), Numbers.Read(Stored()));
+        GrainTurns Activate() => new(new NumberGrain(), "number", "x", new Epoch(1, 1, 3), Numbers.Read(Stored(), new NumberGrain()));
         void Apply(GrainCommand command) => machine.Apply(new Entry
         {
             Index = machine.AppliedIndex + 1,

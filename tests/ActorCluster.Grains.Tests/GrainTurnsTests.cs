@@ -76,7 +76,7 @@ public class GrainTurnsTests
     {
         var error = new Actors.GrainCallException(Failures.Unknown(ErrorCode.NoQuorum, "as planned"));
 
-        for (var grains = 0; grains < 3; grains++) error = new Actors.GrainCallException(New().Failed(Request(new Empty()), error).Failure!);
+        for (var grains = 0; grains < 3; grains++) error = new Actors.GrainCallException(New().Failed(nameof(Empty), error).Failure!);
 
         Assert.Equal(
             (OutcomeKind.NotExecuted, ErrorCode.GrainFailed, ErrorCode.NoQuorum, true),

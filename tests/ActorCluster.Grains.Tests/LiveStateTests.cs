@@ -4,7 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains.Tests;
 
-/// <summary>Tests the copy of a large state that read-only turns share.</summary>
+/// <summary>Tests the copy of a large state that read-only turns reuse.</summary>
 public sealed class LiveStateTests
 {
     readonly Sweeps _time = new();
@@ -19,7 +19,7 @@ public sealed class LiveStateTests
     }
 
     [Fact]
-    public void Reads_share_one_copy_until_a_write_commits()
+    public void Reads_reuse_one_copy_until_a_write_commits()
     {
         var copy = CopyOfARead();
         Assert.All(Enumerable.Range(0, 500), _ => Assert.Same(copy, CopyOfARead()));
@@ -28,11 +28,13 @@ public sealed class LiveStateTests
     }
 
     [Fact]
-    public void Reads_serialize_the_state_only_now_and_then()
+    public void Reads_are_checked_without_serializing_the_state()
     {
         var copy = CopyOfARead();
+        var writes = copy.Writes;
         for (var i = 0; i < 1_000; i++) CopyOfARead();
-        Assert.InRange(copy.Writes, 2, 10);
+        Assert.Same(copy, CopyOfARead());
+        Assert.Equal(writes, copy.Writes);
     }
 
     [Fact]
@@ -52,13 +54,21 @@ public sealed class LiveStateTests
     }
 
     [Fact]
-    public void A_change_by_a_later_read_is_never_committed_and_is_detected_by_a_sample()
+    public void Every_read_that_changes_the_state_fails_and_no_other_call_sees_the_change()
     {
-        CopyOfARead();
-        Read(catalog => catalog.Numbers.Clear());
-        Assert.Null(Run(new BoolValue(), catalog => Assert.Equal(2_000, catalog.Numbers.Count)).Failure);
-        Assert.Single(Enumerable.Range(0, 500).Select(_ => Read(_ => { })), read => read.Failure is not null);
-        Assert.NotNull(Read(catalog => catalog.Numbers.Clear()).Failure);
+        for (var i = 0; i < 20; i++)
+        {
+            Assert.Equal(0, CopyOfARead().Numbers[0]);
+            Assert.NotNull(Read(catalog => catalog.Numbers[0]++).Failure);
+            Assert.Null(Run(new BoolValue(), catalog => Assert.Equal(0, catalog.Numbers[0])).Failure);
+        }
+    }
+
+    [Fact]
+    public void A_copy_that_is_changed_between_two_reads_is_not_reused()
+    {
+        CopyOfARead().Numbers.Clear();
+        Assert.Equal(2_000, CopyOfARead().Numbers.Count);
     }
 
     [Fact]
@@ -73,7 +83,7 @@ public sealed class LiveStateTests
     {
         var copy = CopyOfARead();
         Assert.NotNull(Read(_ => _grain.Replace()).Failure);
-        Assert.Same(copy, CopyOfARead());
+        Assert.Equal(copy.Numbers, CopyOfARead().Numbers);
     }
 
     [Fact]
@@ -92,7 +102,8 @@ public sealed class LiveStateTests
         Assert.Same(copy, CopyOfARead());
         _time.Sweep();
         _time.Sweep();
-        Assert.Equal((null, null), (_grain.Live!.Shared, _grain.Live.Spare));
+        Assert.Null(_grain.Live!.Spare);
+        Assert.NotSame(copy, CopyOfARead());
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Calls.Observers;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
@@ -16,7 +17,9 @@ using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
 using ActorCluster.Tables.Calls;
 using ActorCluster.TableStore.Actors;
+using Microsoft.Extensions.Logging.Abstractions;
 using Proto;
+using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Simulation.Grains;
 

@@ -49,7 +49,7 @@ sealed class CollectionRig
     static long _numbers;
 
     readonly Func<ReplicatedGrain> _create;
-    readonly List<(GrainRequest Request, TurnResult Result)> _uncommitted = [];
+    readonly List<TurnResult> _uncommitted = [];
 
     public CollectionRig(GrainStatePart? part = null, string identity = "a", Func<ReplicatedGrain>? create = null)
     {
@@ -94,7 +94,7 @@ sealed class CollectionRig
     /// <summary>Runs the grain's own handler, and commits the turn if it has changed something.</summary>
     public TurnResult Call(IMessage message)
     {
-        var result = Try(message, request => Turns.Find(request)!.Run!(request.Argument));
+        var result = Try(message, request => request.Handler.Run!(request.Argument));
         Commit();
         return result;
     }
@@ -109,8 +109,8 @@ sealed class CollectionRig
     public Func<Action<ScriptGrain>, TurnResult> BeginRead()
     {
         var (turns, request) = (Turns, Turns.Read(new BoolValue()).Request!);
-        var turn = turns.Begin(request, DateTimeOffset.UnixEpoch, CancellationToken.None);
-        return script => Run(turns, request, turn, _ =>
+        var work = turns.BeginWork(turns.Grain.Committed, isReadOnly: true);
+        return script => Run(turns, request, work, _ =>
         {
             script((ScriptGrain)turns.Grain);
             return new Empty();
@@ -127,7 +127,7 @@ sealed class CollectionRig
         count = Math.Min(count, _uncommitted.Count);
         if (count == 0) return;
         var batch = new TurnBatch(Turns.Grain.Committed);
-        foreach (var (request, result) in _uncommitted[..count]) batch.Add(request, result);
+        foreach (var result in _uncommitted[..count]) batch.Add(result);
         _uncommitted.RemoveRange(0, count);
         var (entry, context) = (Turns.Command(batch.Combined).ToByteString(), NextEntry());
         LastEntryBytes = entry.Length;
@@ -157,17 +157,18 @@ sealed class CollectionRig
     TurnResult Try(IMessage message, Func<GrainRequest, object?> handler)
     {
         var request = Turns.Read(message).Request!;
-        var turn = Turns.Begin(request, DateTimeOffset.UnixEpoch, CancellationToken.None);
-        turn.Work.Basis = Newest;
-        var result = Run(Turns, request, turn, handler);
+        var result = Run(Turns, request, Turns.BeginWork(Newest, request.Handler.IsReadOnly), handler);
         if (!result.ChangesSomething) return result;
-        _uncommitted.Add((request, result));
+        _uncommitted.Add(result);
         Newest = Newest.After(result);
         return result;
     }
 
-    static TurnResult Run(GrainTurns turns, GrainRequest request, Turn turn, Func<GrainRequest, object?> handler)
+    static TurnResult Run(GrainTurns turns, GrainRequest request, UnitOfWork work, Func<GrainRequest, object?> handler)
     {
+        var turn = turns.NewTurn(request, CancellationToken.None);
+        turn.Now = DateTimeOffset.UnixEpoch;
+        turn.Bind(work);
         object? reply;
         try
         {
@@ -176,10 +177,10 @@ sealed class CollectionRig
         }
         catch (Exception e) when (e is not Xunit.Sdk.XunitException)
         {
-            turn.Work.Seal();
-            return turns.Failed(request, e);
+            work.Seal();
+            return turns.Failed(request.MessageType, e);
         }
 
-        return turns.End(request, turn, reply);
+        return turns.Complete(work, request.MessageType, turns.ReplyOf(turn, new HandlerOutcome(reply, null)));
     }
 }

@@ -29,12 +29,10 @@ public sealed class GroupCommitSimulationTests
 
     readonly List<string[]> _shown = [];
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Batches_lose_and_repeat_nothing_when_leaders_are_lost_and_turns_fail(bool keepsStatesLive)
+    [Fact]
+    public void Batches_lose_and_repeat_nothing_when_leaders_are_lost_and_turns_fail()
     {
-        var coverage = Check(JournalFault.None, Seeds, LeadersLost with { Splits = 1, KeepsStatesLive = keepsStatesLive });
+        var coverage = Check(JournalFault.None, Seeds, LeadersLost with { Splits = 1 });
         string[] expected =
             ["batch committed", "batch with a failed or unchanged turn committed", "grain written by its next activation", "turn shared its entry"];
         foreach (var seen in expected)
@@ -84,10 +82,10 @@ public sealed class GroupCommitSimulationTests
     }
 
     [Theory]
-    [InlineData(nameof(IJournal.AppendAndFail), 1)]
-    [InlineData(nameof(IJournal.AppendAndHide), 2)]
-    [InlineData(nameof(IJournal.Reject), 1)]
-    public void Only_the_faulty_turn_of_a_batch_with_a_live_state_fails(string fault, int mostRuns)
+    [InlineData(nameof(IJournal.AppendAndFail))]
+    [InlineData(nameof(IJournal.AppendAndHide))]
+    [InlineData(nameof(IJournal.Reject))]
+    public void Only_the_faulty_turn_of_a_batch_with_a_live_state_fails(string fault)
     {
         var runs = new List<string>();
         GrainSimulation.Check(new GrainKinds().Add("journal", () => new JournalGrain(_shown) { Runs = runs }), async cluster =>
@@ -102,8 +100,8 @@ public sealed class GroupCommitSimulationTests
             Assert.Equal([5, 15, 25], calls.Index().Where(call => call.Item.IsFaulted).Select(call => call.Index));
             await cluster.HealAsync();
             Assert.Equal(runs.Distinct().Order(), Lines(cluster, "hot").Order());
-        }, seeds: 1, Calm with { KeepsStatesLive = true });
-        Assert.Equal((28, mostRuns), (runs.Distinct().Count(), runs.CountBy(line => line).Max(run => run.Value)));
+        }, seeds: 1, Calm);
+        Assert.Equal((28, 1), (runs.Distinct().Count(), runs.CountBy(line => line).Max(run => run.Value)));
     }
 
     [Theory]
@@ -118,7 +116,7 @@ public sealed class GroupCommitSimulationTests
             await Task.Delay(TimeSpan.FromSeconds(1), cluster.Time);
             await cluster.HealAsync();
             Assert.Equal(20, Lines(cluster, "hot").Count);
-        }, seeds: 1, Calm with { KeepsStatesLive = true, TamperCommand = rejectsBatches ? RepeatACall : null });
+        }, seeds: 1, Calm with { TamperCommand = rejectsBatches ? RepeatACall : null });
 
     [Fact]
     public void Calls_behind_a_turn_that_deletes_the_state_begin_anew() => GrainSimulation.Check(Kinds(JournalFault.None), async cluster =>

@@ -31,7 +31,6 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         Partitions = 2,
         Faults = [],
         IsNetworkReliable = true,
-        KeepsStatesLive = true,
         Grains = new() { Patience = TimeSpan.FromMilliseconds(200), IsMemoryShort = () => false },
     };
 

@@ -34,7 +34,7 @@ public sealed class ReentrancySeedTests
     [InlineData(true)]
     public void No_change_is_lost_or_applied_twice(bool isPlaced)
     {
-        Check(Seeds, LeadersLost with { KeepsStatesLive = !isPlaced }, isPlaced);
+        Check(Seeds, LeadersLost, isPlaced);
         Assert.Superset(new HashSet<ErrorCode> { ErrorCode.None, ErrorCode.GrainFailed, ErrorCode.Interrupted }, _seen);
     }
 
