@@ -9,6 +9,7 @@ public class OldProgramsTests
     [Theory]
     [InlineData("1ddc787")]
     [InlineData("982f35f")]
+    [InlineData("ca740df6")]
     public void Every_flag_and_variable_that_a_release_offered_is_still_there(string release)
     {
         var now = ActorClusterSettings.All.Select(s => $"{s.Field} {s.Option} {s.Variable}");

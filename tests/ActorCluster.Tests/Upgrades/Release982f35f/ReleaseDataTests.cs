@@ -14,18 +14,12 @@ public sealed class ReleaseDataTests : IAsyncLifetime
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     static readonly string[] Identities = [.. StoredContents.Rounds.SelectMany(StoredContents.Identities)];
 
-    readonly string _directory = Directory.CreateTempSubdirectory("release-data-").FullName;
-    ClusterNode[] _nodes = [];
+    readonly UpgradedCluster _cluster = new(StoredKinds.All);
     StoredContents _contents = null!;
-    TimeProvider _time = null!;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
-        Directory.Delete(_directory, recursive: true);
-    }
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Theory]
     [InlineData("one", StatePlace.Disk)]
@@ -33,17 +27,19 @@ public sealed class ReleaseDataTests : IAsyncLifetime
     public async Task Data_directories_open_with_every_item(string cluster, StatePlace keysAndGrainsOn)
     {
         Extract(cluster);
-        Assert.NotEmpty(Directory.GetFiles(_directory, "*.sst", SearchOption.AllDirectories));
-        var secret = Path.Combine(_directory, "secret");
+        Assert.NotEmpty(Directory.GetFiles(_cluster.Folder, "*.sst", SearchOption.AllDirectories));
+        var secret = Path.Combine(_cluster.Folder, "secret");
         await File.WriteAllTextAsync(secret, new string('5', 64));
-        await StartAsync([.. _contents.Members.Keys], options =>
+        await _cluster.StartAsync(_contents.RemindersDue, [.. _contents.Members.Keys], options =>
         {
             (options.KeysOn, options.GrainsOn) = (keysAndGrainsOn, keysAndGrainsOn);
             (options.Tokens, options.ClusterSecret) = (true, secret);
         });
-        Assert.All(_nodes, node => Assert.Equal((_contents.ClusterId, _contents.Members[node.Name]), (node.Membership.ClusterId, node.Uid.Value)));
+        Assert.All(
+            _cluster.Nodes,
+            node => Assert.Equal((_contents.ClusterId, _contents.Members[node.Name]), (node.Membership.ClusterId, node.Uid.Value)));
 
-        await using var client = await ConnectAsync(_contents.Tokens["operator"]);
+        await using var client = await _cluster.ConnectAsync(_contents.Tokens["operator"]);
         Assert.Equal(3, _contents.Partitions.Length);
         Assert.Equal(_contents.Partitions, (await client.Admin.PartitionsAsync()).Partitions_.Select(p => p.Partition.FirstHash));
         await CheckTokensAsync(client);
@@ -62,9 +58,9 @@ public sealed class ReleaseDataTests : IAsyncLifetime
     public async Task A_backup_restores_every_item_into_a_cluster_of_another_size()
     {
         Extract("three");
-        await StartAsync(["restored"], options => options.Partitions = 4);
-        await using var client = await ConnectAsync(token: null);
-        var manifest = await client.Backups.RestoreAsync(new BackupFolder(Path.Combine(_directory, "backup")));
+        await _cluster.StartAsync(_contents.RemindersDue, ["restored"], options => options.Partitions = 4);
+        await using var client = await _cluster.ConnectAsync(token: null);
+        var manifest = await client.Backups.RestoreAsync(new BackupFolder(Path.Combine(_cluster.Folder, "backup")));
         Assert.Equal(3, manifest.Parts.Count);
         await CheckItemsAsync(client, isRestored: true);
         Assert.True((await client.Kv.GetAsync("plain/early-0"))!.Version > uint.MaxValue);
@@ -176,39 +172,12 @@ public sealed class ReleaseDataTests : IAsyncLifetime
         Assert.Equal(("plain/", 500U), (Assert.Single(tokens[1].Limits.Keys), tokens[1].Requests));
         Assert.Contains(await client.Access.AuditAsync(), entry => entry.What.Contains("revoked", StringComparison.Ordinal));
 
-        await using var reader = await ConnectAsync(_contents.Tokens["reader"]);
+        await using var reader = await _cluster.ConnectAsync(_contents.Tokens["reader"]);
         Assert.NotNull(await reader.Kv.GetAsync("plain/early-0"));
         Assert.Equal(ErrorCode.Refused, (await Assert.ThrowsAnyAsync<RequestFailedException>(() => reader.Kv.GetAsync("leased/early-0"))).Error);
-        var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => ConnectAsync(_contents.Tokens["revoked"]));
+        var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => _cluster.ConnectAsync(_contents.Tokens["revoked"]));
         Assert.Equal(ErrorCode.UnknownCaller, rejected.Error);
     }
 
-    void Extract(string cluster)
-    {
-        _contents = ReleaseData.Extract<StoredContents>("982f35f", cluster, _directory);
-        _time = new ShiftedTime(_contents.RemindersDue);
-    }
-
-    async Task StartAsync(string[] names, Action<ActorClusterOptions> configure)
-    {
-        var addresses = Ports.TakeAddresses(names.Length);
-        _nodes = [.. names.Select((name, i) =>
-        {
-            var options = new ActorClusterOptions
-            {
-                Name = name,
-                Listen = addresses[i],
-                Seeds = [.. addresses],
-                Expect = names.Length,
-                DataDirectory = Path.Combine(_directory, name),
-            };
-            configure(options);
-            return new ClusterNode(options, new ClusterNodeSetup { Kinds = StoredKinds.All(), Time = _time });
-        })];
-        await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
-        await Task.WhenAll(_nodes.Select(node => node.Joined)).WaitAsync(Timeout);
-    }
-
-    Task<ActorClusterClient> ConnectAsync(string? token) =>
-        ActorClusterClient.ConnectAsync(_nodes.Select(node => node.System.Address), new() { Token = token, Time = _time, RequestTimeout = Timeout });
+    void Extract(string cluster) => _contents = ReleaseData.Extract<StoredContents>("982f35f", cluster, _cluster.Folder);
 }

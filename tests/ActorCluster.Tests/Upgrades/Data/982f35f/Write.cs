@@ -9,6 +9,7 @@ using ActorCluster.Client.Backups;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Tables.Typed;
+using ActorCluster.Tests.Upgrades;
 using ActorCluster.Tests.Upgrades.Release982f35f;
 
 File.WriteAllLines(args[0] + ".settings.txt", ActorClusterSettings.All.Select(s => $"{s.Field} {s.Option} {s.Variable}"));
@@ -52,11 +53,7 @@ async Task WriteClusterAsync(string name, int count, StatePlace keysAndGrainsOn)
 
     await Task.WhenAll(nodes.Select(node => node.StopAsync()));
     if (DateTimeOffset.UtcNow >= due) throw new InvalidOperationException("The reminders fired before the nodes stopped; run this again.");
-    foreach (var path in Directory.EnumerateFiles(name, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal))
-    {
-        // A node deletes its open databases when it starts, and recreates the other two.
-        if (path.Split('/') is not ([_, _, "rows", ..] or [.., "lock" or "spare.new"])) Archive(path);
-    }
+    archive.AddDataDirectories(name);
 
     Task<ActorClusterClient> ConnectAsync() => ActorClusterClient.ConnectAsync(addresses, new() { RequestTimeout = TimeSpan.FromMinutes(1) });
 
@@ -152,16 +149,4 @@ static async Task<Dictionary<string, string>> WriteTokensAsync(AccessClient acce
     };
     await access.RevokeAsync("revoked");
     return tokens;
-}
-
-// Log segments are preallocated, so the archive stores only the number of their trailing zeros.
-void Archive(string path)
-{
-    var content = File.ReadAllBytes(path);
-    if (content.AsSpan().IndexOf(Encoding.UTF8.GetBytes(Environment.CurrentDirectory)) >= 0)
-        throw new InvalidOperationException($"{path} contains a path of this machine.");
-    var entry = archive.CreateEntry(path, CompressionLevel.SmallestSize);
-    entry.Comment = $"{content.Length}";
-    using var stream = entry.Open();
-    stream.Write(content.AsSpan().TrimEnd((byte)0));
 }
