@@ -3,11 +3,11 @@ using Xunit.Abstractions;
 
 namespace ActorCluster.Rollout.Tests;
 
-/// <summary>Replaces the libraries of a cluster of release 982f35f while the application stays the same.</summary>
+/// <summary>Replaces the libraries of a cluster of a release while the application stays the same.</summary>
 [Collection(nameof(ApplicationCluster))]
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 {
-    const uint ReleaseCapability = 5;
+    const uint CurrentCapability = 6;
 
     readonly string _directory = Directory.CreateTempSubdirectory("actorcluster-upgrade-").FullName;
 
@@ -16,13 +16,33 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     [LongFact("ROLLOUTS")]
     public async Task A_982f35f_cluster_upgrades_node_by_node_under_load_from_a_982f35f_client_without_a_failed_call()
     {
-        var release = await Checkout.BuildReleaseAsync(Folder("release"));
-        var compiledByRelease = await release.CompileAsync(version: 1, Folder("compiled-by-release"));
+        var result = await UpgradeAsync("982f35f", capability: 5, version: 1, operationsPerStep: 150);
+        Assert.Empty(result.Failures.Select(attempt => attempt.Error));
+    }
+
+    [LongFact(FullSuite.Variable)]
+    public async Task A_ca740df6_cluster_upgrades_node_by_node_under_transactions_callbacks_topics_streams_and_reentrant_calls()
+    {
+        var result = await UpgradeAsync("ca740df6", capability: 6, version: 3, operationsPerStep: 100);
+
+        // A handover may interrupt a reentrant call between its segments (docs/guides/reentrancy.md).
+        var failures = result.Failures.Where(attempt => attempt is not { Method: "Reentrant", Code: "Interrupted" });
+        Reconciliation.AssertNone(failures.Select(attempt => ($"{attempt.Method} failed", (object)attempt)));
+        Assert.InRange(result.Failures.Count(), 0, result.Attempts.Count(attempt => attempt.Method == "Reentrant") / 5);
+        Assert.Equal(
+            ["Block", "Callback", "Deposit", "Key", "Reentrant", "Stream", "Topic", "Transaction"],
+            result.Attempts.Select(attempt => attempt.Method).Distinct().Order());
+    }
+
+    async Task<Reconciliation> UpgradeAsync(string commit, uint capability, int version, int operationsPerStep)
+    {
+        var release = await Checkout.BuildReleaseAsync(commit, Folder("release"));
+        var compiledByRelease = await release.CompileAsync(version, Folder("compiled-by-release"));
         var released = release.Install(compiledByRelease, Folder("released"));
         var newLibraries = Checkout.Current.Install(compiledByRelease, Folder("new-libraries"));
-        var recompiled = Checkout.Current.Install(await Checkout.Current.CompileAsync(version: 1, Folder("compiled")), Folder("recompiled"));
+        var recompiled = Checkout.Current.Install(await Checkout.Current.CompileAsync(version, Folder("compiled")), Folder("recompiled"));
 
-        await using var cluster = new ApplicationCluster(Folder("data"), output);
+        await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = operationsPerStep };
         await cluster.StartAsync(released);
         var client = await cluster.StartLoadAsync(released);
 
@@ -33,17 +53,17 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         // Grains that the release's generator compiled run on the new libraries, together with recompiled grains and a node of the release.
         await cluster.DeployAsync(0, newLibraries);
         await cluster.DeployAsync(1, recompiled);
-        Assert.Equal(ReleaseCapability, (await cluster.Admin.MembersAsync()).Capability);
+        Assert.Equal(capability, (await cluster.Admin.MembersAsync()).Capability);
         await cluster.DeployAsync(2, recompiled);
         await Eventually.HoldsAsync(
             ApplicationCluster.Timeout,
-            async () => (await cluster.Admin.MembersAsync()).Capability > ReleaseCapability ? null : "the capability level did not rise");
+            async () => (await cluster.Admin.MembersAsync()).Capability >= CurrentCapability ? null : "the capability level did not rise");
         await cluster.DeployAsync(0, recompiled);
 
         var result = await Reconciliation.VerifyAsync(cluster, client, await client.StopLoadAsync());
         output.WriteLine(result.Summary);
-        Assert.Empty(result.Failures.Select(attempt => attempt.Error));
         Assert.Empty(result.DeadLetters);
+        return result;
     }
 
     string Folder(string name) => Path.Combine(_directory, name);

@@ -9,11 +9,11 @@ sealed record Checkout(string Root, string Configuration)
     /// <summary>The checkout that these tests were built in.</summary>
     public static Checkout Current { get; } = new(Metadata("RepositoryRoot"), Metadata("Configuration"));
 
-    /// <summary>Builds release 982f35f from the repository's history, unless <c>RELEASE_BUILD</c> names a built checkout of it.</summary>
-    public static async Task<Checkout> BuildReleaseAsync(string folder)
+    /// <summary>Builds a release from the repository's history, unless <c>RELEASE_BUILD</c> names a built checkout of it.</summary>
+    public static async Task<Checkout> BuildReleaseAsync(string commit, string folder)
     {
         if (Environment.GetEnvironmentVariable("RELEASE_BUILD") is { Length: > 0 } built) return new(built, "Release");
-        await RunAsync(Path.Combine(Current.Root, ".ci", "release"), "982f35f", folder);
+        await RunAsync(Path.Combine(Current.Root, ".ci", "release"), commit, folder);
         return new(folder, "Release");
     }
 

@@ -53,7 +53,8 @@ sealed class LoadDriver(ActorClusterClient client, long firstOperation)
             catch (Exception e)
             {
                 var isNotExecuted = e is RequestFailedException { Outcome: OutcomeKind.NotExecuted };
-                _attempts.Enqueue(new(operation, method, null, $"{e.GetType().Name}: {e.Message}", isNotExecuted));
+                var code = (e as RequestFailedException)?.Error.ToString();
+                _attempts.Enqueue(new(operation, method, null, $"{e.GetType().Name}: {e.Message}", isNotExecuted, code));
             }
         }
     }
