@@ -35,17 +35,21 @@ public sealed class TlsTests : IDisposable
         Assert.All(cluster.Nodes, node => Assert.Contains(node.Name, members.Output, StringComparison.Ordinal));
 
         // Untrusted clients: one without TLS, and one with a certificate from another authority.
-        var plain = await ActorCtlProcess.RunAsync(["members", "--timeout", "5", .. seeds]);
-        Assert.Equal(1, plain.Code);
-        Assert.Contains("it may expect TLS", plain.Errors, StringComparison.Ordinal);
+        await RepeatUntilLoggedAsync(cluster, "it does not use TLS", async () =>
+        {
+            var plain = await ActorCtlProcess.RunAsync(["members", "--timeout", "5", .. seeds]);
+            Assert.Equal(1, plain.Code);
+            Assert.Contains("it may expect TLS", plain.Errors, StringComparison.Ordinal);
+        });
         var another = new TestAuthority("another");
         var stranger = Files(another, "stranger", another.Sign("stranger"));
         File.WriteAllText(stranger.Authority, _authority.Certificate.ExportCertificatePem() + "\n" + another.Certificate.ExportCertificatePem());
-        var refused = await Assert.ThrowsAsync<NotExecutedException>(
-            () => ActorClusterClient.ConnectAsync(cluster.Addresses, new() { Tls = stranger, RequestTimeout = TimeSpan.FromSeconds(5) }, Soon));
-        Assert.Contains("rejected this system's certificate", refused.Message, StringComparison.Ordinal);
-        await SaysAsync(cluster, cluster.Logs, "its certificate 'CN=stranger'");
-        await SaysAsync(cluster, cluster.Logs, "it does not use TLS");
+        await RepeatUntilLoggedAsync(cluster, "its certificate 'CN=stranger'", async () =>
+        {
+            var refused = await Assert.ThrowsAsync<NotExecutedException>(
+                () => ActorClusterClient.ConnectAsync(cluster.Addresses, new() { Tls = stranger, RequestTimeout = TimeSpan.FromSeconds(5) }, Soon));
+            Assert.Contains("rejected this system's certificate", refused.Message, StringComparison.Ordinal);
+        });
 
         // A node without certificates reaches no peers and logs the reason.
         var joins = cluster.Nodes[0].Settings;
@@ -75,6 +79,16 @@ public sealed class TlsTests : IDisposable
         await cluster.ServesAsync();
         await cluster.ReadsAsync("greeting", "hello");
     }
+
+    /// <summary>
+    /// A node logs at most ten rejections in ten seconds, and the retries of an earlier client can use up that limit. A suppressed
+    /// rejection is never logged, so the client must keep connecting until the next period.
+    /// </summary>
+    static Task RepeatUntilLoggedAsync(ProcessCluster cluster, string text, Func<Task> connect) => cluster.EventuallyAsync(async () =>
+    {
+        await connect();
+        return cluster.Logs().Contains(text, StringComparison.Ordinal) ? null : $"no log says '{text}'";
+    });
 
     static Task SaysAsync(ProcessCluster cluster, Func<string> log, string text) =>
         cluster.EventuallyAsync(() => Task.FromResult(log().Contains(text, StringComparison.Ordinal) ? null : $"no log says '{text}': {log()}"));
