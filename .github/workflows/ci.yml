@@ -18,6 +18,8 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The upgrade test builds the last release.
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace ActorCluster.Raft.Tests;
@@ -6,7 +5,7 @@ namespace ActorCluster.Raft.Tests;
 /// <summary>Validates tests/FAULTS.md, which names the tests that cover each failure scenario.</summary>
 public sealed partial class FaultTableTests
 {
-    static readonly string Root = FindRoot();
+    internal static readonly string Root = FindRoot();
 
     [Fact]
     public void Every_row_is_unique_states_its_scenario_and_names_a_test()
@@ -26,37 +25,6 @@ public sealed partial class FaultTableTests
         var tests = TestsOfTheSources();
         var missing = ReadRows().SelectMany(row => Names(row.Tests).Where(name => !tests.Contains(name)).Select(name => $"{row.Id}: {name}"));
         Assert.Empty(missing);
-    }
-
-    /// <summary>Verifies that the CI script fails, and reports the totals, when a test fails or no test runs.</summary>
-    [Theory]
-    [InlineData("exit 0", "Passed!  - Failed:     0, Passed:     3, Skipped:     0", 0)]
-    [InlineData("exit 1", "Failed!  - Failed:     1, Passed:     2, Skipped:     0", 1)]
-    [InlineData("exit 1", "", 1)] // the test host died
-    [InlineData("exit 0", "", 1)] // no tests ran
-    public void J12_J13_The_script_of_the_checks_fails_when_something_fails(string end, string output, int exitCode)
-    {
-        if (OperatingSystem.IsWindows()) return;
-        var folder = Directory.CreateTempSubdirectory("ci-run-");
-        try
-        {
-            // A fake dotnet that succeeds at everything except the test command, which behaves as specified.
-            var dotnet = Path.Combine(folder.FullName, "dotnet");
-            File.WriteAllText(dotnet, $"#!/bin/sh\nif [ \"$1\" = test ]; then\n  echo '{output}'\n  {end}\nfi\nexit 0\n");
-            File.SetUnixFileMode(dotnet, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            var start =
-                new ProcessStartInfo("bash", [Path.Combine(Root, ".ci", "run")]) { RedirectStandardOutput = true, RedirectStandardError = true };
-            start.Environment["PATH"] = $"{folder.FullName}:{Environment.GetEnvironmentVariable("PATH")}";
-            using var run = Process.Start(start)!;
-            var said = run.StandardOutput.ReadToEnd();
-            run.WaitForExit();
-            Assert.True(exitCode == run.ExitCode, $"exit code {run.ExitCode}:\n{said}");
-            Assert.Matches(@"\d+ passed, \d+ failed\s*$", said);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
     }
 
     /// <summary>Returns the rows of all tables. A malformed row fails the test, so that it cannot escape the checks.</summary>

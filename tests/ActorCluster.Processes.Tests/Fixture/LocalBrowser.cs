@@ -48,7 +48,7 @@ public sealed class LocalBrowser : IAsyncLifetime
     }
 }
 
-/// <summary>Marks a test that needs a real browser. It is skipped, with the reason, if there is none on the PATH.</summary>
+/// <summary>Marks a test that needs a real browser. Without one on the PATH, it fails in the full suite and is otherwise skipped.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 sealed class BrowserFactAttribute : FactAttribute
 {
@@ -56,6 +56,6 @@ sealed class BrowserFactAttribute : FactAttribute
 
     public BrowserFactAttribute()
     {
-        if (LocalBrowser.Program is null) Skip = Missing;
+        if (LocalBrowser.Program is null && !FullSuite.RequiresTools) Skip = Missing;
     }
 }

@@ -82,7 +82,7 @@ public sealed class OrleansImportTests(TransferNode node) : IClassFixture<Transf
     {
         public PostgresFactAttribute()
         {
-            if (PostgresServer.Programs is null) Skip = "PostgreSQL is not installed";
+            if (PostgresServer.Programs is null && !FullSuite.RequiresTools) Skip = "PostgreSQL is not installed";
         }
     }
 }
