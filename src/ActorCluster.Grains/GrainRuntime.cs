@@ -172,7 +172,8 @@ public sealed class GrainRuntime
     IReadOnlyList<IPartitionPart> PartsOf(PartitionView partition) => [new GrainStatePart(GrainRows(partition)), .. OtherParts(partition)];
 
     /// <summary>Reads the committed state of a grain in human-readable form. This method is available after <see cref="Start"/>.</summary>
-    public ValueTask<GrainStateTold> ReadStateAsync(string kind, string identity, CancellationToken ct) => Features.States.ReadAsync(kind, identity, ct);
+    public ValueTask<GrainStateTold> ReadStateAsync(string kind, string identity, CancellationToken ct) =>
+        Features.States.ReadAsync(kind, identity, ct);
 
     CallOptions CallSettings() => new()
     {

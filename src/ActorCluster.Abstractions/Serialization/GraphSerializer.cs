@@ -129,7 +129,7 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
 /// <summary>A value, its JSON, and what the writer learned about its graph.</summary>
 sealed record Encoded(Type Type, object? Value, byte[] Json, WalkFindings Findings)
 {
-    /// <summary>Returns the JSON without computed properties, whose values can change although the data has not. It is only for comparisons.</summary>
+    /// <summary>Returns the JSON without computed properties, whose values can change without the data. It is only for comparisons.</summary>
     public byte[] StoredMembers()
     {
         if (Findings.Computed is null) return Json;

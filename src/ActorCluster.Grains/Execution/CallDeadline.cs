@@ -5,7 +5,7 @@ namespace ActorCluster.Grains.Actors;
 /// <summary>How late a call is.</summary>
 enum Lateness
 {
-    /// <summary>Its caller's deadline has passed.</summary>
+    /// <summary>Its deadline has passed.</summary>
     Expired,
 
     /// <summary><see cref="GrainOptions.HandlerGrace"/> has also elapsed since the deadline.</summary>

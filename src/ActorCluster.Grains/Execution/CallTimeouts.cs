@@ -7,7 +7,7 @@ namespace ActorCluster.Grains.Actors;
 /// <param name="Time">The node's clock.</param>
 readonly record struct CallTimeouts(TimeSpan DefaultTimeout, TimeProvider Time)
 {
-    /// <summary>The maximum duration of a call.</summary>
+    /// <summary>The maximum duration of a transaction, and of the time that a caller can request.</summary>
     public static readonly TimeSpan Longest = GrainLimits.LongestCall;
 
     /// <summary>How long the caller waits for the response to this attempt before it sends the next one.</summary>

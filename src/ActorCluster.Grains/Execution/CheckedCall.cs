@@ -27,6 +27,7 @@ sealed record CheckedCall(GrainCall Call, ulong? ConfirmedVersion = null) : IIgn
         if (call.Caller is null && call.Tick is null && call.Chain.Count == 0 && call.Session is null && call.Transaction is null) return call;
         var plain = new GrainCall(call) { Caller = null, Tick = null, Transaction = null };
         plain.Chain.Clear();
+        plain.Session?.MessageKey = "";
         plain.Session?.Principal = PrincipalHeader.Read(headers);
         return plain;
     }

@@ -92,7 +92,11 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     public Segments? Segments { get; set; }
 
     /// <summary>Gets the context of its handler, which exists from <see cref="Prepare"/> on.</summary>
-    public Turn Turn => _turn ?? throw new InvalidOperationException($"{Method} has no turn yet.");
+    public Turn Turn
+    {
+        get => _turn ?? throw new InvalidOperationException($"{Method} has no turn yet.");
+        set => _turn = value;
+    }
 
     public bool IsPrepared => _turn is not null;
 
@@ -122,10 +126,10 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         var timeout = Timeout ?? TimeSpan.FromMilliseconds(_expiresMs - nowMs);
         Deadline = new CallDeadline(services, nowMs + (long)timeout.TotalMilliseconds, lateness => onLate(this, lateness));
         if (Cancellation.CanBeCanceled) Deadline.CancelWith(Cancellation);
-        _turn = turns.NewTurn(request, Deadline.Signal);
-        _turn.Expired = Deadline.Expired;
-        _turn.Timeout = timeout;
-        _turn.Requests.Transaction = Transaction?.Begin(_turn);
+        Turn = turns.NewTurn(request, Deadline.Signal);
+        Turn.Expired = Deadline.Expired;
+        Turn.Timeout = timeout;
+        Turn.Requests.Transaction = Transaction?.Begin(Turn);
         Trace ??= GrainTracing.Turn(turns.Grain.Kind, turns.Grain.Identity, Method, request.Call);
     }
 

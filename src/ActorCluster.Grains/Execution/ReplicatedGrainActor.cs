@@ -185,12 +185,14 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
     {
         var isBackground = request.Origin.IsBackground() || !caller.IsAwaited;
         var isWorkerInTransaction = request.Mode == CallMode.JoinsTransaction && Grain.Options.Workers > 0;
+        // A tick can seem not to be due because the leader has moved its reminder, which only the stored version shows.
+        var checksVersion = _calls.Commits.Log.NeedsConfirmation || request.Call?.Tick is not null;
         return new Invocation(request, caller, DeadlineAfter(Services.CallTimeouts.Of(request.Call)))
         {
             Mode = isWorkerInTransaction ? CallMode.Turn : request.Mode,
             Transaction = isWorkerInTransaction ? Services.Transactions.NewWorkerPart() : null,
             Timeout = request.Handler.Traits.Timeout ?? (isBackground ? Services.Options.BackgroundTimeout : null),
-            NeedsConfirmation = _calls.Commits.Log.NeedsConfirmation && !(local?.ConfirmedVersion <= _calls.Turns.Version),
+            NeedsConfirmation = checksVersion && !(local?.ConfirmedVersion <= _calls.Turns.Version),
             Cancellation = local?.Cancellation ?? default,
             Timer = timer,
         };
@@ -201,7 +203,8 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
     void PassivateIfIdle(Passivate passivate)
     {
         if (Grain.Timers.HasKeepAliveTimer) Activation.Used(Services.NowMs);
-        else if (_calls.Scheduler.IsIdle && Services.NowMs - Activation.LastUsedMs >= passivate.IdleMs) End(DeactivationReason.Idle, passivate.Reason);
+        else if (_calls.Scheduler.IsIdle && Services.NowMs - Activation.LastUsedMs >= passivate.IdleMs)
+            End(DeactivationReason.Idle, passivate.Reason);
     }
 
     /// <summary>Returns the failure for a call that arrives after the end.</summary>

@@ -276,7 +276,8 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         var reply = ReplyOf(call, work);
         if (before is not { } revision) return reply;
         // The caller may catch the failure and continue, but what the callback changed before it failed must not be committed.
-        if (reply.Failure is { } failure && work.HasChangedSince(revision)) work.Fault = reply.Error ?? new InvalidOperationException(failure.Message);
+        if (reply.Failure is { } failure && work.HasChangedSince(revision))
+            work.Fault = reply.Error ?? new InvalidOperationException(failure.Message);
         return reply with { WroteNothing = false };
     }
 

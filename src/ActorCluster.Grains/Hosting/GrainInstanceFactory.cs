@@ -76,6 +76,7 @@ static class GrainInstanceFactory
             grain.LiveBudget = shared.LiveStates;
             if (grain is TopicGrain topic && shared.State.Map?.ById(activation.Partition) is { } partition)
                 topic.PositionFloor = shared.State.Replica(partition.Group)?.VersionFloor ?? 0;
+            (grain as TopicGrain)?.OptionsOf = shared.Kinds.OptionsOf;
             activation.HasDeactivationWork = grain.Lease is not null || grain.Methods.Deactivate is not null;
             var read = options.Read(stored, grain);
             return (new GrainTurns(grain, kind, identity, activation.Epoch, read)

@@ -19,7 +19,7 @@ public sealed record GrainOptions
     /// </summary>
     public int MaxActivations { get; init; } = 100_000;
 
-    /// <summary>Gets how long a handler may keep running after its caller's deadline before its activation is ended.</summary>
+    /// <summary>Gets how long a handler may keep running after its deadline before its activation is ended.</summary>
     public TimeSpan HandlerGrace { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gets the maximum number of requests that can wait for one activation.</summary>

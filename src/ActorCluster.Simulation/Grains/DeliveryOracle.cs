@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Grains;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
@@ -23,6 +24,12 @@ sealed class DeliveryOracle(Coverage coverage)
     readonly Dictionary<(string Kind, string Identity), SortedDictionary<string, (ulong DueMs, bool MaySkip)>> _reminders = [];
     readonly Dictionary<string, Content> _letters = new(StringComparer.Ordinal);
 
+    /// <summary>The messages that were sent with an idempotency key. The partition acknowledges their duplicates without a log entry.</summary>
+    readonly Dictionary<Content, List<string>> _keys = [];
+
+    /// <summary>The idempotency keys of the calls and messages that have taken effect.</summary>
+    readonly HashSet<string> _usedKeys = new(StringComparer.Ordinal);
+
     /// <summary>Records a call that is about to be sent. Only calls from an outbox have a caller and consume their sequence number.</summary>
     public void Requested(CallGrain request)
     {
@@ -47,6 +54,7 @@ sealed class DeliveryOracle(Coverage coverage)
     /// <summary>Records that a call has committed, given the hash of the identity that it was sent to.</summary>
     public void TookEffect(GroupId group, ulong receiver, SessionRef session)
     {
+        _usedKeys.Add(session.MessageKey.Length > 0 ? session.MessageKey : session.IdempotencyKey);
         if (!_numbered.TryGetValue((receiver, session.SessionId, session.Sequence), out var taken)) return;
         ClusterOracle.Check(_open.GetValueOrDefault(taken) > 0, group, $"{taken} takes effect more often than it was sent");
         Count(taken, -1);
@@ -55,14 +63,15 @@ sealed class DeliveryOracle(Coverage coverage)
     /// <summary>Checks the final state. No message may be in an outbox.</summary>
     /// <param name="letters">All dead letters.</param>
     /// <param name="storedOf">Returns the stored form of a grain.</param>
-    /// <param name="leavesNoTrace">Returns whether a kind handles a method without a log entry: it only reads, or it is a stateless worker.</param>
-    public void Check(IEnumerable<DeadLetter> letters, Func<string, string, StoredGrain> storedOf, Func<string, string, bool> leavesNoTrace)
+    /// <param name="leavesNoTrace">Returns whether a kind handles messages without a log entry, as stateless workers do.</param>
+    public void Check(IEnumerable<DeadLetter> letters, Func<string, string, StoredGrain> storedOf, Func<string, bool> leavesNoTrace)
     {
         foreach (var letter in letters) Count(Content.Of(letter), -1);
         foreach (var (content, count) in _open)
         {
             if (count < 0) throw new OracleViolationException($"{content} took effect or is a dead letter {-count} more times than it was sent");
-            if (!leavesNoTrace(content.Kind, content.MessageType))
+            var duplicates = _keys.GetValueOrDefault(content)?.Count(_usedKeys.Contains) ?? 0;
+            if (count > duplicates && !leavesNoTrace(content.Kind))
                 throw new OracleViolationException($"{content} was dropped: it was committed, has not taken effect, and is not a dead letter");
         }
 
@@ -77,7 +86,7 @@ sealed class DeliveryOracle(Coverage coverage)
     {
         foreach (var session in sessions) TookEffect(group, StableHash.Of(turn.Identity), session);
         if (turn.Effects is not { } effects) return;
-        foreach (var message in effects.Messages) Count(Content.Of(turn.Kind, turn.Identity, message), 1);
+        foreach (var message in effects.Messages) Sent(Content.Of(turn.Kind, turn.Identity, message), message.IdempotencyKey);
         if (effects.Tick is { } tick) Pass(turn.Kind, turn.Identity, tick);
         foreach (var change in effects.Reminders)
         {
@@ -137,6 +146,14 @@ sealed class DeliveryOracle(Coverage coverage)
     {
         if (!_reminders.TryGetValue((kind, identity), out var reminders)) _reminders.Add((kind, identity), reminders = new(StringComparer.Ordinal));
         return reminders;
+    }
+
+    void Sent(Content content, string key)
+    {
+        Count(content, 1);
+        if (key.Length == 0) return;
+        _keys.TryAdd(content, []);
+        _keys[content].Add(PartitionRequest.SessionOf(key, content.Kind, content.Identity).IdempotencyKey);
     }
 
     void Count(Content content, int change)

@@ -53,7 +53,6 @@ sealed class Deployments
     public object StateOf(string kind, StoredGrain stored) =>
         (_inspected.FindLast(v => v.Contains(kind)) ?? _inspected[^1]).Make(kind).Model.Show(stored.State);
 
-    /// <summary>Returns whether any version handles a method without a log entry.</summary>
-    public bool LeavesNoTrace(string kind, string method) =>
-        _inspected.Exists(v => v.Contains(kind) && (v.OptionsOf(kind).Workers > 0 || v.Make(kind).Find(method) is { IsReadOnly: true }));
+    /// <summary>Returns whether any version handles the messages of a kind without a log entry.</summary>
+    public bool LeavesNoTrace(string kind) => _inspected.Exists(v => v.Contains(kind) && v.OptionsOf(kind).Workers > 0);
 }

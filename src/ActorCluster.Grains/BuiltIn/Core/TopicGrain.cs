@@ -61,6 +61,9 @@ public sealed class TopicGrain : ReplicatedGrain<TopicState>
     /// <summary>Gets or sets a position above all that the topic can have had before a restore or a forced recovery.</summary>
     internal ulong PositionFloor { get; set; }
 
+    /// <summary>Gets or sets the function that finds the options of a subscriber's kind.</summary>
+    internal Func<string, GrainKindOptions>? OptionsOf { get; set; }
+
     internal override void OnCommitted() => _readers.Wake();
 
     static GrainRef Sender => Turn.Current!.Caller ?? throw new ArgumentException("grain is missing; it is required when the caller is not a grain");
@@ -95,6 +98,8 @@ public sealed class TopicGrain : ReplicatedGrain<TopicState>
     {
         if (GrainAddress.CheckKind(grain.Kind) is { } wrong) throw new ArgumentException(wrong);
         if (Keyspace.RequestValidation.CheckKey(grain.Identity) is { } invalid) throw new ArgumentException(invalid.Message);
+        if (OptionsOf?.Invoke(grain.Kind).UnsubscribeOnDelete == true && !grain.Equals(Turn.Required.Caller))
+            Send(grain.Kind, grain.Identity, new TopicSubscribe());
         if (State.StoredSubscribers > 0 ? Stored.ContainsKey(KeyOf(grain)) : IndexOf(grain) >= 0) return Subscribers();
         var limit = CanChangeCollections ? SubscriberLimit : MaxSubscribers;
         if (Count >= limit) throw new InvalidOperationException($"topic '{Identity}' has reached its limit of {limit} subscribers");

@@ -76,7 +76,7 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
         }
     }
 
-    /// <summary>A plain call cannot be aborted, so the transaction is. Its retry goes first, because the next plain call could block it again.</summary>
+    /// <summary>A plain call cannot be aborted, so the transaction is. Its retry goes first, or the next plain call could block it again.</summary>
     public override void BreakCycle(ulong attempt)
     {
         if (_turn is not null || _waiting.Find(waiter => waiter.Context.Attempt == attempt) is not { } victim) return;
@@ -111,10 +111,15 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
         if (changes is null) return NotSealed;
         if (changes.Failure is not null) return new CommitReply { Rejection = changes.Failure };
         if (changes.ChangesSomething) return new CommitReply { Turn = calls.Commits.EntryOf(changes) };
-        return new CommitReply
+        var check = new GrainCommand
         {
-            Turn = new() { Kind = Grain.Kind, Identity = Grain.Identity, Epoch = Grain.Epoch.ToMessage(), BaseVersion = turn.Seen, OnlyInTerm = true },
+            Kind = Grain.Kind,
+            Identity = Grain.Identity,
+            Epoch = Grain.Epoch.ToMessage(),
+            BaseVersion = turn.Seen,
+            OnlyInTerm = true,
         };
+        return new CommitReply { Turn = check };
     }
 
     Hold HoldOf(GrainCall call)
@@ -229,7 +234,8 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
         for (var i = _waiting.Count - 1; i >= 0; i--)
         {
             var waiter = _waiting[i];
-            if (waiter.Phase == HoldPhase.Open && !waiter.Context.HoldsNothing && waiter.IsStalled(NowMs)) node.Attempts.Abort(waiter.Context.Attempt);
+            if (waiter.Phase == HoldPhase.Open && !waiter.Context.HoldsNothing && waiter.IsStalled(NowMs))
+                node.Attempts.Abort(waiter.Context.Attempt);
             if (waiter.Phase != HoldPhase.Ended) continue;
             _waiting.RemoveAt(i);
             Forget(waiter);

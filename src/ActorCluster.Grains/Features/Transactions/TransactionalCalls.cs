@@ -59,6 +59,7 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains) : IT
     {
         var isBackground = CallOrigins.Of(request.Call).IsBackground();
         var timeout = TraitsOf(request)?.Timeout ?? (isBackground ? node.Shared.Options.BackgroundTimeout : null);
+        if (timeout > CallTimeouts.Longest) timeout = CallTimeouts.Longest;
         return timeout is { } limit ? node.Shared.NowMs + (long)limit.TotalMilliseconds : node.ExpiryOf(request.Call);
     }
 

@@ -117,7 +117,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             {
                 if (from is not null && request.Call.Session?.IdempotencyKey.Length is not > 0 && shared.Transactions.Methods.StartsOne(request))
                     return reply = await shared.Transactions.Methods.RunAsync(request);
-                var local = HasWorkers(request.Kind) ? await CallPoolAsync(request, cancellation) : null;
+                var local = HasWorkers(request.Kind) ? await CallPoolAsync(request, cancellation).ConfigureAwait(false) : null;
                 // Outside a transaction, a caller on this node sends the call to a partition if the local workers lack its method.
                 if (from is null && local is not null && request.Call.Transaction is null) return reply = local;
                 reply = await _remoteWorkers.CompleteAsync(request, local);

@@ -114,7 +114,8 @@ sealed class WorkerPool(string kind, GrainHost.Shared shared) : IActor
     void SetDeadline(IContext context, Call call, GrainCall cause, long expiresMs)
     {
         call.ExpiresMs = expiresMs;
-        if (_workers.Find(worker => worker.Call == call)?.Activation.Pid is { } pid) context.Send(pid, new CheckedCall(cause) { OnlyAttaches = true });
+        if (_workers.Find(worker => worker.Call == call)?.Activation.Pid is { } pid)
+            context.Send(pid, new CheckedCall(cause) { OnlyAttaches = true });
     }
 
     void Assign(IContext context)

@@ -46,7 +46,7 @@ enum CallMode
 /// <summary>The mode of a call. The error of a rejected call continues a sentence that begins with the method's name.</summary>
 readonly record struct CallRule(CallMode Mode, string? Error = null);
 
-/// <summary>The compatibility table: it decides how each combination of kind, method and origin runs. It also generates a page of the manual.</summary>
+/// <summary>The compatibility table: it decides how each combination of kind, method and origin runs. It generates a page of the manual.</summary>
 static class CallRules
 {
     public static CallRule Decide(GrainForm grain, MethodForm method, CallOrigin origin)

@@ -37,7 +37,8 @@ public abstract class Grain<TState> : ReplicatedGrain where TState : class, new(
     /// Registers a handler for a protobuf message that no interface method accepts, such as an <see cref="Protocol.Grains.Undelivered"/> notification
     /// or a topic event. Call this method in the constructor.
     /// </summary>
-    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() => Add(GrainHandler.Of<TMessage>().Running(handle));
+    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
+        Add(GrainHandler.Of<TMessage>().Running(handle));
 
     /// <summary>
     /// Registers an asynchronous handler for a protobuf message that no interface method accepts. Call this method in the constructor.

@@ -11,7 +11,7 @@ namespace ActorCluster.Grains.Actors;
 /// <summary>
 /// Calls replicated grains anywhere in the cluster from a node. Each call uses the node's session with the identity's partition, so it takes effect
 /// once, however often it is retried. A call from a grain's handler is part of that turn: it ends at the turn's deadline, and the grains that wait
-/// for it accept reentrant calls from the same call chain. This class is thread-safe.
+/// for it accept callbacks. This class is thread-safe.
 /// </summary>
 public sealed class GrainClient : IGrainCaller, IGrainQueryProvider, IObserverHost
 {

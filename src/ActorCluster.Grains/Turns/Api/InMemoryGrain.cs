@@ -15,7 +15,8 @@ public abstract class InMemoryGrain : ReplicatedGrain
     internal bool SkipsQuorumCheck => GetType().IsDefined(typeof(SkipQuorumCheckAttribute), inherit: true);
 
     /// <summary>Registers a handler for a protobuf message, such as a topic event. Call this method in the constructor.</summary>
-    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() => Add(GrainHandler.Of<TMessage>().Running(handle));
+    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
+        Add(GrainHandler.Of<TMessage>().Running(handle));
 
     /// <summary>Registers an asynchronous handler for a protobuf message, such as a topic event. Call this method in the constructor.</summary>
     protected void On<TMessage>(Func<TMessage, Task> handle) where TMessage : class, IMessage<TMessage>, new() =>

@@ -24,7 +24,7 @@ public abstract partial class ReplicatedGrain
     internal GrainTimers Timers { get; } = new();
 
     /// <summary>
-    /// Gets the client that an asynchronous handler uses to call other grains. Grains that wait for one another accept reentrant calls from the same
+    /// Gets the client that an asynchronous handler uses to call other grains. Grains that wait for one another accept callbacks from the same
     /// call chain, up to a depth of <see cref="Turn.MaxChain"/>.
     /// </summary>
     protected GrainClient Grains => Client

@@ -9,7 +9,7 @@ public abstract partial class ReplicatedGrain<TState>
 {
     /// <summary>
     /// Registers an asynchronous handler for a message. The handler may await other grains or external systems. Meanwhile, other messages that may
-    /// change the state wait. Its token is canceled at the caller's deadline. The handler runs again, with the same <see cref="Turn.Id"/>, if the
+    /// change the state wait. Its token is canceled at the call's deadline. The handler runs again, with the same <see cref="Turn.Id"/>, if the
     /// leader or the reply is lost.
     /// </summary>
     protected void On<TMessage>(Func<TMessage, CancellationToken, Task<IMessage>> handle) where TMessage : class, IMessage<TMessage>, new() =>

@@ -183,7 +183,8 @@ public abstract partial class ReplicatedGrain<TState> : ReplicatedGrain where TS
         Add(GrainHandler.Of<TMessage>().Running(handle));
 
     /// <summary>Registers a handler that returns no value. The reply is <see cref="Empty"/>.</summary>
-    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() => Add(GrainHandler.Of<TMessage>().Running(handle));
+    protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
+        Add(GrainHandler.Of<TMessage>().Running(handle));
 
     /// <summary>
     /// Registers a read-only handler. It does not wait for a running turn, and it sees the last committed state, so its reply reflects the state at

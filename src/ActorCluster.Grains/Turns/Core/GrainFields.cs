@@ -32,9 +32,10 @@ static class GrainFields
         if (!copies.Copies.Any()) copies = null;
         if (lost is null) return;
 
+        var names = string.Join(" or ", lost.Referrers);
         var what = lost.Copy.Collection is { } name ? $"a value of collection '{name}'" : "a part of State";
         throw new InvalidOperationException(
-            $"{grain.GetType().Name}.{lost.Referrer} refers to {what} from an earlier turn, and a change to that copy is not stored. " +
+            $"{grain.GetType().Name}.{names} refers to {what} from an earlier turn, and a change to that copy is not stored. " +
             "Read it again in every call, for example through a property. If the field is not meant to be stored, mark it [NonSerialized].");
     }
 

@@ -89,7 +89,7 @@ static class RequestReader
     static GrainHandler? HandlerOf(GrainTurns turns, GrainCall? call, string name)
     {
         if (call is null) return turns.Grain.Find(name);
-        return TopicSubscriptions.IsOrphaned(turns, call) ? TopicSubscriptions.Unsubscriber(turns, call) : turns.Grain.Find(call);
+        return TopicSubscriptions.HandlerOf(turns, call) ?? turns.Grain.Find(call);
     }
 
     static Failure? Validate(IMessage received, GrainCall? call)

@@ -77,7 +77,9 @@ public static class RequestValidation
 
     /// <summary>Validates a session reference. Returns the failure, or null.</summary>
     public static Failure? Check(SessionRef session) =>
-        session.IdempotencyKey.Length > 0 ? Invalid("session.idempotency_key is only valid for grain calls") : CheckNumbers(session);
+        session.IdempotencyKey.Length > 0 ? Invalid("session.idempotency_key is only valid for grain calls")
+        : session.MessageKey.Length > 0 ? ReservedMessageKey()
+        : CheckNumbers(session);
 
     /// <summary>Validates the session reference of a grain call. Returns the failure, or null.</summary>
     public static Failure? CheckCall(SessionRef session) => session.IdempotencyKey.Length > KeyspaceLimits.CallIdLength
@@ -90,8 +92,6 @@ public static class RequestValidation
 
     static Failure? CheckNumbers(SessionRef session)
     {
-        if (session.MessageKey.Length > 0 && !SessionTable.IsChannel(session.SessionId))
-            return Invalid("session.message_key is reserved for the messages of grains; use idempotency_key");
         if (session.SessionId == 0) return Invalid("session_id is 0; open a session first");
         if (session.Sequence == 0) return Invalid("sequence is 0; sequence numbers start at 1");
         if (session.LowestPending > session.Sequence)
@@ -102,7 +102,10 @@ public static class RequestValidation
     /// <summary>Checks that a caller's session is not an outbox session. Returns the failure, or null.</summary>
     public static Failure? CheckCaller(SessionRef session) => SessionTable.IsChannel(session.SessionId)
         ? Invalid($"session_id {session.SessionId} is not an ID returned by open_session")
+        : session.MessageKey.Length > 0 ? ReservedMessageKey()
         : null;
+
+    static Failure ReservedMessageKey() => Invalid("session.message_key is reserved for the messages of grains; use idempotency_key");
 
     /// <summary>Validates a piece of a backup, applying the rules for puts to its keys. Returns the failure, or null.</summary>
     public static Failure? CheckPiece(PartitionSnapshot? piece)

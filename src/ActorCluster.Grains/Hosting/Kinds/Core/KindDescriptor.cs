@@ -22,7 +22,9 @@ sealed record KindDescriptor(Func<ReplicatedGrain> Create, ReplicatedGrain Proto
 
     /// <summary>Gets whether the kind allows a call to run while an unrelated call of the same grain awaits.</summary>
     public bool HasOverlappingCalls => Options.Workers == 0
-        && (!Options.ExclusiveReads || Prototype.Handlers.Any(handler => RequestReader.FormOf(Prototype, handler) == MethodForm.Reentrant));
+        && (!Options.ExclusiveReads
+            || Options.Callbacks == CallbackMode.Interleaved
+            || Prototype.Handlers.Any(handler => RequestReader.FormOf(Prototype, handler) == MethodForm.Reentrant));
 
     /// <summary>Returns why the kind cannot have its options, or null.</summary>
     public string? Check()
@@ -46,6 +48,8 @@ sealed record KindDescriptor(Func<ReplicatedGrain> Create, ReplicatedGrain Proto
             var method = RequestReader.FormOf(Prototype, handler);
             var rule = CallRules.Decide(form, method, method == MethodForm.TransactionJoin ? CallOrigin.InTransaction : CallOrigin.Call);
             if (rule.Error is { } error) yield return $"{handler.Key} {error}";
+            if (method >= MethodForm.Transaction && handler.Traits.IsReentrant)
+                yield return $"[Reentrant] has no effect on {handler.Key}, because a transaction holds the grain until it ends";
             if (method == MethodForm.Reentrant && rule.Mode != CallMode.Interleaved)
                 yield return $"[Reentrant] has no effect on {handler.Key}, because a worker runs one call at a time; raise Workers instead";
         }

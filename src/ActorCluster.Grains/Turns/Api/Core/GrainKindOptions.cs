@@ -77,8 +77,8 @@ public sealed record GrainKindOptions
     public bool ExclusiveReads { get; init; }
 
     /// <summary>
-    /// Gets a value that indicates whether a grain's topic subscriptions end when it is deleted or expires. An event for a grain that is not stored
-    /// then runs no handler, so create a grain before another caller subscribes it.
+    /// Gets a value that indicates whether a grain's topic subscriptions end when it is deleted or expires. Subscribing a grain then
+    /// stores it, and an event for a grain that is not stored runs no handler.
     /// </summary>
     public bool UnsubscribeOnDelete { get; init; }
 
@@ -116,7 +116,8 @@ public sealed record GrainKindOptions
         : Workers > 0 && UnsubscribeOnDelete ? $"{nameof(UnsubscribeOnDelete)} does not apply to stateless workers"
         : !Enum.IsDefined(Callbacks) ? $"{nameof(Callbacks)} is {Callbacks}; expected a {nameof(CallbackMode)}"
         : Migrations?.From >= StateVersion ? $"{nameof(StateVersion)} is {StateVersion}, but a migration converts version {Migrations.From}"
-        : StateVersion > (Migrations?.From + 1 ?? 0) && Migrate is null ? $"{nameof(StateVersion)} is {StateVersion}, but {nameof(Migrate)} is missing; "
+        : StateVersion > (Migrations?.From + 1 ?? 0) && Migrate is null
+            ? $"{nameof(StateVersion)} is {StateVersion}, but {nameof(Migrate)} is missing; "
             + "if the stored bytes need no change, set it to (_, state) => state"
         : null;
 

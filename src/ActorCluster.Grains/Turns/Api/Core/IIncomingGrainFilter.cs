@@ -11,7 +11,7 @@ namespace ActorCluster.Grains;
 public interface IIncomingGrainFilter
 {
     /// <summary>
-    /// Returns whether the filter applies to the turns of a kind. By default, it applies to all kinds. This method is called once per kind.
+    /// Returns whether the filter applies to the turns of a kind. By default, it applies to all kinds. The result is cached.
     /// </summary>
     bool Covers(string kind) => true;
 

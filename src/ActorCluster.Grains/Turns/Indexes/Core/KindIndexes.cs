@@ -34,7 +34,8 @@ sealed class KindIndexes
     /// <param name="work">The turn, after its state was saved.</param>
     /// <param name="state">The state that the turn leaves.</param>
     /// <param name="stateVersion">The kind's state version.</param>
-    public static ByteString? ValuesOf(UnitOfWork work, ByteString state, uint stateVersion) => work.DeletesState ? null : Of(work.Grain.GetType(), work.Grain.Kind, stateVersion)?.ValuesOf(work.Grain.Model.Show(state));
+    public static ByteString? ValuesOf(UnitOfWork work, ByteString state, uint stateVersion) =>
+        work.DeletesState ? null : Of(work.Grain.GetType(), work.Grain.Kind, stateVersion)?.ValuesOf(work.Grain.Model.Show(state));
 
     /// <summary>Returns the values of all indexes, in the format of <see cref="IndexValueList"/>.</summary>
     /// <exception cref="InvalidDataException">A value is too large.</exception>

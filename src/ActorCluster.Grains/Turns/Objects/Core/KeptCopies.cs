@@ -37,7 +37,7 @@ sealed class KeptCopies
         Kept? lost = null;
         foreach (var kept in earlier.Where(kept => !own.Contains(kept.Copy)))
         {
-            var isStoredAgain = current.Any(copy => copy.Parts.Contains(kept.Part));
+            var isStoredAgain = current.Any(copy => kept.Parts.Exists(copy.Parts.Contains));
             if (isStoredAgain) continue;
             try
             {
@@ -69,22 +69,27 @@ sealed class KeptCopies
     void KeepIfReferred(WorkingCopy copy, List<Referrer> referrers)
     {
         var parts = copy.Parts;
+        Kept? kept = null;
         foreach (var referrer in referrers)
         {
             if (referrer.FindIn(parts) is not { } part) continue;
-            copy.IsKept = true;
-            _kept.Add(new Kept(copy, referrer.Name, part));
-            return;
+            kept ??= new Kept(copy);
+            kept.Referrers.Add(referrer.Name);
+            kept.Parts.Add(part);
         }
+
+        if (kept is null) return;
+        copy.IsKept = true;
+        _kept.Add(kept);
     }
 
-    public sealed class Kept(WorkingCopy copy, string referrer, object part)
+    public sealed class Kept(WorkingCopy copy)
     {
         public WorkingCopy Copy => copy;
 
-        public string Referrer => referrer;
+        public List<string> Referrers { get; } = [];
 
-        /// <summary>Gets the object within the copy that is referred to.</summary>
-        public object Part => part;
+        /// <summary>Gets the objects within the copy that are referred to.</summary>
+        public List<object> Parts { get; } = [];
     }
 }

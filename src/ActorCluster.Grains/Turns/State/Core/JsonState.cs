@@ -37,8 +37,18 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
 
     public override ByteString Store(object value, ByteString? replaced = null) => Codec.Write(new Decoded((TState)value, null));
 
-    /// <summary>A grain that has only collections or reminders has no state to convert.</summary>
-    public override ByteString Migrate(ByteString bytes, Func<ByteString, ByteString> convert) => bytes.IsEmpty ? bytes : convert(bytes);
+    /// <summary>A grain that has only collections or reminders has no state. A migration may give it one, but need not expect that case.</summary>
+    public override ByteString Migrate(ByteString bytes, Func<ByteString, ByteString> convert)
+    {
+        try
+        {
+            return convert(bytes);
+        }
+        catch (Exception) when (bytes.IsEmpty)
+        {
+            return bytes;
+        }
+    }
 
     public override bool Open(ByteString bytes) => Codec.HasGeneratedMembers(bytes);
 
