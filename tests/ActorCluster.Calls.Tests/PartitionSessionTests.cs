@@ -28,6 +28,23 @@ public class PartitionSessionTests
     }
 
     [Fact]
+    public async Task One_slow_request_does_not_block_the_later_ones()
+    {
+        ulong opened = 0;
+        var session = new PartitionSession(window: 8, _ => Task.FromResult<(ulong, Failure?)>((++opened, null)));
+        var slow = await BeginAsync(session);
+        for (var i = 0; i < 100; i++)
+        {
+            var next = BeginAsync(session);
+            Assert.True(next.IsCompleted);
+            session.End(await next);
+        }
+
+        Assert.Equal(2ul, opened);
+        Assert.Equal(slow.Sequence, slow.Session.LowestPending);
+    }
+
+    [Fact]
     public async Task A_full_window_makes_requests_wait_for_the_oldest()
     {
         var session = Opened(window: 2);

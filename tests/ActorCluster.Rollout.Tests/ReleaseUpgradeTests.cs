@@ -7,7 +7,7 @@ namespace ActorCluster.Rollout.Tests;
 [Collection(nameof(ApplicationCluster))]
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 {
-    const uint CurrentCapability = 6;
+    const uint CurrentCapability = 7;
 
     readonly string _directory = Directory.CreateTempSubdirectory("actorcluster-upgrade-").FullName;
 

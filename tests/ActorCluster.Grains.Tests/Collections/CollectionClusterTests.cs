@@ -31,15 +31,13 @@ public sealed class CollectionClusterTests
     }
 
     [Fact]
-    public async Task A_reentrant_read_sees_the_changes_of_its_turn_and_a_placed_kind_is_rejected()
+    public async Task A_read_only_callback_sees_the_changes_of_its_turn_with_any_placement()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 1, partitions: 1, replicas: 1, kinds: Kinds);
         var grains = cluster.Nodes[0].Runtime.Grains;
         await AddAsync(grains, 1);
         Assert.Equal(101, (await grains.CallAsync<Int32Value>("shelf", "a", new StringValue(), TestCluster.Soon())).Value);
-        var rejected = await Assert.ThrowsAnyAsync<GrainCallException>(
-            () => grains.CallAsync<Int32Value>("placed", "a", new Empty(), TestCluster.Soon()));
-        Assert.Contains("Register it without Placement", rejected.Message, StringComparison.Ordinal);
+        Assert.Equal(1, (await grains.CallAsync<Int32Value>("placed", "a", new StringValue(), TestCluster.Soon())).Value);
     }
 
     static Task AddAsync(GrainClient grains, int calls) => Task.WhenAll(

@@ -54,7 +54,7 @@ public sealed class CollectionTurnTests
     }
 
     [Fact]
-    public void A_collection_outlives_its_turn_but_an_enumerator_does_not()
+    public void A_collection_and_its_enumerator_can_be_used_in_later_turns_but_not_between_them()
     {
         DurableList<int> list = null!;
         IEnumerator<int> items = null!;
@@ -64,7 +64,7 @@ public sealed class CollectionTurnTests
             Assert.True((items = list.GetEnumerator()).MoveNext());
         });
         Assert.Contains("outside of a turn", Assert.Throws<InvalidOperationException>(() => list.Add(3)).Message, StringComparison.Ordinal);
-        Failed(_rig.Try(_ => items.MoveNext()), "outside of a turn");
+        _rig.Write(_ => Assert.Equal((true, 2), (items.MoveNext(), items.Current)));
         Failed(_rig.Try(_ => list.AddRange(list)), "modified while it was being enumerated");
         _rig.Write(_ => Assert.Equal([1, 2], list.ToArray()));
     }

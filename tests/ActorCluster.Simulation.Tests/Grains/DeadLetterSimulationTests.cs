@@ -122,7 +122,7 @@ public sealed class DeadLetterSimulationTests
             foreach (var letter in cluster.DeadLetters) Assert.True(await cluster.Operator().RetryAsync(letter.Id));
             await cluster.HealAsync();
             Assert.Equal((1, 1, 1, 1), Totals(cluster, 0));
-        }, Calm with { Partitions = 1 });
+        }, Calm with { Partitions = 1, Grains = Calm.Grains with { BackgroundTimeout = TimeSpan.FromSeconds(5) } });
     }
 
     [Fact]

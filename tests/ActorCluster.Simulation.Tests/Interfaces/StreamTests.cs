@@ -136,18 +136,32 @@ public sealed class StreamTests : IDisposable
     public async Task A_test_that_would_wait_for_an_item_forever_fails() =>
         await Assert.ThrowsAsync<InvalidOperationException>(async () => await _ticker.Watch().FirstAsync());
 
-    [Theory]
-    [InlineData("throw", "out of paper", 1)]
-    [InlineData("throw after a change", "out of paper", 0)]
-    [InlineData("stale state", "the change cannot be stored", 1)]
-    [InlineData("stale value", "the change cannot be stored", 1)]
-    [InlineData("stale enumerator", "ToList", 1)]
-    [InlineData("hoard", "more than 16 turns", 1)]
-    public async Task A_faulty_iterator_fails_its_stream(string how, string error, int delivered)
+    [Fact]
+    public async Task An_exception_fails_the_stream_and_discards_only_the_changes_of_its_pull()
     {
         var received = 0;
-        await FailsAsync(_ticker.Misbehave(how).Select(_ => received++), error);
-        Assert.Equal((delivered, 0), (received, State.Drawn.Value));
+        await FailsAsync(_ticker.Misbehave("throw").Select(_ => received++), "out of paper");
+        Assert.Equal((1, 7), (received, State.Drawn.Value));
+    }
+
+    [Theory]
+    [InlineData("keep the state", 1, 0)]
+    [InlineData("keep a value", 0, 1)]
+    [InlineData("keep an enumerator", 1, 0)]
+    public async Task A_writing_iterator_can_keep_references_across_its_turns(string how, int inState, int inList)
+    {
+        Assert.Equal([1, inList], await _ticker.Misbehave(how).ToListAsync());
+        Assert.Equal((inState, 20), (State.Drawn.Value, State.Watchers));
+    }
+
+    [Fact]
+    public async Task An_iterator_that_changes_an_outdated_snapshot_fails()
+    {
+        await using var items = _ticker.Misbehave("keep a snapshot").GetAsyncEnumerator();
+        Assert.True(await items.MoveNextAsync());
+        await _ticker.Count(1);
+        var error = await Assert.ThrowsAsync<GrainCallException>(async () => await items.MoveNextAsync());
+        Assert.Contains("the change cannot be stored", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -99,21 +99,24 @@ public class TickerGrain(TimeProvider time, List<string>? events = null) : Grain
 
     public async IAsyncEnumerable<int> Misbehave(string how)
     {
-        if (how == "throw after a change") State.Drawn.Value = 7;
+        if (how == "throw") State.Drawn.Value = 7;
+        var snapshot = how == "keep a snapshot" ? State.Drawn : null;
         yield return 1;
-        if (how.StartsWith("throw", StringComparison.Ordinal)) throw new InvalidOperationException("out of paper");
-        var (list, hoard, kept) = (GetList<Tally>("tallies"), new List<Tally>(), (Tally?)null);
+        snapshot?.Value += 1;
+        if (how == "throw") throw new InvalidOperationException($"out of paper at {++State.Drawn.Value}");
+        var list = GetList<Tally>("tallies");
         list.Add(new Tally());
-        foreach (var _ in list.Where(_ => how == "stale enumerator")) await Pause();
+        foreach (var _ in list.Where(_ => how == "keep an enumerator")) await Pause();
+        var kept = how == "keep a value" ? list[0] : State.Drawn;
         for (var i = 0; i < 20; i++)
         {
-            if (i == 5) kept = how == "stale value" ? list[0] : State.Drawn;
-            if (how == "hoard") hoard.Add(State.Drawn);
             State.Watchers++;
             await Pause();
         }
 
-        kept!.Value++;
+        kept.Value++;
+        await Pause();
+        yield return list[0].Value;
     }
 
     public async Task Count(int pauses)

@@ -100,11 +100,6 @@ sealed class Interpreter(IGrainCaller grains, TimeProvider time, GrainAccess? ac
             case Origin.Discard:
                 _ = grains.InvokeAsync(call);
                 return [];
-            case Origin.Await when call.Target.Form == Form.Worker:
-                // In a transaction, a local worker would reply in this context, from where the runtime moves to the thread pool.
-                Task<Observation[]> reply = null!;
-                SimActors.WithoutContext(() => reply = grains.InvokeAsync(call));
-                return await reply;
             default: return await grains.InvokeAsync(call);
         }
     }

@@ -38,7 +38,7 @@ public sealed class HeldReferenceTests : ScriptTest
     }
 
     [Fact]
-    public void A_holder_is_interrupted_if_the_state_must_be_reloaded()
+    public void A_failed_change_inside_a_value_with_a_converter_is_undone_for_its_holder()
     {
         var holder = Interleaved(async grain =>
         {
@@ -47,15 +47,15 @@ public sealed class HeldReferenceTests : ScriptTest
             notes.Lines.Add($"saw {notes.Opaque.Inner.Count}");
         });
         Interleaved(grain => throw new InvalidOperationException($"declined {++grain.Notes.Opaque.Inner.Count}"));
-        Fails(holder, ErrorCode.Interrupted, OutcomeKind.NotExecuted, "reloading the state");
-        Assert.Equal(1, Append("next").Result);
+        Assert.Equal(1, holder.Result);
+        Assert.Equal(["saw 0"], Lines);
         Assert.Equal(0, Test.State<Notes>().Opaque.Inner.Count);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_collection_value_that_changes_after_an_await_must_be_stored_again(bool storesAgain)
+    public void A_collection_value_that_changes_after_an_await_is_stored(bool storesAgain)
     {
         var call = Interleaved(async grain =>
         {
@@ -64,9 +64,8 @@ public sealed class HeldReferenceTests : ScriptTest
             tally.Count++;
             if (storesAgain) grain.Rows["key"] = tally;
         });
-        if (storesAgain) Assert.Equal(0, call.Result);
-        else Fails(call, ErrorCode.GrainFailed, OutcomeKind.Unknown, "collection 'rows' before an await");
-        Assert.Equal(storesAgain ? 2 : 1, StoredCount());
+        Assert.Equal(0, call.Result);
+        Assert.Equal(2, StoredCount());
     }
 
     [Fact]
@@ -85,15 +84,20 @@ public sealed class HeldReferenceTests : ScriptTest
     }
 
     [Fact]
-    public void An_enumerator_of_a_collection_fails_after_an_await() => Fails(
-        Interleaved(async grain =>
+    public void An_enumerator_of_a_collection_continues_after_an_await()
+    {
+        var call = Interleaved(async grain =>
         {
             (grain.Rows["x"], grain.Rows["y"]) = (new Tally(), new Tally());
-            foreach (var row in grain.Rows) await grain.Delay(10);
-        }),
-        ErrorCode.GrainFailed,
-        OutcomeKind.Unknown,
-        "ToList");
+            foreach (var row in grain.Rows)
+            {
+                await grain.Delay(10);
+                grain.Write(row.Key);
+            }
+        });
+        Assert.Equal(2, call.Result);
+        Assert.Equal(["x", "y"], Lines);
+    }
 
     int StoredCount()
     {

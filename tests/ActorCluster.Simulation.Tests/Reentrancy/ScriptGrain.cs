@@ -36,7 +36,7 @@ public sealed class Tally
     public int Count { get; set; }
 }
 
-/// <summary>A value whose inside only its converter knows, so that a change to it cannot be undone in place.</summary>
+/// <summary>A value whose serialized form only its converter knows.</summary>
 [JsonConverter(typeof(Converter))]
 public sealed class Opaque
 {

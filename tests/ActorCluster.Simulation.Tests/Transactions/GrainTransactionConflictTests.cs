@@ -127,7 +127,7 @@ public sealed class GrainTransactionConflictTests
     public void A_coordinator_that_dies_after_a_prepare_leaves_nothing_locked()
     {
         Action? prepared = null;
-        Run(Calm with { Tamper = (request, response) => (Prepares(request, response) ? prepared : null)?.Invoke() }, async cluster =>
+        Run(Calm with { Tamper = (request, _) => (request.CommitRequest?.Prepare is null ? null : prepared)?.Invoke() }, async cluster =>
         {
             prepared = () =>
             {
@@ -198,16 +198,13 @@ public sealed class GrainTransactionConflictTests
             var paid = 0;
             for (; seals == 0; paid++) await cluster.Client().Purse("ann").Pay($"{paid}", 1);
             Assert.Equal(101, await cluster.Client().Purse($"{paid - 1}").Balance());
-        }, Calm with { Tamper = LoseFirstSeal });
+        }, Calm with { Tamper = LoseFirstSeal, IsNetworkReliable = true });
 
         void LoseFirstSeal(LinkMessage request, LinkMessage response)
         {
             if (request.CommitRequest?.Seal is not null && ++seals == 1) response.Failure = Failures.Unknown(ErrorCode.NotLeader, "lost");
         }
     }
-
-    static bool Prepares(LinkMessage request, LinkMessage response) =>
-        (request.CommitRequest?.Prepare ?? response.GrainReply?.Transaction?.Prepared) is not null;
 
     static async Task UntilAvailableAsync(Func<Task> call)
     {

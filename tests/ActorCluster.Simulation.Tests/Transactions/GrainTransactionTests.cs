@@ -91,7 +91,11 @@ public sealed class GrainTransactionTests : IDisposable
         await AssertRejectedAsync("await every call", () => Clerk.ForgetToAwait("ann"));
         await AssertRejectedAsync("await every call", () => _test.RunTransactionAsync(() => Task.FromResult(Ann.Add(1).Id)));
         await AssertRejectedAsync("with [Transaction]", Clerk.CallOwnTransaction);
-        await AssertRejectedAsync("has deleted its state", () => _test.RunTransactionAsync(() => Task.WhenAll(Clerk.Retire(), Clerk.Count())));
+        await AssertRejectedAsync("has deleted its state", () => _test.RunTransactionAsync(async () =>
+        {
+            await Clerk.Retire();
+            await Clerk.Count();
+        }));
         await AssertRejectedAsync("at most 1000 grains", () =>
             _test.RunTransactionAsync(() => Task.WhenAll(Enumerable.Range(0, 1_001).Select(i => _test.Purse($"{i}").Balance()))));
         await Assert.ThrowsAsync<TableCallException>(() => _test.RunTransactionAsync(() => Tills.ScanAsync().ToListAsync().AsTask()));

@@ -10,6 +10,7 @@ namespace ActorCluster.Tests.Hosting;
 sealed class TestApplication : IAsyncDisposable, ILoggerProvider, ILogger
 {
     readonly ConcurrentQueue<(LogLevel Level, string Text, Exception? Error)> _entries = new();
+    volatile TaskCompletionSource _logged = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <param name="builder">The application's builder, with its registrations.</param>
     /// <param name="build">Builds the host.</param>
@@ -54,6 +55,17 @@ sealed class TestApplication : IAsyncDisposable, ILoggerProvider, ILogger
         return this;
     }
 
+    /// <summary>Waits for a log entry that contains a text, and returns it.</summary>
+    public async Task<string> LoggedAsync(string text)
+    {
+        while (true)
+        {
+            var next = _logged.Task;
+            if (_entries.FirstOrDefault(entry => entry.Text.Contains(text, StringComparison.Ordinal)).Text is { } found) return found;
+            await next;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (Host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested) await Host.StopAsync();
@@ -66,8 +78,11 @@ sealed class TestApplication : IAsyncDisposable, ILoggerProvider, ILogger
 
     bool ILogger.IsEnabled(LogLevel logLevel) => true;
 
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
         _entries.Enqueue((logLevel, formatter(state, exception), exception));
+        Interlocked.Exchange(ref _logged, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
 
     void IDisposable.Dispose()
     {

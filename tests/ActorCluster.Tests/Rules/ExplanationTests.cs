@@ -1,0 +1,71 @@
+using ActorCluster.Grains;
+using ActorCluster.Tests.Hosting;
+using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Tests.Rules;
+
+public interface ITurnstile : IGrain
+{
+    Task Hold();
+
+    Task Pass();
+
+    [Reentrant]
+    Task Linger();
+}
+
+/// <summary>The log explains why a call waits, and which attributes have no effect.</summary>
+public sealed class ExplanationTests
+{
+    readonly Signals _signals = new();
+
+    [Fact]
+    public async Task The_debug_log_names_the_call_that_another_waits_for()
+    {
+        await using var app = await StartAsync(new GrainKindOptions());
+        var holding = app.Grains.Turnstile("a").Hold();
+        await _signals.Held.Task.WaitAsync(WaitTimeout);
+        var passing = app.Grains.Turnstile("a").Pass();
+
+        var entry = await app.LoggedAsync("turnstile/a waits for").WaitAsync(WaitTimeout);
+        _signals.Released.SetResult();
+        await Task.WhenAll(holding, passing);
+        Assert.Matches("Pass.* waits for .*Hold.* to return", entry);
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(2, 1)]
+    public async Task An_attribute_without_effect_is_reported_at_startup(int workers, int warnings)
+    {
+        await using var app = await StartAsync(new GrainKindOptions { Workers = workers });
+        Assert.Equal(warnings, app.Warnings.Count(warning => warning.Contains("[Reentrant] has no effect") && warning.Contains("Linger")));
+    }
+
+    Task<TestApplication> StartAsync(GrainKindOptions options) => TestApplication.Of(services => services
+        .AddLogging(logging => logging.AddFilter("ActorCluster.Grains", LogLevel.Debug))
+        .AddSingleton(_signals)
+        .AddGrain<TurnstileGrain>("turnstile", options)).StartAsync();
+
+    sealed class Signals
+    {
+        public TaskCompletionSource Held { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    sealed class TurnstileGrain(Signals signals) : ReplicatedGrain<Empty>, ITurnstile
+    {
+        public Task Hold()
+        {
+            signals.Held.TrySetResult();
+            return signals.Released.Task;
+        }
+
+        public Task Pass() => Task.CompletedTask;
+
+        public async Task Linger() => await Task.Yield();
+    }
+}
