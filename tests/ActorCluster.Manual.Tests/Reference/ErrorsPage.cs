@@ -10,7 +10,7 @@ static partial class ErrorsPage
 {
     public static string Write() =>
         "Every API returns the same codes: HTTP in the `code` of the problem details, gRPC in the trailer `actorcluster-code`, "
-            + "and .NET in the exception's `Code`. "
+            + "and .NET in the exception's `Error`. "
         + "[The outcome of a request](../tutorial/concepts.md#how-a-request-ends) takes precedence: "
         + "a request with the outcome `Unknown` returns 504 and `DEADLINE_EXCEEDED`, unless the table says otherwise.\n\n"
         + Markdown.Table(["code", "HTTP", "gRPC", "meaning"], Codes());

@@ -25,6 +25,7 @@ static class LimitsPage
         "A request that exceeds a limit is rejected and has no effect; the error states the limit. For memory limits, "
             + "see [operations](../guides/operations.md#memory). For the ranges of settings, see "
         + "[settings](settings.md). These features list their own limits: [collections](../guides/collections.md#limits), "
+        + "[timeouts](../guides/grain-failures.md#deadlines-and-cancellation), "
         + "[grain transactions](../guides/transactions.md#limits), [reentrancy](../guides/reentrancy.md#with-other-features), "
         + "[one-way calls and streams](../guides/interfaces.md#one-way-calls), [observers](../guides/push.md#dead-and-slow-observers) and "
         + "[SignalR](../guides/signalr.md#options-and-limits).\n\n"
