@@ -1,7 +1,7 @@
 namespace ActorCluster;
 
 /// <summary>
-/// Sets how long a grain method, a handler or <c>OnActivateAsync</c> may run, counted from its start. On a method of a grain interface, it also
+/// Sets how long a grain method, a handler or a lifecycle method may run, counted from its start. On a method of a grain interface, it also
 /// replaces the request timeout of .NET callers.
 /// </summary>
 /// <param name="seconds">The timeout in seconds. It must be above 0 and at most one day, or 10 minutes for a transaction.</param>
