@@ -2,10 +2,7 @@ using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
-using ActorCluster.Grains.Observers;
-using ActorCluster.Grains.Queries;
 using ActorCluster.Grains.Statistics;
-using ActorCluster.Grains.Transactions;
 using ActorCluster.Grains.Transfer;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
@@ -22,7 +19,6 @@ using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
 using Proto;
 using Proto.Cluster;
-using MemberState = ActorCluster.Protocol.Membership.MemberState;
 
 namespace ActorCluster.Grains.Actors;
 

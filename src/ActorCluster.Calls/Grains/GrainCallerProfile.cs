@@ -1,5 +1,4 @@
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Calls;
 

@@ -1,4 +1,3 @@
-using ActorCluster.Protocol;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 

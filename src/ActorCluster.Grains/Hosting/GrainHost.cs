@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Statistics;
-using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;

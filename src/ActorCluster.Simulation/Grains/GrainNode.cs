@@ -3,9 +3,6 @@ using ActorCluster.Calls.Observers;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Indexes;
-using ActorCluster.Grains.Queries;
-using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -19,7 +16,6 @@ using ActorCluster.Tables.Calls;
 using ActorCluster.TableStore.Actors;
 using Microsoft.Extensions.Logging.Abstractions;
 using Proto;
-using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Simulation.Grains;
 

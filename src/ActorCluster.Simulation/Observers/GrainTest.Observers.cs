@@ -1,6 +1,4 @@
 using ActorCluster.Calls.Observers;
-using ActorCluster.Grains.Observers;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorCluster.Simulation.Grains;
 

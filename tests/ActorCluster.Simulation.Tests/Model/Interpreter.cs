@@ -1,5 +1,3 @@
-using ActorCluster.Simulation.Grains;
-
 namespace ActorCluster.Simulation.Tests.Model;
 
 /// <summary>Executes steps on the real runtime, in a client or in a handler.</summary>

@@ -1,7 +1,6 @@
 using ActorCluster.Grains;
 using ActorCluster.Tests.Hosting;
 using Google.Protobuf.WellKnownTypes;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Tests.Rules;
 

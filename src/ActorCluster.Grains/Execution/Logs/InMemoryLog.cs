@@ -1,4 +1,3 @@
-using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>

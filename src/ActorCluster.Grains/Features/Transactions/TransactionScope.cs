@@ -1,5 +1,4 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

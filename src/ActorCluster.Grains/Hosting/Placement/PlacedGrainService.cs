@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Deployments;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

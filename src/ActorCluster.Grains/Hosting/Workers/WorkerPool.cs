@@ -2,7 +2,6 @@ using ActorCluster.Calls;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;
-using Failure = ActorCluster.Protocol.Failure;
 
 namespace ActorCluster.Grains.Actors;
 

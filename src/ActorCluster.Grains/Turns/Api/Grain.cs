@@ -1,6 +1,3 @@
-using System.Collections.Concurrent;
-using System.Text.Json;
-using ActorCluster.Serialization;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;

@@ -1,6 +1,4 @@
-using ActorCluster.Grains.Actors;
 using Google.Protobuf;
-using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains;
 

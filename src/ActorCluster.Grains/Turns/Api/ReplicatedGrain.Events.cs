@@ -1,6 +1,3 @@
-using ActorCluster.Grains.Actors;
-using Google.Protobuf.WellKnownTypes;
-
 namespace ActorCluster.Grains;
 
 // Topic events that are C# records.

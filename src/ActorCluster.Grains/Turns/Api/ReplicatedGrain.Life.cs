@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Reflection;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

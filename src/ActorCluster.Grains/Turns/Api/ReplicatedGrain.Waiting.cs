@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Actors;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 

@@ -1,15 +1,10 @@
-using System.Globalization;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.Indexes;
-using ActorCluster.Grains.Observers;
-using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
-using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains;
 

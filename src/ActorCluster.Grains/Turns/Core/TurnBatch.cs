@@ -1,6 +1,5 @@
 using ActorCluster.Grains.Observers;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

@@ -1,5 +1,3 @@
-using ActorCluster.Calls;
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Transactions;

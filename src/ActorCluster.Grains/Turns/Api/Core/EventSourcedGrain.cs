@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Collections;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
