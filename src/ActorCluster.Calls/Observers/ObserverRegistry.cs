@@ -19,11 +19,15 @@ sealed class ObserverRegistry
 {
     readonly Dictionary<ulong, LocalObserver> _observers = [];
     readonly Dictionary<object, List<ObserverReference>> _references = new(ReferenceEqualityComparer.Instance);
+    readonly Func<int, byte[]> _randomBytes;
     volatile bool _isUsed;
     bool _isClosed;
 
-    public ObserverRegistry(ILoggerFactory loggers, TimeProvider time)
+    /// <summary>Creates a registry. Its secret and its IDs must be unpredictable, so only a simulation passes its own random bytes.</summary>
+    public ObserverRegistry(ILoggerFactory loggers, TimeProvider time, Func<int, byte[]>? randomBytes = null)
     {
+        _randomBytes = randomBytes ?? RandomNumberGenerator.GetBytes;
+        Secret = ByteString.CopyFrom(_randomBytes(ObserverLimits.SecretBytes));
         (Log, Time) = (new ObserverLog(loggers.CreateLogger(ObserverLog.Category), time), time);
         Process = ObserverId.ProcessOf(Secret.Span);
     }
@@ -34,7 +38,7 @@ sealed class ObserverRegistry
     /// <summary>Gets whether the process has ever had an observer.</summary>
     public bool IsUsed => _isUsed;
 
-    public ByteString Secret { get; } = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(ObserverLimits.SecretBytes));
+    public ByteString Secret { get; }
 
     public UInt128 Process { get; }
 
@@ -52,7 +56,7 @@ sealed class ObserverRegistry
     /// <summary>Registers an object, or returns the reference that it already has for the interface.</summary>
     public ObserverReference Add(Type contract, object target, IGrainCaller caller, Func<Task>? onGap)
     {
-        var reference = ObserverInterfaces.Create(contract, new(Process, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))));
+        var reference = ObserverInterfaces.Create(contract, new(Process, BitConverter.ToUInt64(_randomBytes(sizeof(ulong)))));
         var observer = new LocalObserver(this, target, reference.Methods, caller, onGap);
         lock (Gate)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -45,7 +46,6 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
     public async Task<ImportVerdict[]> ImportAsync(IReadOnlyList<TransferGrain> grains, bool replaces, bool writes, CancellationToken ct)
     {
         var verdicts = new ImportVerdict[grains.Count];
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = TransferLimits.Concurrency, CancellationToken = ct };
         // A batch is routed by its first grain, so every round settles at least that one.
         for (var open = Enumerable.Range(0, grains.Count).ToList(); open.Count > 0; open.RemoveAll(i => verdicts[i].Status != ImportStatus.Moved))
         {
@@ -53,8 +53,9 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
             var batches = open
                 .GroupBy(i => Array.BinarySearch(ends, StableHash.Of(grains[i].Identity)))
                 .SelectMany(indexes => TransferSizes.Batches(indexes, i => TransferSizes.Of(grains[i])));
-            await Parallel.ForEachAsync(batches, parallel, async (indexes, _) =>
+            await SendConcurrentlyAsync(batches, async indexes =>
             {
+                ct.ThrowIfCancellationRequested();
                 var batch = new ImportBatch { Replaces = replaces, Grains = { indexes.Select(i => grains[i]) } };
                 var request = writes
                     ? RequestOf(batch.Grains[0].Identity, Effect.Once, () => new() { Write = batch })
@@ -65,6 +66,24 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
         }
 
         return verdicts;
+    }
+
+    /// <summary>Sends batches until one fails. <see cref="Parallel"/> would start them on the thread pool, which a simulation cannot use.</summary>
+    static Task SendConcurrentlyAsync<T>(IEnumerable<T> batches, Func<T, Task> send)
+    {
+        var unsent = new ConcurrentQueue<T>(batches);
+        return Task.WhenAll(Enumerable.Range(0, TransferLimits.Concurrency).Select(async _ =>
+        {
+            try
+            {
+                while (unsent.TryDequeue(out var batch)) await send(batch).ConfigureAwait(false);
+            }
+            catch
+            {
+                unsent.Clear();
+                throw;
+            }
+        }));
     }
 
     async Task<TransferReply> CallAsync(PartitionRequest request, CancellationToken ct)

@@ -60,16 +60,22 @@ public sealed class GrainCluster
 
     /// <summary>Returns a client outside the cluster that calls grains. Faults affect its connections too.</summary>
     /// <param name="number">The number of the client, from 0.</param>
-    public GrainClient Client(int number = 0) => _run.Client(number).Program.Grains;
+    public GrainClient Client(int number = 0) => _run.Client(number).Grains;
 
     /// <summary>Returns the table API of a client outside the cluster.</summary>
-    public TableCaller Tables(int number = 0) => _run.Client(number).Program.Tables;
+    public TableCaller Tables(int number = 0) => _run.Client(number).Tables;
 
     /// <summary>
     /// Returns the key and lease API of a client. Use it only for requests that do not wait, because watches and lock waits would leave the
     /// simulation's thread.
     /// </summary>
-    internal KeyOperations Keys(int number = 0) => _run.Client(number).Program.Keys;
+    internal KeyOperations Keys(int number = 0) => _run.Client(number).Keys;
+
+    /// <summary>Returns the API with which a client inspects and repairs grains.</summary>
+    internal GrainRepairClient Repair(int number = 0) => _run.Client(number).Repair;
+
+    /// <summary>Returns the export and import API of a client. Use memory streams, because file I/O would leave the simulation's thread.</summary>
+    internal GrainTransferClient Transfer(int number = 0) => _run.Client(number).Transfer;
 
     /// <summary>Returns the latest committed state of a grain.</summary>
     public TState State<TState>(string kind, string identity) => (TState)_run.State(kind, identity);

@@ -16,6 +16,7 @@ using ActorCluster.Tables.Calls;
 using ActorCluster.TableStore.Actors;
 using Microsoft.Extensions.Logging.Abstractions;
 using Proto;
+using ClusterIdentity = Proto.Cluster.ClusterIdentity;
 
 namespace ActorCluster.Simulation.Grains;
 
@@ -30,6 +31,7 @@ sealed class GrainNode : IDisposable
     readonly KeyspaceOptions _options = new() { Memory = new MemoryBudget(1L << 30) };
     readonly SimTime _time;
     readonly NodeLinks _links;
+    readonly ReplicatedIdentityLookup _lookup;
     readonly GrainFeatures _features;
     readonly Dictionary<uint, ulong> _led = [];
     readonly TransactionKeeper _transactions;
@@ -65,8 +67,8 @@ sealed class GrainNode : IDisposable
         _links = new NodeLinks(new LinkOptions(), time) { Carrier = carrier };
         _links.IntroduceAs(_system.Address, name);
 
-        var lookup = new ReplicatedIdentityLookup(_state, options, time);
-        lookup.Use(_system);
+        _lookup = new ReplicatedIdentityLookup(_state, options, time);
+        _lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random), OutgoingFilters.Of(kinds.OutgoingFilters));
         var shared = new GrainHost.Shared(_state, _links, kinds, options, time, name)
         {
@@ -78,7 +80,7 @@ sealed class GrainNode : IDisposable
         var caller = SimCaller.Make(_links, _state, new CallOptions(), time, random);
         var observers = new ObserverRegistry(NullLoggerFactory.Instance, time) { Schedule = soon };
         var environment = new GrainEnvironment(_options, SimCaller.Make(_links, _state, deliveries, time, random), caller, observers);
-        _features = new GrainFeatures(_system, shared, lookup, environment);
+        _features = new GrainFeatures(_system, shared, _lookup, environment);
         _features.Update(members);
 
         new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
@@ -188,6 +190,15 @@ sealed class GrainNode : IDisposable
     /// <summary>Serves a request that arrived over the network.</summary>
     public ValueTask<LinkMessage> AnswerAsync(string from, LinkMessage question) =>
         _links.Handlers.AnswerAsync(new LinkPeer(from, from, null, null), question);
+
+    /// <summary>Sends a plain actor message to the PID of a grain on this node, and returns the response.</summary>
+    public async Task<object> RequestAsync(string kind, string identity, object message)
+    {
+        var deadline = _links.Deadlines.After(_options.RequestTimeout);
+        var (pid, failure) = await _lookup.FindAsync(ClusterIdentity.Create(identity, kind), Address, caches: false, deadline);
+        if (pid is null) throw new GrainCallException(failure ?? Failures.NotExecuted(ErrorCode.NotLeader, $"{Address} is not the leader"));
+        return await _system.Root.RequestAsync<object>(pid, message, deadline);
+    }
 
     public void Dispose()
     {

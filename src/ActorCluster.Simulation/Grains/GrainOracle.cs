@@ -35,9 +35,11 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
         var command = PartitionCommand.Parser.ParseFrom(entry.Payload);
         if (reply.Failure is not null && command.Calls.Count > 0) coverage.Count("batch rejected");
         if (reply.Failure is not null) return true;
-        // A retry gets the reply of the entry that took effect.
-        if (command.Part?.Part != GrainStatePart.PartName || reply.Version != entry.Index) return true;
+        if (command.Part?.Part != GrainStatePart.PartName) return true;
         var turn = GrainCommand.Parser.ParseFrom(command.Part.Payload);
+        if (turn.Expiry is not null) coverage.Count("grain expired", reply.Number);
+        // A retry gets the reply of the entry that took effect.
+        if (reply.Version != entry.Index) return true;
         // A reentrant call takes effect with its first record.
         var begun = command.Calls.Where(call => call is { HasPartReply: true, Record: not CallRecord.Final, Session.IdempotencyKey: "" });
         if (command.Calls.Any(call => call.Record == CallRecord.Final)) coverage.Count("reentrant call committed in several entries");
@@ -61,10 +63,17 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
         Deliveries.Applied(group, turn, sessions, reply, state);
         if (turn.Progress is not null || turn.DeadLetter is not null) return true;
 
-        coverage.Count("turn committed");
-        if (entry.Index > state.AppliedIndex + state.Place.Numbering.VersionOffset) coverage.Count("turn shared its entry");
-        committed(turn);
-        OneWriter(group, turn);
+        // No activation writes these commands, so they have no epoch.
+        if (turn.Repair is not null) coverage.Count("repair committed");
+        else if (!turn.Imported.IsEmpty) coverage.Count("import committed");
+        else
+        {
+            coverage.Count("turn committed");
+            if (entry.Index > state.AppliedIndex + state.Place.Numbering.VersionOffset) coverage.Count("turn shared its entry");
+            committed(turn);
+            OneWriter(group, turn);
+        }
+
         if (command.Calls.Count > 1) coverage.Count("batch committed");
         if (command.Calls.Any(call => !call.HasPartReply)) coverage.Count("batch with a failed or unchanged turn committed");
         foreach (var session in sessions)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorCluster.Calls;
+using ActorCluster.Calls.Observers;
 using ActorCluster.Grains;
-using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -16,6 +16,7 @@ using ActorCluster.Simulation.Groups;
 using ActorCluster.Simulation.Indexes;
 using ActorCluster.Tables.Typed;
 using ActorCluster.TableStore;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorCluster.Simulation.Grains;
 
@@ -42,7 +43,7 @@ sealed class GrainRun : GroupSimulation
     readonly GrainEventLog _story;
     readonly IndexOracle _indexes;
     readonly Dictionary<int, GrainNode> _running = [];
-    readonly Dictionary<int, (SimProgram Program, DeadLetterClient DeadLetters)> _clients = [];
+    readonly Dictionary<int, SimProgram> _clients = [];
     readonly List<(string What, Func<bool> Holds)> _always = [];
     readonly List<Task> _waits = [];
     readonly ManualResetEventSlim _leftThread = new();
@@ -157,7 +158,7 @@ sealed class GrainRun : GroupSimulation
     public SimGroup GroupOf(SimNode node, SimReplica replica) => new(node, replica, _options);
 
     /// <summary>Returns a client outside the cluster.</summary>
-    public (SimProgram Program, DeadLetterClient DeadLetters) Client(int number)
+    public SimProgram Client(int number)
     {
         if (number < 0 || number >= _options.Clients)
             throw new ArgumentOutOfRangeException(
@@ -173,7 +174,7 @@ sealed class GrainRun : GroupSimulation
             Carrier = (to, question, timeout, ct) => Ask(endpoint, "", Later, to, question, timeout, Time, ct),
         };
         var caller = SimCaller.Make(links, state, new CallOptions { WaitsForRoom = true }, Time, World.RandomFor($"client{number}"));
-        client = (new SimProgram(caller, state), DeadLetterService.ClientOf(caller));
+        client = new SimProgram(caller, state, StartObservers(links, World.RandomFor($"observers{number}")));
         _clients.Add(number, client);
         return client;
     }
@@ -222,7 +223,7 @@ sealed class GrainRun : GroupSimulation
         var known = _known[member] = _known[member] with { Partitions = map };
         if (member >= Options.Nodes)
         {
-            if (_clients.TryGetValue(member - Options.Nodes, out var client)) client.Program.State.Update(known);
+            if (_clients.TryGetValue(member - Options.Nodes, out var client)) client.State.Update(known);
             return;
         }
 
@@ -316,6 +317,18 @@ sealed class GrainRun : GroupSimulation
         }
 
         foreach (var state in states) _indexes.Check(state);
+    }
+
+    /// <summary>Creates a client's registry and its polls. The IDs of observers follow from the seed, because grains store them.</summary>
+    ObserverRegistry StartObservers(NodeLinks links, Xoshiro256 random)
+    {
+        var observers = new ObserverRegistry(NullLoggerFactory.Instance, Time, NextBytes) { Schedule = action => Later(0, action) };
+        var polls = new ObserverPolls(observers, links);
+        polls.Update(Nodes.Select(node => AddressOf(node.Index)));
+        polls.Start();
+        return observers;
+
+        byte[] NextBytes(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)random.Next(256))];
     }
 
     void Await(Task task)

@@ -1,27 +1,11 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Raft;
-using ActorCluster.Tables.Calls;
 
 namespace ActorCluster.Simulation.Grains;
-
-/// <summary>A client application of a simulated cluster.</summary>
-/// <param name="caller">Executes its calls.</param>
-/// <param name="state">Its view of the partitions.</param>
-sealed class SimProgram(PartitionCaller caller, KeyspaceState state)
-{
-    public KeyspaceState State => state;
-
-    public GrainClient Grains { get; } = new(caller);
-
-    public TableCaller Tables { get; } = new(caller);
-
-    public KeyOperations Keys { get; } = new KvRouter(state, caller);
-}
 
 /// <summary>Makes the calls of a simulated process, with the runtime's real retry rules, over requests that the simulation delivers.</summary>
 static class SimCaller
