@@ -1,0 +1,73 @@
+using System.Globalization;
+using ActorCluster.Grains;
+using ActorCluster.Protocol;
+using ActorCluster.Simulation.Grains;
+using ActorCluster.Simulation.Groups;
+using ActorCluster.Simulation.Tests.Rules;
+
+namespace ActorCluster.Simulation.Tests.Features;
+
+/// <summary>The base of tests that use one feature while nodes crash and the network is partitioned.</summary>
+public abstract class FeatureTest
+{
+    protected const string Kind = ProbeGrain.KindName;
+
+    protected static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("FEATURE_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+
+    static readonly GrainSimulationOptions Options = new()
+    {
+        Nodes = 3,
+        Splits = 1,
+        Faults = [NemesisMove.Kill, NemesisMove.PowerLoss, NemesisMove.Partition, NemesisMove.IsolateLeader],
+        FaultEvery = TimeSpan.FromMilliseconds(600),
+    };
+
+    GrainCluster? _cluster;
+
+    protected GrainCluster Cluster => _cluster ?? throw new InvalidOperationException("The scenario has not started.");
+
+    protected Task Delay(int ms) => Task.Delay(TimeSpan.FromMilliseconds(ms), Cluster.Time);
+
+    /// <summary>Runs a scenario with each seed. It also checks that faults occurred, and that a seed gives the same run twice.</summary>
+    protected Coverage Check(Func<TimeProvider, GrainKinds> kinds, Func<Task> scenario)
+    {
+        var coverage = GrainSimulation.Check(kinds, Start, Seeds, Options);
+        Assert.Contains(coverage.Counts.Keys, what => what is "nemesis: Kill" or "nemesis: PowerLoss");
+        Assert.Contains(coverage.Counts.Keys, what => what is "nemesis: Partition" or "nemesis: IsolateLeader");
+        Assert.Equal(TraceHash(), TraceHash());
+        return coverage;
+
+        ulong TraceHash() => GrainSimulation.Run((ulong)Seeds + 1, kinds, Start, Options).TraceHash;
+
+        Task Start(GrainCluster cluster)
+        {
+            _cluster = cluster;
+            return scenario();
+        }
+    }
+
+    protected Task AddOnceAsync(string identity, int cents, string key) => RetryAsync(() => Cluster.Client().Once(key).Probe(identity).Add(cents));
+
+    protected Task<int> BalanceAsync(string identity) => RetryAsync(Cluster.Client().Probe(identity).Balance);
+
+    protected Task RetryAsync(Func<Task> request) => RetryAsync(async () =>
+    {
+        await request();
+        return true;
+    });
+
+    protected async Task<T> RetryAsync<T>(Func<Task<T>> request)
+    {
+        while (true)
+        {
+            try
+            {
+                return await request();
+            }
+            catch (RequestFailedException e) when (e.IsTransient || e.Outcome == OutcomeKind.Unknown)
+            {
+                await Delay(100);
+            }
+        }
+    }
+}
