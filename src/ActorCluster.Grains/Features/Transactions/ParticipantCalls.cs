@@ -20,12 +20,12 @@ sealed class ParticipantCalls(NodeTransactions node, GrainService grains)
         call.PatienceMs = (uint)Math.Max(1, expiresMs - shared.NowMs);
         if (!ct.CanBeCanceled) ct = shared.Deadlines.After(TimeSpan.FromMilliseconds(call.PatienceMs));
         var message = new LinkMessage { GrainRequest = request, TimeLeftMs = call.PatienceMs };
+        // On this node, the steps of the called grain would otherwise resume in the context of the calling one.
+        SynchronizationContext.SetSynchronizationContext(null);
         if (grains.HasWorkers(request.Kind)) return await grains.CallAsync(message, cancellation: ct).ConfigureAwait(false);
         call.Session = new SessionRef { SessionId = (node.Caller.DrawNumber() >> 1) | 1, Sequence = 1, LowestPending = 1 };
         if (ct.IsCancellationRequested || node.LeaderOf(request.Identity) is not { } leader)
             return await RetryAsync(request, mayBeRunning: false, ct).ConfigureAwait(false);
-        // On this node, the steps of the called grain would otherwise resume in the context of the calling one.
-        SynchronizationContext.SetSynchronizationContext(null);
         var reply = (await shared.Links.AskAsync(leader, message, node.Caller.AttemptTimeout, ct).ConfigureAwait(false)).Message?.GrainReply;
         if (leader == shared.State.Address) await node.YieldAsync();
         return reply is not null && (reply.Failure is null || !Failures.IsTransient(reply.Failure.Code))

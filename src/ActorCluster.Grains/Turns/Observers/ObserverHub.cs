@@ -119,7 +119,7 @@ sealed class ObserverHub(ObserverRegistry local)
     {
         if (_queues.TryGetValue(process, out var queue) || _queues.Count >= ObserverLimits.Processes) return queue;
         using (ExecutionContext.SuppressFlow()) _timer ??= local.Time.CreateTimer(_ => Tick(), null, ObserverLimits.Tick, ObserverLimits.Tick);
-        return _queues[process] = new ProcessQueue(++_lastQueue, _budget) { WasGone = _gone.Remove(process) };
+        return _queues[process] = new ProcessQueue(++_lastQueue, _budget, local.Schedule) { WasGone = _gone.Remove(process) };
     }
 
     void Tick()

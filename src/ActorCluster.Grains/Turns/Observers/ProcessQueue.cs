@@ -4,7 +4,7 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Grains.Observers;
 
 /// <summary>The notifications that one process has not acknowledged yet. Its hub's lock guards it.</summary>
-sealed class ProcessQueue(ulong id, NotificationBudget budget)
+sealed class ProcessQueue(ulong id, NotificationBudget budget, Action<Action> schedule)
 {
     TaskCompletionSource? _waiting;
 
@@ -23,10 +23,14 @@ sealed class ProcessQueue(ulong id, NotificationBudget budget)
         SilentTicks = 0;
         if (poll.Queue != id) return Task.CompletedTask;
         while (Notifications.First < poll.Next && Notifications.Items.Count > 0) Notifications.Dequeue();
-        return Notifications.Items.Count > 0 ? Task.CompletedTask : (_waiting = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        return Notifications.Items.Count > 0 ? Task.CompletedTask : (_waiting = new()).Task;
     }
 
-    public void Wake() => Interlocked.Exchange(ref _waiting, null)?.SetResult();
+    /// <summary>Lets the waiting poll continue, outside the hub's lock.</summary>
+    public void Wake()
+    {
+        if (Interlocked.Exchange(ref _waiting, null) is { } waiting) schedule(waiting.SetResult);
+    }
 
     /// <summary>Returns the oldest notifications. They stay queued, in case the response is lost.</summary>
     public ObserverBatch BatchFor(ObserverPoll poll)
