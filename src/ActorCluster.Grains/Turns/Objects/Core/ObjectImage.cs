@@ -30,9 +30,7 @@ sealed class ObjectImage
     {
         if (layout.IsImmutable) return false;
         if (layout.HidesData) IsComplete = false;
-        // The object that contains a struct has a copy of it. A boxed struct can be changed only through an interface.
-        var canChange = value is not ValueType || !TypeRules.IsFramework(value.GetType());
-        if (layout.IsData && canChange) _objects.Add((value, MemberwiseClone(value), layout));
+        if (layout.IsData && layout.CanChange) _objects.Add((value, MemberwiseClone(value), layout));
         return layout.IsData;
     }
 

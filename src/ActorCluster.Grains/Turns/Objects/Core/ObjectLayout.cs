@@ -34,12 +34,17 @@ sealed class ObjectLayout
         HasLinkedItems = type.GetElementType() is { } element && CanRefer(element);
 
         Fields = type.IsArray ? [] : [.. MemberDiscovery.FieldsOf(type)];
+        // The object that contains a struct has a copy of it. A boxed struct can be changed only through an interface.
+        CanChange = type.IsValueType ? !isFramework : type.IsArray || !Array.TrueForAll(Fields, field => field.IsInitOnly);
         var references = Array.FindAll(Fields, field => CanRefer(field.FieldType));
         Links = isFramework || isCollection ? references : [.. references.Intersect(MemberDiscovery.DataFields(type))];
         HidesData = !IsData || Links.Length < references.Length || type.IsVariableBoundArray || type.IsDefined(typeof(InlineArrayAttribute));
     }
 
     public bool IsImmutable { get; }
+
+    /// <summary>Gets whether the object's own fields or items can be assigned.</summary>
+    public bool CanChange { get; }
 
     /// <summary>Gets whether the type is a collection, a tuple, a struct or a record, which is never a service.</summary>
     public bool IsContainer { get; }

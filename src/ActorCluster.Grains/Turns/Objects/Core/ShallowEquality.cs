@@ -38,7 +38,7 @@ static class ShallowEquality
     {
         if (!typeof(T).IsValueType) return ReferenceEquals(left, right);
         if (RuntimeHelpers.IsReferenceOrContainsReferences<T>()) return Struct<T>.SameFields(left, right);
-        return BytesOf(new Span<T>(ref left)).SequenceEqual(BytesOf(new Span<T>(ref right)));
+        return BytesOf(new ReadOnlySpan<T>(in left)).SequenceEqual(BytesOf(new ReadOnlySpan<T>(in right)));
     }
 
     static bool SameItems<T>(object leftArray, object rightArray)
@@ -46,6 +46,9 @@ static class ShallowEquality
         var left = (T[])leftArray;
         var right = (T[])rightArray;
         if (!RuntimeHelpers.IsReferenceOrContainsReferences<T>()) return BytesOf<T>(left).SequenceEqual(BytesOf<T>(right));
+        // Equal addresses mean identical objects, unless the garbage collector has moved objects during the comparison.
+        var collections = GC.CollectionCount(0);
+        if (BytesOf<T>(left).SequenceEqual(BytesOf<T>(right)) && GC.CollectionCount(0) == collections) return true;
         for (var i = 0; i < left.Length; i++)
         {
             if (!Same(left[i], right[i])) return false;
@@ -54,7 +57,7 @@ static class ShallowEquality
         return true;
     }
 
-    static ReadOnlySpan<byte> BytesOf<T>(Span<T> values) =>
+    static ReadOnlySpan<byte> BytesOf<T>(ReadOnlySpan<T> values) =>
         MemoryMarshal.CreateReadOnlySpan(ref Unsafe.As<T, byte>(ref MemoryMarshal.GetReference(values)), values.Length * Unsafe.SizeOf<T>());
 
     static MethodInfo Generic(string name, Type argument) =>
