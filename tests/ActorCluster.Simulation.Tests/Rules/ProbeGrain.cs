@@ -8,6 +8,8 @@ public interface IProbe : IGrain
 {
     Task Plain(int script);
 
+    Task Cancelable(int script, CancellationToken ct);
+
     [ReadOnly]
     Task Reading(int script);
 
@@ -19,6 +21,8 @@ public interface IProbe : IGrain
 
     [OneWay]
     Task OneWay(int script);
+
+    IAsyncEnumerable<int> Streaming(int script);
 
     Task Add(int cents);
 
@@ -61,6 +65,8 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
 
     public Task Plain(int script) => scripts[script](this);
 
+    public Task Cancelable(int script, CancellationToken ct) => scripts[script](this);
+
     public Task Reading(int script) => scripts[script](this);
 
     public Task Interleaved(int script) => scripts[script](this);
@@ -68,6 +74,12 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
     public Task Transactional(int script) => scripts[script](this);
 
     public Task OneWay(int script) => scripts[script](this);
+
+    public async IAsyncEnumerable<int> Streaming(int script)
+    {
+        await scripts[script](this);
+        yield return 0;
+    }
 
     public Task Add(int cents)
     {

@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Simulation.Tests.Rules;
 
@@ -72,4 +73,26 @@ public sealed class TransactionAttemptTests : RuleTest
         }));
         return runs;
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_transaction_that_cancels_one_of_its_calls_is_not_retried(bool isBlock) => Run(async () =>
+    {
+        var runs = 0;
+        var slow = Script(me => me.Delay(500));
+        var failure = await Record.ExceptionAsync(() => isBlock
+            ? Client.RunTransactionAsync(() => CancelAsync(Probe("b")))
+            : Probe("a").Transactional(Script(me => CancelAsync(me.Probe("b")))));
+
+        Assert.Equal(1, runs);
+        Assert.Equal(OutcomeKind.NotExecuted, Assert.IsAssignableFrom<RequestFailedException>(failure).Outcome);
+
+        async Task CancelAsync(IProbe other)
+        {
+            runs++;
+            using var impatient = new CancellationTokenSource(TimeSpan.FromMilliseconds(100), Cluster.Time);
+            await Record.ExceptionAsync(() => other.Cancelable(slow, impatient.Token));
+        }
+    });
 }

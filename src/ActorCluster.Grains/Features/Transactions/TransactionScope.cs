@@ -54,6 +54,7 @@ sealed class TransactionScope : ITransactionScope
 
         var reply = await _node.Participants.CallAsync(request, _expiresMs, ct).ConfigureAwait(false);
         _node.Attempts.EndCall(Attempt, request);
+        if (reply.Failure is not null && ct.IsCancellationRequested) NoteCancellation(request);
         if (reply.Failure is { Outcome: OutcomeKind.Unknown, Code: not ErrorCode.GrainFailed }) _node.Participants.AbortAt(Attempt, request);
         lock (_ledger)
         {
@@ -132,6 +133,15 @@ sealed class TransactionScope : ITransactionScope
         lock (_ledger) ended = WhyNot();
         if (ended is not null) _node.Reservations.Release(Attempt, item);
         return (item, ended);
+    }
+
+    /// <summary>A handler that cancels a call would do so again in a retry, unless it reacts to an abort or to its deadline.</summary>
+    void NoteCancellation(CallGrain request)
+    {
+        if (_node.Attempts.IsAborted(Attempt) || _node.Shared.NowMs + DeadlineTokens.GranularityMs >= _expiresMs) return;
+        var failure = Failures.NotExecuted(ErrorCode.GrainFailed, $"the transaction canceled its call of {request.Kind}/{request.Identity}");
+        lock (_ledger)
+            if (WhyNot() is null) _ledger.Fail(failure, AttemptHealth.Invalid);
     }
 
     TransactionContext ContextWith(IReadOnlyList<TransactionItem> items)
