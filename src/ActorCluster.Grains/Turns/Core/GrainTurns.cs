@@ -138,7 +138,13 @@ public sealed class GrainTurns
     internal TurnResult Complete(UnitOfWork work, string method, TurnResult reply)
     {
         work.Seal();
-        if (reply.Failure is not null) return reply;
+        var result = reply.Failure is null ? AddChanges(work, method, reply) : reply;
+        if (result.Failure is not null) _shared?.Undo(work);
+        return result;
+    }
+
+    TurnResult AddChanges(UnitOfWork work, string method, TurnResult reply)
+    {
         if (work.Fault is { } fault) return Failed(method, fault);
         try
         {

@@ -7,7 +7,21 @@ sealed record Checkpoint(GrainBasis Basis, WorkingCopy.Snapshot? State, List<Cap
 {
     public bool Matches(GrainBasis basis) => basis.Collections == Basis.Collections && basis.State.Equals(Basis.State);
 
-    public bool IsCurrent() => State?.IsCurrent() != false && Values.TrueForAll(value => value.Snapshot.IsCurrent());
+    /// <summary>Returns whether the objects have changed. No later turn may have saved them.</summary>
+    public bool HasChanged()
+    {
+        try
+        {
+            return State?.Copy.IsUnchanged() == false || Values.Exists(value => !value.Snapshot.Copy.IsUnchanged());
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            return true; // The data cannot be serialized as it is now.
+        }
+    }
+
+    /// <summary>Undoes all later changes of the objects, and returns false if a part of them remains.</summary>
+    public bool TryRestore() => State?.TryRestore() != false && Values.TrueForAll(value => value.Snapshot.TryRestore());
 }
 
 /// <summary>The claim of a suspended method on the state and the collection values that it may refer to.</summary>
@@ -23,6 +37,9 @@ sealed class ObjectClaim
     /// <summary>Gets or sets the objects of a claim that is not shared.</summary>
     public Checkpoint? Own { get; set; }
 
+    /// <summary>Gets or sets whether no other turn gets <see cref="Own"/>, so that any change in it is the method's.</summary>
+    public bool IsSoleOwner { get; set; }
+
     /// <summary>Gets or sets whether the objects were replaced, because a change to them could not be undone.</summary>
     public bool IsOutdated { get; set; }
 
@@ -34,7 +51,8 @@ sealed class ObjectClaim
 
 /// <summary>
 /// The objects that all writing turns share while methods are suspended, so that references stay valid across an await.
-/// Invariant: when a turn receives the objects, they equal the data that it begins from.
+/// A method can also change them between turns, for example after <c>ConfigureAwait(false)</c>. The next turn commits that change.
+/// Invariant: a turn never sees the changes of a failed turn, and a change between turns is either committed or fails the suspended methods.
 /// </summary>
 sealed class SharedObjects
 {
@@ -44,6 +62,9 @@ sealed class SharedObjects
     Checkpoint? _before, _after;
 
     UnitOfWork? _borrower;
+
+    /// <summary>Whether the last turn began with changes that were made between turns.</summary>
+    bool _hasAdoptedChanges;
 
     /// <summary>Drops the claims that were released, and returns whether any remain.</summary>
     public bool IsClaimed()
@@ -55,12 +76,20 @@ sealed class SharedObjects
     public void LendTo(UnitOfWork work)
     {
         _borrower = work;
+        var hasChanged = _after?.HasChanged() == true;
         if (_after?.Matches(work.Basis) == true) _before = _after;
+        else if (hasChanged || !TryUndoLastTurn()) _before = null;
         _after = null;
-        if (_before is not null && work.TryContinueWith(_before)) return;
-        foreach (var claim in _claims) claim.IsOutdated = true;
-        _claims.Clear();
-        _before = null;
+        _hasAdoptedChanges = hasChanged;
+        if (_before is null || !work.TryContinueWith(_before)) Outdate();
+    }
+
+    /// <summary>Undoes a failed turn immediately, so that a later change is not mistaken for a part of it.</summary>
+    public void Undo(UnitOfWork work)
+    {
+        if (work != _borrower) return;
+        if (TryUndoLastTurn()) _after = _before;
+        else Outdate();
     }
 
     /// <summary>Keeps the claimed objects of a turn that has succeeded.</summary>
@@ -72,7 +101,9 @@ sealed class SharedObjects
             else claim.Own = work.Checkpoint(result, claim.Values);
         }
 
-        if (!IsClaimed()) return;
+        var isClaimed = IsClaimed();
+        foreach (var claim in work.Claims ?? []) claim.IsSoleOwner = !isClaimed;
+        if (!isClaimed) return;
         var values = new HashSet<object?>(ReferenceEqualityComparer.Instance);
         foreach (var claim in _claims)
         {
@@ -88,9 +119,11 @@ sealed class SharedObjects
     {
         if (_borrower is not { HasEnded: false } open)
         {
-            var wasCurrent = _after?.IsCurrent() == true;
+            if (_after?.HasChanged() == true) Outdate();
             code();
-            return wasCurrent && _after?.IsCurrent() == false;
+            if (_after?.HasChanged() != true) return false;
+            if (!_after.TryRestore()) Outdate();
+            return true;
         }
 
         var rollBack = open.Savepoint();
@@ -99,5 +132,14 @@ sealed class SharedObjects
         var hasChanged = open.HasChangedSince(before);
         if (hasChanged) rollBack();
         return hasChanged;
+    }
+
+    bool TryUndoLastTurn() => !_hasAdoptedChanges && _before?.TryRestore() == true;
+
+    void Outdate()
+    {
+        foreach (var claim in _claims) claim.IsOutdated = true;
+        _claims.Clear();
+        _before = _after = null;
     }
 }

@@ -144,7 +144,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
         if (tick is not null) Effects.Settle(tick);
         _atDeletion = null;
         Notifications = null;
-        if (_continued is not null && !TryContinueWith(_continued)) Fault = CannotUndo();
+        if (_continued is not null && !(_continued.TryRestore() && TryContinueWith(_continued))) Fault = CannotUndo();
     }
 
     /// <summary>Returns the work of a read-only call within the turn, which has its own copy of the turn's changes so far.</summary>
@@ -171,11 +171,10 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     public Checkpoint Checkpoint(GrainBasis result, HashSet<object?> values) =>
         new(result, _state?.Capture(), _collections?.Capture(values.Contains) ?? []);
 
-    /// <summary>Uses the objects of an earlier turn instead of new copies, after undoing what was changed in them since.</summary>
+    /// <summary>Uses the objects of an earlier turn instead of new copies.</summary>
     public bool TryContinueWith(Checkpoint earlier)
     {
-        if (HasCopies || !earlier.Matches(basis) || earlier.State?.TryRestore() == false) return false;
-        if (!earlier.Values.TrueForAll(value => value.Snapshot.TryRestore())) return false;
+        if (HasCopies || !earlier.Matches(basis)) return false;
         if (earlier.Values.Count > 0 && !basis.Collections.CanOpen) return false;
         _continued = earlier;
         _state = earlier.State?.Copy;

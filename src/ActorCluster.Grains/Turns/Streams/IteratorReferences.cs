@@ -22,7 +22,8 @@ sealed class IteratorReferences
 
     public void BeginTurn(UnitOfWork work)
     {
-        if (_claim?.Own is { } own) work.TryContinueWith(own);
+        if (_claim?.Own is not { } own || work.HasCopies || !own.Matches(work.Basis)) return;
+        if (_claim.IsSoleOwner || own.TryRestore()) work.TryContinueWith(own);
     }
 
     /// <param name="work">The turn's work, which has been saved.</param>
