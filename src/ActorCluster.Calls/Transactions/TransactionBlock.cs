@@ -19,7 +19,8 @@ static class TransactionBlock
         while (!deadline.IsCancellationRequested)
         {
             var attempt = new BlockAttempt(partitions, run, isRetry: attempts > 0, deadline.Token);
-            var changes = turn?.BeginBlock();
+            // An iterator can make each attempt in another turn.
+            var changes = ICallingTurn.Current?.BeginBlock();
             var (result, error) = await InvokeAsync(attempt, changes is null ? block : () => changes.RunAsync(block));
             var end = await attempt.EndAsync(commits: error is null);
             changes?.End(isCommitted: error is null && end.Rejection is null);

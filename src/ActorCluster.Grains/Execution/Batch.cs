@@ -134,7 +134,6 @@ sealed class Batch(BatchKind kind, IReadOnlyList<Invocation> calls, GrainTurns t
     /// <summary>Sends or rejects the requests that wait for the commit. This is safe from any thread.</summary>
     public void OpenGates(bool isCommitted)
     {
-        if (_combined is null) return;
         lock (this) _hasOpenedGates = true;
         for (var i = 0; i < _gates?.Count; i++) _gates[i].Release(isCommitted);
     }

@@ -28,12 +28,11 @@ readonly struct Replies(CallDispatcher calls)
 
     public void Reject(Invocation call, Failure failure) => Send(call, CallResponse.Of(failure));
 
-    /// <summary>Fails a call because its activation ends, and signals its handler.</summary>
+    /// <summary>Fails a call because its activation ends, and cancels its handler together with all its further calls.</summary>
     public void Abort(Invocation call, Failure failure)
     {
         if (call.HasReplied) return;
         if (!call.TryDrop()) call.TryMove(CallPhase.Running, CallPhase.Abandoned);
-        if (call.IsPrepared) call.Turn.Stop();
         call.Deadline?.Abort();
         call.Transaction?.Abandon();
         call.Transaction = null;

@@ -92,7 +92,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
 
         batch.Current = call;
         if (!batch.IsRead) GrainTurns.Consume(call.Request, work);
-        if (batch.Kind == BatchKind.Segments) call.Turn.Requests.Hold = batch.AddGate(new(static () => { }, services.Scheduler.Schedule));
+        if (batch.Kind == BatchKind.Segments) HoldRequests(batch, call);
         Bind(call, work);
         if (call.Segments is not { } segments) StartHandler(batch, call);
         else if (isFirst) segments.Continuations.Run(_ => StartHandler(batch, call), null);
@@ -166,6 +166,8 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
 
         if (canEnd) batch.Add(call.Segments is { } segments ? EndSegment(call, segments, work) : call.Result = EndCall(call, work));
         else DiscardBecauseItWaits(batch);
+        // An iterator awaits its calls in a later turn, so they must see what this one has changed.
+        if (call.Handler.Shape is { IsStream: true } && batch.Changes.ChangesSomething) HoldRequests(batch, call);
         work.Seal();
         batch.Current = null;
         call.Turn.Bind(null);
@@ -280,6 +282,9 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
             work.Fault = reply.Error ?? new InvalidOperationException(failure.Message);
         return reply with { WroteNothing = false };
     }
+
+    void HoldRequests(Batch batch, Invocation call) =>
+        call.Turn.Requests.Hold = batch.AddGate(new RequestHold(static () => { }, services.Scheduler.Schedule));
 
     /// <summary>A handler that blocks on its own request would wait for a commit that waits for the handler.</summary>
     RequestHold NewGroupGate(Batch batch)

@@ -129,7 +129,7 @@ public sealed class Turn : ICallingTurn
         return handler.RunAsync is { } run ? await run(_request.Argument, Deadline) : handler.Run?.Invoke(_request.Argument);
     }
 
-    /// <summary>Notes that the handler has returned or was abandoned. This is safe from any thread.</summary>
+    /// <summary>Notes that the handler has returned. This is safe from any thread.</summary>
     internal void Stop() => _hasStopped = true;
 
     /// <summary>Keeps the rest of a reentrant method from making requests. This is safe from any thread.</summary>

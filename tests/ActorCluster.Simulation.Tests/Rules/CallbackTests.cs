@@ -89,4 +89,27 @@ public sealed class CallbackTests : RuleTest
         await me.Delay(50);
         me.State.Cents = cents + 1;
     }
+
+    [Fact]
+    public void A_handler_that_has_lost_its_activation_cannot_call_grains() => Run(async () =>
+    {
+        var stuck = Script(async me =>
+        {
+            await me.Delay(30_000);
+            await me.Probe("b").Add(1);
+        });
+        await Assert.ThrowsAnyAsync<Exception>(() => Probe("a").Plain(stuck));
+        await Delay(40_000);
+        Assert.Equal(0, await Probe("b").Balance());
+    });
+
+    [Fact]
+    public void The_call_of_an_iterator_sees_the_change_before_it() => Run(async () =>
+    {
+        await Probe("a").Streaming(Script(async me =>
+        {
+            for (var i = 0; i < 20; i++) Assert.Equal(++me.State.Cents, await me.Probe("a").Balance());
+        })).ToListAsync();
+        Assert.Equal(20, await Probe("a").Balance());
+    });
 }

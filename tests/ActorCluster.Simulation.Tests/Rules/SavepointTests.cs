@@ -38,6 +38,27 @@ public sealed class SavepointTests : RuleTest
         Assert.Equal((-21, 21), (await Probe("a").Balance(), await Probe("b").Balance()));
     });
 
+    [Theory]
+    [InlineData(false, 111)]
+    [InlineData(true, 100)]
+    public void A_block_in_a_stream_commits_or_rolls_back_its_changes(bool aborts, int expected) => Run(async () =>
+    {
+        await Probe("a").Streaming(Script(async me =>
+        {
+            await Record.ExceptionAsync(() => me.Grains.RunTransactionAsync(async () =>
+            {
+                await me.Probe("b").Add(1);
+                me.State.Cents += 1;
+                await me.Probe("b").Add(10);
+                me.State.Cents += 10;
+                if (aborts) throw new TimeoutException();
+            }));
+            me.State.Cents += 100;
+        })).ToListAsync();
+
+        Assert.Equal((expected, expected - 100), (await Probe("a").Balance(), await Probe("b").Balance()));
+    });
+
     sealed class RetryOnce : IIncomingGrainFilter
     {
         public async Task InvokeAsync(IncomingGrainCall call, Func<Task> next)

@@ -7,7 +7,7 @@ namespace ActorCluster.Grains.Streams;
 
 /// <summary>
 /// Runs the iterator of a grain method over several turns. Only the activation's context uses it.
-/// Invariant: until <see cref="Abandon"/>, the iterator's code runs only inside <see cref="Advance"/>, so it always belongs to a running turn.
+/// Invariant: until <see cref="Abandon"/>, the iterator's code runs only inside <see cref="AdvanceAsync"/>, so it belongs to a running turn.
 /// </summary>
 sealed class GrainIterator
 {
@@ -15,6 +15,11 @@ sealed class GrainIterator
     readonly CancellationTokenSource _cancellation = new();
     readonly IteratorReferences _references = new();
     readonly CallScope _scope;
+
+    /// <summary>The earlier turns that started a transaction block which is still running. Its code finds its work through them.</summary>
+    readonly List<Turn> _blockOwners = [];
+
+    TaskCompletionSource<bool>? _posted;
     StreamBatch _batch = new();
     int _batchBytes;
     int _maxItems;
@@ -42,10 +47,11 @@ sealed class GrainIterator
         return iterator;
     }
 
-    /// <summary>Returns a task that completes when the iterator can continue. The task of an earlier call then never completes.</summary>
+    /// <summary>Returns a task that completes when the iterator can continue.</summary>
     public Task WhenPosted()
     {
-        var posted = new TaskCompletionSource<bool>();
+        if (_posted is { Task.IsCompleted: false }) return _posted.Task;
+        var posted = _posted = new TaskCompletionSource<bool>();
         _context.WhenReady(() => posted.CompleteWithoutContext(true));
         return posted.Task;
     }
@@ -53,7 +59,7 @@ sealed class GrainIterator
     /// <summary>Runs the iterator as part of a turn, until it ends, has to wait, or has filled a batch.</summary>
     /// <returns>The items, and whether the turn has anything to commit.</returns>
     /// <exception cref="InvalidOperationException">The iterator changed a copy of stored data from an earlier turn.</exception>
-    public (StreamBatch Batch, bool HasChanges) Advance(Turn turn)
+    public async ValueTask<(StreamBatch Batch, bool HasChanges)> AdvanceAsync(Turn turn)
     {
         var work = turn.Work ?? throw new InvalidOperationException("An iterator cannot advance outside a turn.");
         _batch = new StreamBatch();
@@ -62,7 +68,19 @@ sealed class GrainIterator
         // Producing an item can consume it, so only a read-only iterator runs ahead of its consumer.
         _maxItems = work.IsReadOnly ? StreamLimits.BatchItems : 1;
         _references.BeginTurn(work);
-        for (var steps = 0; steps < StreamLimits.StepsPerTurn && !IsBatchFull && _context.TryRunNext();) steps++;
+        foreach (var owner in _blockOwners) owner.Bind(work);
+        RunReadySteps();
+
+        // The changes of a transaction block may have to be rolled back, so they must not commit before it has ended.
+        while (work.Blocks?.HasUndecidedChanges == true)
+        {
+            if (IsBatchFull || HasEnded) throw new InvalidOperationException("An iterator must await its transaction block before it yields.");
+            await WhenPosted();
+            RunReadySteps();
+        }
+
+        _blockOwners.Add(turn);
+        _blockOwners.RemoveAll(owner => !owner.RunsBlock);
         var hasChanges = work.Save() != new Revision(work.Basis.State, 0);
         _references.EndTurn(work, hasChanges, HasEnded ? null : _enumerator);
         return (_batch, hasChanges);
@@ -82,6 +100,11 @@ sealed class GrainIterator
         Cancel();
         _references.Release();
         _context.Detach(code => activation.Post(_ => code(), null));
+    }
+
+    void RunReadySteps()
+    {
+        for (var steps = 0; steps < StreamLimits.StepsPerTurn && !IsBatchFull && _context.TryRunNext();) steps++;
     }
 
     async Task EnumerateAsync<T>(Func<CancellationToken, IAsyncEnumerable<T>> method, Func<T, ByteString> write)

@@ -37,7 +37,7 @@ sealed class OpenStream(StreamTable table, string method, StreamStep first, stri
     public bool Matches(string key, StreamStep step) =>
         key == method && step.Arguments == first.Arguments && (step.Batch == 0 || step.Instance == instance);
 
-    public StreamBatch Pull(Turn turn, ulong number)
+    public async ValueTask<StreamBatch> PullAsync(Turn turn, ulong number)
     {
         _isUsed = true;
         if (_isClosed) return Lost("its consumer was idle for too long");
@@ -45,7 +45,7 @@ sealed class OpenStream(StreamTable table, string method, StreamStep first, stri
         if (number != _nextBatch) return number + 1 == _nextBatch ? _retryReply! : Lost($"batch {number} was requested instead of {_nextBatch}");
         try
         {
-            return NextBatch(turn);
+            return await NextBatchAsync(turn);
         }
         catch (Exception e)
         {
@@ -74,15 +74,15 @@ sealed class OpenStream(StreamTable table, string method, StreamStep first, stri
     }
 
     /// <summary>Runs the iterator's cleanup. If that awaits, the activation continues it in turns of its own.</summary>
-    public void Close(Turn turn)
+    public async ValueTask CloseAsync(Turn turn)
     {
         _isClosed = true;
         try
         {
             if (iterator.HasEnded) return;
             iterator.Cancel();
-            iterator.Advance(turn);
-            if (iterator.Completion!.IsFaulted) iterator.Completion.GetAwaiter().GetResult();
+            await iterator.AdvanceAsync(turn);
+            if (iterator.Completion!.IsFaulted) await iterator.Completion;
         }
         finally
         {
@@ -92,19 +92,19 @@ sealed class OpenStream(StreamTable table, string method, StreamStep first, stri
     }
 
     /// <summary>Closes the stream if it has had no call since the previous sweep, and drops one whose cleanup does not end.</summary>
-    public void Sweep(Turn turn)
+    public async ValueTask SweepAsync(Turn turn)
     {
         if (_isUsed) _isUsed = false;
         else if (_isClosed) Remove();
-        else Close(turn);
+        else await CloseAsync(turn);
     }
 
-    StreamBatch NextBatch(Turn turn)
+    async ValueTask<StreamBatch> NextBatchAsync(Turn turn)
     {
-        var (batch, hasChanges) = iterator.Advance(turn);
+        var (batch, hasChanges) = await iterator.AdvanceAsync(turn);
         var hasThrown = iterator.Completion is { IsCompleted: true, IsCompletedSuccessfully: false };
         // The items before an exception are delivered first, unless they may describe changes that the exception undoes.
-        if (hasThrown && (hasChanges || batch.Items.Count == 0)) iterator.Completion!.GetAwaiter().GetResult();
+        if (hasThrown && (hasChanges || batch.Items.Count == 0)) await iterator.Completion!;
         batch.Status = iterator.HasEnded && !hasThrown ? Status.Ended : iterator.CanContinue ? Status.Ready : Status.Waiting;
         batch.Instance = instance;
         table.Reserve(this, StreamLimits.OverheadBytes + (2 * first.Arguments.Length) + iterator.KeptBytes);

@@ -45,10 +45,10 @@ sealed class StreamHandler<TInterface, TMessage, TItem>(
         var table = StreamTable.Of(turn.Grain);
         var stream = table.Find(step.Id) ?? (step is { Operation: Operation.Pull, Batch: 0 } ? Open(table, turn, step, arguments) : null);
         if (stream?.Matches(method.Step.Name, step) != true) return OpenStream.Lost("its activation has ended or its consumer was idle for too long");
-        if (step.Operation == Operation.Pull) return stream.Pull(turn, step.Batch);
+        if (step.Operation == Operation.Pull) return await stream.PullAsync(turn, step.Batch);
         if (step.Operation == Operation.Wait) return await stream.WaitAsync(turn);
-        if (step.Operation == Operation.Close) stream.Close(turn);
-        else stream.Sweep(turn);
+        if (step.Operation == Operation.Close) await stream.CloseAsync(turn);
+        else await stream.SweepAsync(turn);
         return new StreamBatch();
     }
 
