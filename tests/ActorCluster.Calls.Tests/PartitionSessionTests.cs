@@ -74,24 +74,31 @@ public class PartitionSessionTests
     }
 
     [Fact]
-    public async Task Concurrent_requests_open_one_session_stay_in_its_window_and_get_unique_sequence_numbers()
+    public async Task Concurrent_requests_open_one_session()
+    {
+        var opened = 0;
+        var session = new PartitionSession(1000, _ => Task.FromResult<(ulong, Failure?)>(((ulong)Interlocked.Increment(ref opened), null)));
+        await Parallel.ForAsync(0, 1000, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (_, ct) => await session.BeginAsync("k", ct));
+        Assert.Equal(1, opened);
+    }
+
+    [Fact]
+    public async Task Concurrent_requests_stay_in_their_window_and_get_each_sequence_number_once()
     {
         const int Window = 16;
-        const int Requests = 5000;
         var opened = 0;
         var session = new PartitionSession(Window, _ => Task.FromResult<(ulong, Failure?)>(((ulong)Interlocked.Increment(ref opened), null)));
-        var used = new int[Requests + 1];
-        await Parallel.ForAsync(0, Requests, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (_, ct) =>
+        var tickets = new SessionTicket[5000];
+        await Parallel.ForAsync(0, tickets.Length, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (i, ct) =>
         {
-            var (ticket, _) = await session.BeginAsync("k", ct);
-            Interlocked.Increment(ref used[ticket.Sequence]);
+            var ticket = tickets[i] = (await session.BeginAsync("k", ct)).Ticket;
             Assert.InRange(ticket.Sequence - session.Reference(ticket).LowestPending, 0UL, Window - 1UL);
             await Task.Yield();
             session.End(ticket);
         });
 
-        Assert.Equal(1, opened);
-        Assert.All(used.Skip(1), count => Assert.Equal(1, count));
+        foreach (var numbers in tickets.GroupBy(ticket => ticket.Session, ticket => (int)ticket.Sequence))
+            Assert.Equal(Enumerable.Range(1, numbers.Count()), numbers.Order());
     }
 
     [Fact]

@@ -74,7 +74,7 @@ public sealed class CallModesPageTests
         ## Modes
 
         {Markdown.Table(["Mode", "Behavior"], Modes.Values)}
-        - A [callback](../guides/reentrancy.md) joins the turn that waits for it.
+        - A [callback](../guides/rules.md#callbacks) joins the turn that waits for it.
         - With the kind option `ExclusiveReads`, a read is a turn.
         - `[Reentrant]` does not apply to a synchronous handler or a stream.
         - `OnActivateAsync` is always a turn.

@@ -21,7 +21,7 @@ static class Forms
 
     public static string Kind(this Form form) => form.ToString().ToLowerInvariant();
 
-    public static bool Has(this Form form, Store store) => (form, store) is not ((Form.Worker, _) or (Form.Placed, Store.Rows));
+    public static bool HasStores(this Form form) => form != Form.Worker;
 
     public static bool Has(this Form form, Method method, Origin origin) => (form, method, origin) switch
     {

@@ -54,7 +54,6 @@ static class Preconditions
         var form = handler.Target.Form;
         var isLast = step.Id == handler.Body[^1].Id;
         if (form == Form.Worker && NeedsGrain(step)) return false;
-        if (step.UsesStore() && !form.Has(step.Store)) return false;
         if (form == Form.EventSourced && step is { Op: Op.Mutate, Store: Store.State }) return false;
         if (handler.Method == Method.Synchronous && !step.IsSynchronous()) return false;
         if (step.Origin is Origin.Timer or Origin.Reminder && step.Target != handler.Target) return false;

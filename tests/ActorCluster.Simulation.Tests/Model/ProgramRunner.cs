@@ -91,7 +91,7 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
             await Client.SubscribeAsync(call.Identity(), call.Target.Form.Kind(), call.Identity());
 
         // A large grain has been written and read before the program starts, whereas a small one is new.
-        foreach (var grain in program.Targets().Where(grain => grain.IsLarge && grain.Form.Has(Store.State)))
+        foreach (var grain in program.Targets().Where(grain => grain.IsLarge && grain.Form.HasStores()))
         {
             await CallAsync(grain, Method.Plain, [new(Op.Pad, [])]);
             await CallAsync(grain, Method.ReadOnly, [new(Op.Read, [])]);
@@ -110,7 +110,7 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         var when = hasRestarted ? "after a restart" : "at the end";
         foreach (var grain in program.Targets())
         {
-            var stores = Enum.GetValues<Store>().Where(store => grain.Form.Has(store)).ToList();
+            var stores = Enum.GetValues<Store>().Where(_ => grain.Form.HasStores()).ToList();
             if (hasRestarted && grain.Form == Form.InMemory) stores.Remove(Store.State);
             var reads = await CallAsync(grain, Method.ReadOnly, [.. stores.Select(store => new Step(Op.Read, []) { Store = store })]);
             outcome.Contents.AddRange(stores.Zip(reads, (store, read) => new Content(new(grain, store), read.Marks, when)));

@@ -34,7 +34,11 @@ public sealed class RecordTopicTests(PushCluster cluster) : IClassFixture<PushCl
     public async Task An_event_survives_a_move_and_a_rename_of_its_type()
     {
         await Client.SubscribeAsync("renamed", Client.Postman("renamed"));
-        foreach (var old in new object[] { new Old.ParcelSent("p", 1), new Old.Pinned("p", 1), new Old.PackageSent("p", 1) })
+        // A publisher whose type has moved sends the same name, with the discriminator of a type that has no such name here.
+        await Client.PublishAsync("moved", new Old.PackageSent("p", 1));
+        var moved = (await Client.ReadTopicAsync("moved", 1, Soon).FirstAsync()).Message;
+        await Client.CallAsync<TopicPublished>("topic", "renamed", new TopicPublish { MessageType = "event:ParcelSent", Message = moved });
+        foreach (var old in new object[] { new Old.Pinned("p", 1), new Old.PackageSent("p", 1) })
             await Client.PublishAsync("renamed", old);
         var expected = Enumerable.Repeat(new ParcelSent("p", 1), 3).ToList();
         Assert.Equal<ParcelEvent>(expected, await UntilAsync(Client.Postman("renamed").Events, events => events.Count == 3));
@@ -105,8 +109,6 @@ public sealed class RecordTopicTests(PushCluster cluster) : IClassFixture<PushCl
     /// <summary>The same event in other versions of an application.</summary>
     static class Old
     {
-        public sealed record ParcelSent(string Id, decimal Weight);
-
         public sealed record PackageSent(string Id, decimal Weight);
 
         [WireName("ParcelSent")]
