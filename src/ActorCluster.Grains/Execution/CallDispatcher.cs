@@ -50,6 +50,8 @@ sealed class CallDispatcher
     /// <summary>Gets or sets the detector, which exists while calls of other turns are blocked here.</summary>
     public DeadlockDetector? Deadlocks { get; set; }
 
+    public UnloggedReplies? UnloggedReplies { get; set; }
+
     /// <summary>Gets or sets the request to end the activation after the calls that have started, or null.</summary>
     public Retire? Retirement { get; set; }
 

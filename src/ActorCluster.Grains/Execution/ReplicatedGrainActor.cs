@@ -158,7 +158,8 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
         {
             // Reminders and timers bypass filters.
             if (Grain.Filters.Count > 0 && request.Call?.Tick is null) request = FilteredCall.Wrap(request, Grain.Filters);
-            if (_calls.Commits.Log.FindReply(request) is { } known) caller.Answer(new CallResponse(known, null));
+            var known = _calls.Commits.Log.FindReply(request) ?? _calls.UnloggedReplies?.Find(request);
+            if (known is not null) caller.Answer(new CallResponse(known, null));
             else _calls.Admit(NewCall(request, caller, local));
         }
     }

@@ -21,7 +21,10 @@ readonly struct Replies(CallDispatcher calls)
         // Its first attempt was the first that the caller sent, so nothing of the call can have happened elsewhere.
         if (call.Request.Call is { Repeated: false } && response.Reply.Failure is not null) response.Reply.ForAllAttempts = true;
 
-        calls.Scheduler.Remove(call);
+        // A callback's reply counts only if its turn commits, so the scheduler recognizes its retries.
+        var isNested = calls.Scheduler.Remove(call);
+        var isFromHandler = response.Reply.Failure is null or { Code: ErrorCode.GrainFailed };
+        if (!isNested && isFromHandler) UnloggedReplies.Remember(calls, call, response.Reply);
         if (call.Segments is { } segments) calls.Interleaving.End(call, segments);
         call.Reply(response);
     }

@@ -136,7 +136,8 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     }
 
     /// <summary>Removes a call that has replied. No session records a call within a turn, so that is remembered until the turn ends.</summary>
-    public void Remove(Invocation call)
+    /// <returns>Whether the call ran within the writing turn.</returns>
+    public bool Remove(Invocation call)
     {
         Dequeue(call);
         var isNested = Writer?.Stack?.End(call) == true;
@@ -144,6 +145,7 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
         if (call.Mode == CallMode.Read && call.IsPrepared) _reads.Remove(call);
         if (call.Segments is not null) Interleaved?.Remove(call);
         if (Interleaved?.Calls.Count == 0) Interleaved = null;
+        return isNested;
     }
 
     void Forget(Invocation call)

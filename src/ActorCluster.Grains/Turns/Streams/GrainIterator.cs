@@ -64,6 +64,8 @@ sealed class GrainIterator
         var work = turn.Work ?? throw new InvalidOperationException("An iterator cannot advance outside a turn.");
         _batch = new StreamBatch();
         _batchBytes = 0;
+        // A failure must not report that nothing has happened if an earlier turn has written.
+        if (_references.HasWritten || _scope.Forward?.MayHaveWritten == true) turn.Requests.NoteWrite();
         _scope.Forward = turn.Requests;
         // Producing an item can consume it, so only a read-only iterator runs ahead of its consumer.
         _maxItems = work.IsReadOnly ? StreamLimits.BatchItems : 1;

@@ -16,7 +16,8 @@ sealed class IteratorReferences
 
     readonly KeptCopies _kept = new();
     ObjectClaim? _claim;
-    bool _hasWritten;
+
+    public bool HasWritten { get; private set; }
 
     public long Bytes => _kept.Copies.Sum(copy => (long)copy.Bytes.Length);
 
@@ -32,7 +33,7 @@ sealed class IteratorReferences
     public void EndTurn(UnitOfWork work, bool hasChanges, object? enumerator)
     {
         Release();
-        _hasWritten |= hasChanges;
+        HasWritten |= hasChanges;
         if (!work.HasCopies && !_kept.Copies.Any()) return;
         var variables = new ObjectGraph(enumerator, IsVariable, MaxSteps);
         var referrer = new Referrer("an iterator", variables.IsComplete ? variables.Objects : null);
@@ -44,7 +45,7 @@ sealed class IteratorReferences
 
         var referred = _kept.Copies.Intersect(current).ToList();
         if (work.IsReadOnly || referred.Count == 0) return;
-        _claim = new ObjectClaim { IsShared = _hasWritten };
+        _claim = new ObjectClaim { IsShared = HasWritten };
         _claim.Values.UnionWith(referred.Select(copy => copy.Value));
         work.KeepFor(_claim);
     }

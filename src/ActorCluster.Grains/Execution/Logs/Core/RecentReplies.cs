@@ -5,7 +5,7 @@ using ActorCluster.Protocol.Keyspace;
 namespace ActorCluster.Grains.InMemory;
 
 /// <summary>
-/// The replies of an in-memory activation that their callers may not have received yet. They take the place of the partition's session table.
+/// The replies without a log entry that their callers may not have received yet. They take the place of the partition's session table.
 /// Invariant: a retry of a call that has run gets its reply or a failure, and never runs again.
 /// </summary>
 sealed class RecentReplies
@@ -38,6 +38,11 @@ sealed class RecentReplies
             if (entry.Sequence == session.Sequence) return entry.Hash == hash ? entry.Reply : Reused();
         return session.Sequence < caller.LowestPending || (isRepeated && session.Sequence <= caller.Dropped) ? Lost() : null;
     }
+
+    /// <summary>Returns the reply to a call if it is still stored, or null.</summary>
+    public GrainReply? FindStored(SessionRef session, ulong hash) => IndexOf(session) is >= 0 and var index
+        ? _callers[index].Replies.FirstOrDefault(entry => entry.Sequence == session.Sequence && entry.Hash == hash).Reply
+        : null;
 
     /// <summary>Stores the reply of a call that has run, and drops those that its caller has acknowledged.</summary>
     public void Add(SessionRef session, ulong hash, GrainReply reply)
