@@ -32,7 +32,7 @@ static class DeadLetterCommands
             Message = letter.Message,
             TraceParent = letter.TraceParent,
             WasRetried = true,
-                IdempotencyKey = letter.IdempotencyKey,
+            IdempotencyKey = letter.IdempotencyKey,
         }, floor);
         return true;
     }
