@@ -19,13 +19,16 @@ public class RepeatedTurnTests
     }
 
     [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 2)]
-    public void A_turn_calls_others_again_only_if_it_has_committed_nothing(bool keeps, int calls)
+    [InlineData(true, false, 1)]
+    [InlineData(true, true, 1)]
+    [InlineData(false, false, 1)]
+    [InlineData(false, true, 2)]
+    public void A_turn_calls_others_again_only_if_it_has_committed_nothing_and_its_reply_has_expired(bool keeps, bool isLate, int calls)
     {
         var count = 0;
         using var test = GrainTest.Of<RelayGrain>(kind: "relay").Fake<Empty>("counter", _ => new Int32Value { Value = ++count });
         test.Call<Int32Value>(new BoolValue { Value = keeps });
+        if (isLate) test.Advance(TimeSpan.FromSeconds(30));
 
         Assert.Equal((calls, calls), (test.Repeat<Int32Value>().Value, count));
     }

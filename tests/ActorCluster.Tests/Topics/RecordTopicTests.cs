@@ -37,7 +37,7 @@ public sealed class RecordTopicTests(PushCluster cluster) : IClassFixture<PushCl
         // A publisher whose type has moved sends the same name, with the discriminator of a type that has no such name here.
         await Client.PublishAsync("moved", new Old.PackageSent("p", 1));
         var moved = (await Client.ReadTopicAsync("moved", 1, Soon).FirstAsync()).Message;
-        await Client.CallAsync<TopicPublished>("topic", "renamed", new TopicPublish { MessageType = "event:ParcelSent", Message = moved });
+        await Client.Grains.CallAsync<TopicPublished>("topic", "renamed", new TopicPublish { MessageType = "event:ParcelSent", Message = moved });
         foreach (var old in new object[] { new Old.Pinned("p", 1), new Old.PackageSent("p", 1) })
             await Client.PublishAsync("renamed", old);
         var expected = Enumerable.Repeat(new ParcelSent("p", 1), 3).ToList();

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains;
 
