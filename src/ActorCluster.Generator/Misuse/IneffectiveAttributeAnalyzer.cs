@@ -53,7 +53,7 @@ public sealed class IneffectiveAttributeAnalyzer : DiagnosticAnalyzer
     /// <summary>Returns the fix for an attribute that has no effect, or null. <see cref="Rules.OneWayOnClass"/> covers a class's methods.</summary>
     static string? AdviceFor(AttributeData attribute, ISymbol target, HandlerSet handlers) => (NameOf(attribute), target) switch
     {
-        ("GrainTimeout", IMethodSymbol { Name: "OnActivateAsync", IsOverride: true }) => null,
+        ("GrainTimeout", IMethodSymbol { Name: "OnActivateAsync" or "OnDeactivateAsync", IsOverride: true }) => null,
         ("Transaction" or "ReadOnly" or "Reentrant" or "GrainTimeout", IMethodSymbol method) when !handlers.MayContain(method) => MoveToHandler,
         ("OneWay", IMethodSymbol { IsStatic: true, ContainingType.TypeKind: TypeKind.Interface }) =>
             "Move it to an instance method of a grain interface.",

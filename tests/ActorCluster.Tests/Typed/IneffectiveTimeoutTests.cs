@@ -1,6 +1,6 @@
 namespace ActorCluster.Tests.Typed;
 
-/// <summary>A timeout applies to handlers and to activation, and is reported anywhere else.</summary>
+/// <summary>A timeout applies to handlers and to lifecycle methods, and is reported anywhere else.</summary>
 public sealed class IneffectiveTimeoutTests
 {
     [Fact]
@@ -9,8 +9,9 @@ public sealed class IneffectiveTimeoutTests
 
     [Theory]
     [InlineData("protected override async Task OnActivateAsync(System.Threading.CancellationToken ct) { }")]
+    [InlineData("protected override async Task OnDeactivateAsync(DeactivationReason reason, System.Threading.CancellationToken ct) { }")]
     [InlineData("async Task Load(string name) { } Report() => OnEvent<string>(Load);")]
-    public async Task A_timeout_on_activation_or_a_handler_is_not_reported(string member) =>
+    public async Task A_timeout_on_a_lifecycle_method_or_a_handler_is_not_reported(string member) =>
         Assert.Empty(await MisuseBuild.RunAsync(GrainWith(member)));
 
     static string GrainWith(string member) =>
