@@ -15,12 +15,18 @@ public sealed class LostReplyTests : RuleTest
     [Theory]
     [InlineData(0, false)]
     [InlineData(0, true)]
-    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
     public void A_forwarded_write_takes_effect_once(int workers, bool throws) => Run(
-        kinds => kinds.Add("forwarder", () => new Forwarder(throws), new GrainKindOptions { Workers = workers }),
+        kinds => kinds.Add("forwarder", () => new Forwarder(throws, Delay), new GrainKindOptions { Workers = workers }),
         async () =>
         {
+            // The first worker is busy during the first attempt, and idle during the retry.
+            await Probe("b").Add(0);
+            var busy = Cluster.Client().CallAsync<Empty>("forwarder", "a", new Int32Value { Value = 500 });
+            await Delay(300);
             var failure = await Record.ExceptionAsync(() => Cluster.Client().CallAsync<Empty>("forwarder", "a", new Empty()));
+            await busy;
             Assert.Equal((2, throws, 1), (_attempts, failure is not null, await Probe("b").Balance()));
         });
 
@@ -38,16 +44,21 @@ public sealed class LostReplyTests : RuleTest
 
     void LoseFirstReply(LinkMessage request, LinkMessage response)
     {
-        if (request.GrainRequest?.Kind == "forwarder" && ++_attempts == 1)
+        if (request.GrainRequest?.Call.MessageType == Empty.Descriptor.FullName && ++_attempts == 1)
             response.GrainReply = new() { Failure = Failures.Unknown(ErrorCode.DeadlineExceeded, "the reply was late") };
     }
 
     sealed class Forwarder : ReplicatedGrain<Empty>
     {
-        public Forwarder(bool throws) => On<Empty>(async (_, _) =>
+        public Forwarder(bool throws, Func<int, Task> delay)
         {
-            await Grains.Probe("b").Add(1);
-            if (throws) throw new TimeoutException();
-        });
+            On<Int32Value>(async (ms, _) => await delay(ms.Value));
+            On<Empty>(async (_, _) =>
+            {
+                await delay(500);
+                await Grains.Probe("b").Add(1);
+                if (throws) throw new TimeoutException();
+            });
+        }
     }
 }

@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using ActorCluster.Calls;
+using ActorCluster.Grains.InMemory;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;
@@ -15,6 +17,9 @@ sealed class WorkerPool(string kind, GrainHost.Shared shared) : IActor
     readonly List<Worker> _workers = [];
     readonly LinkedList<Call> _waiting = [];
     readonly Dictionary<(string Identity, CallKey? Key), Call> _known = [];
+
+    /// <summary>The replies of calls that have written, because a retry can reach another worker. Each partition has its own session IDs.</summary>
+    readonly Dictionary<uint, RecentReplies> _replies = [];
 
     /// <summary>Makes the turn IDs of this pool's workers distinct from those of every other current or past pool in the cluster.</summary>
     readonly ulong _id = shared.State.Self.Value ^ (ulong)shared.Time.GetUtcNow().Ticks;
@@ -95,6 +100,10 @@ sealed class WorkerPool(string kind, GrainHost.Shared shared) : IActor
             SetDeadline(context, original, envelope, Math.Max(original.ExpiresMs, call.ExpiresMs));
             OnReply(original.Reply, reply => call.Reply.CompleteWithoutContext(reply));
         }
+        else if (envelope is { Repeated: true, Session: { } session } && RepliesOf(call).FindStored(session, HashOf(call)) is { } stored)
+        {
+            call.Reply.CompleteWithoutContext(stored);
+        }
         else if (_waiting.Count >= maxWaiting)
         {
             call.Fail(
@@ -152,7 +161,7 @@ sealed class WorkerPool(string kind, GrainHost.Shared shared) : IActor
 
     void Create(IContext context, Call call)
     {
-        var root = shared.State.Map?.Find(call.Identity).Root ?? 0;
+        var root = RootPartitionOf(call);
         var activation = new Activation(kind, call.Identity, root, new Epoch(0, _id, ++_created), shared.NowMs);
         var worker = new Worker(activation) { Call = call };
         _workers.Add(worker);
@@ -193,8 +202,21 @@ sealed class WorkerPool(string kind, GrainHost.Shared shared) : IActor
         }
 
         _known.Remove(call.Key);
+        if (call.Envelope is { Transaction: null, Session: { } session } && MustNotRunAgain(call, reply))
+            RepliesOf(call).Add(session, HashOf(call), reply);
         call.Reply.CompleteWithoutContext(reply);
     }
+
+    /// <summary>A failed message is retried under the same number, and must then run again.</summary>
+    static bool MustNotRunAgain(Call call, GrainReply reply) => reply.Failure is null
+        ? !reply.WroteNothing
+        : reply.Failure is { Code: ErrorCode.GrainFailed, Outcome: OutcomeKind.Unknown } && !call.Envelope.UsesNumber;
+
+    RecentReplies RepliesOf(Call call) => CollectionsMarshal.GetValueRefOrAddDefault(_replies, RootPartitionOf(call), out _) ??= new();
+
+    uint RootPartitionOf(Call call) => shared.State.Map?.Find(call.Identity).Root ?? 0;
+
+    ulong HashOf(Call call) => RequestReader.HashOf(kind, call.Identity, call.Envelope);
 
     async Task StopAsync(IContext context)
     {
