@@ -10,6 +10,7 @@ namespace ActorCluster.Simulation.Tests.Transactions;
 public sealed class EarlyReleaseTests
 {
     readonly List<(LinkMessage Request, LinkMessage Response)> _exchanges = [];
+    bool _losesPrepareReply;
 
     [Fact]
     public void Reads_and_writes_continue_from_a_commit_whose_lock_is_not_resolved_yet() => Run(async (cluster, payee) =>
@@ -30,6 +31,16 @@ public sealed class EarlyReleaseTests
         Assert.DoesNotContain(failures, failure => failure?.Code == ErrorCode.StaleEpoch);
     });
 
+    /// <summary>The timeout is shorter than the time after which a partition resolves an abandoned lock.</summary>
+    [Fact]
+    public void A_lock_whose_reply_is_lost_is_discarded_promptly() => Run(async (cluster, payee) =>
+    {
+        _losesPrepareReply = true;
+        await cluster.Client().Purse("ann").Pay(payee, 5).WaitAsync(TimeSpan.FromSeconds(1), cluster.Time);
+        Assert.False(_losesPrepareReply);
+        Assert.Equal((95, 105), (await cluster.Client().Purse("ann").Balance(), await cluster.Client().Purse(payee).Balance()));
+    });
+
     /// <summary>A query would otherwise see a part of the transaction in its snapshot of that partition.</summary>
     [Fact]
     public void The_grains_of_one_partition_are_prepared_and_resolved_together() => Run(async (cluster, payee) =>
@@ -48,7 +59,13 @@ public sealed class EarlyReleaseTests
         await cluster.Client().Purse("ann").Pay(payee, 0);
         _exchanges.Clear();
         await scenario(cluster, payee);
-    }, new() { Nodes = 3, Faults = [], Tamper = Observe });
+    }, new() { Nodes = 3, Faults = [], IsNetworkReliable = true, Tamper = Observe });
 
-    void Observe(LinkMessage request, LinkMessage response) => _exchanges.Add((request, response));
+    void Observe(LinkMessage request, LinkMessage response)
+    {
+        _exchanges.Add((request, response));
+        if (!_losesPrepareReply || request.CommitRequest?.Prepare is null) return;
+        _losesPrepareReply = false;
+        response.CommitReply = new() { Failure = Failures.Unknown(ErrorCode.DeadlineExceeded, "lost") };
+    }
 }

@@ -129,7 +129,7 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
         var older = 0;
         while (older < _waiting.Count && _waiting[older].Context.IsOlderThan(context)) older++;
         if (older < _waiting.Count && _waiting[older].Context.Attempt == context.Attempt) return _waiting[older];
-        var hold = new Hold(node.Caller.DrawNumber(), context, node.ExpiryOf(call), this) { Grain = calls.Activation };
+        var hold = new Hold(node.Caller.DrawNumber(), context, node.ExpiryOf(call), this);
         _waiting.Insert(older, hold);
         node.Attempts.Add(hold);
         return hold;

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Protocol.Tables;
 
 namespace ActorCluster.Grains.Transactions;
 
@@ -40,8 +39,6 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
 
     public HoldPhase Phase => _phase;
 
-    public required Activation Grain { get; init; }
-
     /// <summary>Gets the version of its committed changes after it has ended: 0 if nothing was committed, or null if that is unknown.</summary>
     public ulong? Version { get; private set; }
 
@@ -59,9 +56,6 @@ sealed class Hold(ulong id, TransactionContext context, long expiresMs, Activati
 
     /// <summary>Gets or sets whether it searches for cycles through the plain calls that it blocks.</summary>
     public bool IsWatched { get; set; }
-
-    /// <summary>Gets or sets the transaction under which this node has locked its grain, or null.</summary>
-    public TransactionId? PreparedAs { get; set; }
 
     /// <summary>Gets or sets when the periodic check first found it sealed.</summary>
     public long? SeenSealedMs { get; set; }

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Protocol.Tables;
 
 namespace ActorCluster.Grains.Transactions;
 
@@ -127,17 +126,7 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
                 hold.End(HoldPhase.Sealed, null);
             if (nowMs >= hold.ExpiresMs) Abort(hold.Context.Attempt);
             else if (hold.IsStalled(nowMs)) hold.Wake();
-            if (hold is { Phase: HoldPhase.Sealed, PreparedAs: { } id } && IsAborted(hold.Context.Attempt)) Settle(hold, id);
         }
-    }
-
-    /// <summary>Requests the decision for a lock that its home has abandoned, because the home may never have learned of it.</summary>
-    void Settle(Hold hold, TransactionId transaction)
-    {
-        hold.PreparedAs = null;
-        var grain = hold.Grain;
-        var locked = new GrainLock { Transaction = transaction, Turn = new() { Kind = grain.Kind, Identity = grain.Identity } };
-        _ = shared.Transactions.Locks.SettleAsync([locked], aborts: true, shared.Deadlines.After(shared.Options.RequestTimeout));
     }
 
     sealed class Attempt

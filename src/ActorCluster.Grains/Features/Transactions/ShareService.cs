@@ -116,7 +116,6 @@ sealed class ShareService(NodeTransactions node)
         if (rejection is not null) return new CommitReply { Rejection = rejection };
         var (reply, failure, version) = await ProposeAsync(replica, command).ConfigureAwait(false);
         if (Conclude(command, reply, failure) is { } failed) return new CommitReply { Rejection = failed };
-        foreach (var locked in command.Grains.AsSpan()) node.Attempts.Find(attempt, locked.Hold)?.PreparedAs = command.Transaction;
         if (reply!.PartReply.IsEmpty) return new CommitReply { Version = CanEndEarly(replica, command) ? version : 0 };
         return new CommitReply { ClockMs = TransactionApplied.Parser.ParseFrom(reply.PartReply).ClockMs };
     }
