@@ -21,6 +21,12 @@ public sealed class CancellationTests
                 await meeting.Reached($"{name.Value} may end");
             });
             On<BoolValue>(async (_, ct) => await Grains.CallAsync<Empty>(Kind, "inner", new StringValue { Value = "inner" }, ct));
+            On<Empty>(async (_, ct) =>
+            {
+                meeting.Open("started");
+                await Task.Delay(Timeout.Infinite, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                throw new IOException("The download was interrupted.");
+            });
             On<Int32Value>(async (_, ct) =>
             {
                 meeting.Open("started");
@@ -75,6 +81,24 @@ public sealed class CancellationTests
         await CancelAsync(source, call);
         await _meeting.Reached("inner signaled");
         _meeting.Open("inner may end");
+    }
+
+    [Fact]
+    public async Task A_worker_that_fails_before_its_caller_notices_the_cancellation_does_not_change_the_error()
+    {
+        await using var cluster = await StartAsync(workers: 1);
+        var grains = cluster.Nodes[0].Runtime.Grains;
+        var first = grains.CallAsync<Empty>("patient", "x", new StringValue { Value = "first" }, TestCluster.Soon());
+        await _meeting.Reached("first started");
+        using var source = new CancellationTokenSource();
+        var call = grains.CallAsync<Empty>("patient", "x", new Empty(), source.Token);
+
+        // Callbacks run in reverse order, so this one follows the handler's and delays the caller's.
+        await using var delay = source.Token.Register(() => SpinWait.SpinUntil(() => call.IsCompleted, TestCluster.Patience));
+        _meeting.Open("first may end");
+        await first;
+        await _meeting.Reached("started");
+        await CancelAsync(source, call);
     }
 
     [Fact]

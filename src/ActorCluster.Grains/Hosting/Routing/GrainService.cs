@@ -287,9 +287,10 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         request.Call.PatienceMs = (uint)CallTimeouts.Longest.TotalMilliseconds;
         var answer = CallAsync(new LinkMessage { GrainRequest = request }, cancellation: ct).AsTask();
         await ((Task)answer).WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var reply = answer.IsCompletedSuccessfully
-            ? await answer
-            : Fail(Failures.Unknown(ErrorCode.DeadlineExceeded, $"a worker of kind '{request.Kind}' did not reply before the deadline"));
+        var reply = answer.IsCompletedSuccessfully ? await answer : null;
+        // The handler shares the token, so its reaction to a cancellation can arrive before the cancellation itself.
+        if (reply is null || (reply.Failure is not null && ct.IsCancellationRequested))
+            reply = Fail(Failures.Unknown(ErrorCode.DeadlineExceeded, $"a worker of kind '{request.Kind}' did not reply before the deadline"));
         scope?.EndRequest(reply.Failure is { } failure ? failure.Outcome != OutcomeKind.NotExecuted : !reply.WroteNothing);
         return reply;
     }
