@@ -14,7 +14,8 @@ builder.Services
     .AddActorCluster(node =>
     {
         (node.Name, node.Listen, node.Seeds, node.Expect) = ("bank", address, [address], 1);
-        (node.DataDirectory, node.RequestTimeout) = (ActorClusterOptions.InMemory, TimeSpan.FromSeconds(30));
+        node.DataDirectory = args.FirstOrDefault() ?? ActorClusterOptions.InMemory;
+        node.RequestTimeout = TimeSpan.FromSeconds(30);
     })
     .AddGrain<AccountGrain>()
     .AddGrain<AtmGrain>(options: new() { Workers = 64 });

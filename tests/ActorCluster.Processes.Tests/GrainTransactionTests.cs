@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
@@ -29,6 +30,28 @@ public sealed class GrainTransactionTests(ITestOutputHelper output) : IDisposabl
         var text = await Example.RunAsync("BankAccount", [], TimeSpan.FromMinutes(4));
         Assert.Contains("cannot pay 10000", text, StringComparison.Ordinal);
         Assert.Contains("The accounts hold 6000 credits.", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_bank_account_example_keeps_its_total_through_kills()
+    {
+        var patience = TimeSpan.FromMinutes(4);
+        foreach (var transfers in new[] { 2, 9 })
+        {
+            using var bank = Process.Start(new ProcessStartInfo("dotnet", [Example.Dll("BankAccount"), _folder]) { RedirectStandardOutput = true })!;
+            try
+            {
+                for (var i = 0; i < transfers; i++) Assert.NotNull(await bank.StandardOutput.ReadLineAsync().WaitAsync(patience));
+            }
+            finally
+            {
+                bank.Kill();
+                await bank.WaitForExitAsync();
+            }
+        }
+
+        Assert.NotEmpty(Directory.EnumerateFileSystemEntries(_folder));
+        Assert.Contains("The accounts hold 6000 credits.", await Example.RunAsync("BankAccount", [_folder], patience), StringComparison.Ordinal);
     }
 
     [LongFact(Seconds)]
