@@ -67,12 +67,12 @@ public sealed class OlderScenarioTests(SharedClusters clusters)
         var (leader, _) = await client.LeaderAsync();
         var before = (await client.StatusAsync(leader))!;
         foreach (var key in new[] { "t2", "o1", "o2", "o3" }) Assert.Equal(200, (await client.SetAsync(leader, key, key)).Status);
+        foreach (var key in new[] { "t2", "o1", "o2", "o3" }) await client.ReadsAsync(key, key);
         var after = (await client.StatusAsync(leader))!;
         Assert.True(
             after.CommitIndex >= before.CommitIndex + 4 && after.LastApplied >= after.CommitIndex
                 && after.LogLen + after.LogBaseIndex > before.LogLen + before.LogBaseIndex,
             $"{before} → {after}");
-        foreach (var key in new[] { "t2", "o1", "o2", "o3" }) await client.ReadsAsync(key, key);
     }
 
     [LongFact(Long)]

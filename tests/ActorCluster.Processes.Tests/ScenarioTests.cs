@@ -55,9 +55,9 @@ public sealed class ScenarioTests(SharedClusters clusters)
             var response = await node.Http.PutAsync(key, "222", HttpNode.LongDeadlineMs);
             Assert.True(response.IsOk, $"{node.Name}: {response}");
             Assert.Contains($"\"key\":\"{key}\"", response.Body, StringComparison.Ordinal);
+            await cluster.ReadsAsync(key, "222"); // A leader publishes its status after its reply, and before it serves the next read.
             var after = await cluster.ProgressAsync();
             Assert.True(after.Commit > before.Commit && after.Last > before.Last, $"{before} → {after}");
-            await cluster.ReadsAsync(key, "222");
         }
 
         await cluster.EventuallyAsync(

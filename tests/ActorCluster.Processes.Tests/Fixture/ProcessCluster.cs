@@ -287,16 +287,16 @@ sealed class ProcessCluster : IDisposable
         return (order[0], order[^1]);
     }
 
-    /// <summary>Sums of the partitions' commit and last indexes, as their leaders show them.</summary>
+    /// <summary>Sums each partition's highest commit and last index. During a transfer, no replica or two can report that they lead.</summary>
     public async Task<(ulong Commit, ulong Last)> ProgressAsync()
     {
         ulong commit = 0, last = 0;
         await EventuallyAsync(async () =>
         {
             if (await GroupsAsync() is not { } all) return "a node does not show its groups";
-            var leaders = all.Values.SelectMany(g => g).Where(g => g.IsPartition && g.Leads).ToList();
-            commit = (ulong)leaders.Sum(l => (long)l.CommitIndex);
-            last = (ulong)leaders.Sum(l => (long)l.LastIndex);
+            var partitions = all.Values.SelectMany(g => g).Where(g => g.IsPartition).GroupBy(g => g.Id).ToList();
+            commit = (ulong)partitions.Sum(replicas => (long)replicas.Max(g => g.CommitIndex));
+            last = (ulong)partitions.Sum(replicas => (long)replicas.Max(g => g.LastIndex));
             return null;
         });
         return (commit, last);
