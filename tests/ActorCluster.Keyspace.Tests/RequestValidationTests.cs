@@ -85,4 +85,13 @@ public class RequestValidationTests
     }
 
     const ulong GoldenPutHash = 577838984407530040;
+
+    [Fact]
+    public void Only_the_message_of_a_grain_can_have_a_message_key()
+    {
+        var session = new SessionRef { SessionId = 1, Sequence = 1, MessageKey = "k" };
+        Assert.Null(RequestValidation.CheckCall(session));
+        Assert.Contains("message_key", RequestValidation.CheckCaller(session)?.Message, StringComparison.Ordinal);
+        Assert.Contains("message_key", RequestValidation.Check(session)?.Message, StringComparison.Ordinal);
+    }
 }

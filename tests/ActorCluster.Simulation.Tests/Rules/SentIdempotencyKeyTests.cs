@@ -22,6 +22,15 @@ public sealed class SentIdempotencyKeyTests : RuleTest
         Assert.Equal(5, await Probe("shop").Balance());
     });
 
+    [Fact]
+    public void A_key_that_is_reused_with_other_arguments_causes_a_dead_letter() => Run(async () =>
+    {
+        await Pay("ann", "invoice-1", 5);
+        await Pay("ann", "invoice-1", 7);
+        Assert.Equal("invoice-1", Assert.Single(Cluster.DeadLetters).IdempotencyKey);
+        Assert.Equal(5, await Probe("shop").Balance());
+    });
+
     async Task Pay(string sender, string key, int cents)
     {
         await Probe(sender).Plain(Script(me => me.Send(to => to.Once(key).Probe("shop").Add(cents))));

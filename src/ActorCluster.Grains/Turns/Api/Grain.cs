@@ -44,7 +44,7 @@ public abstract class Grain<TState> : ReplicatedGrain where TState : class, new(
         Add(GrainHandler.Of<TMessage>().Awaiting(handle));
 
     /// <summary>
-    /// Registers an asynchronous handler for a protobuf message that no interface method accepts. The handler's token is canceled at the caller's
+    /// Registers an asynchronous handler for a protobuf message that no interface method accepts. The handler's token is canceled at the call's
     /// deadline. Call this method in the constructor.
     /// </summary>
     protected void On<TMessage>(Func<TMessage, CancellationToken, Task> handle) where TMessage : class, IMessage<TMessage>, new() =>

@@ -187,7 +187,7 @@ public abstract partial class ReplicatedGrain<TState> : ReplicatedGrain where TS
 
     /// <summary>
     /// Registers a read-only handler. It does not wait for a running turn, and it sees the last committed state, so its reply reflects the state at
-    /// the time of the call.
+    /// the time of the call. With <see cref="GrainKindOptions.ExclusiveReads"/>, it waits for its turn.
     /// </summary>
     [OverloadResolutionPriority(1)]
     protected void OnRead<TMessage>(Func<TMessage, IMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
