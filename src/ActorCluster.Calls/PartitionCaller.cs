@@ -337,11 +337,13 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     static Failure DeadlineFailure(Failure? last, bool mayHaveHappened)
     {
         var why = last is null ? "" : $": {last.Message}";
-        return mayHaveHappened
+        var failure = mayHaveHappened
             ? Failures.Unknown(ErrorCode.DeadlineExceeded, $"no response before the deadline; the request may or may not have been executed{why}")
             : Failures.NotExecuted(
                 last?.Code is ErrorCode.NoQuorum or ErrorCode.NotLeader ? ErrorCode.NoQuorum : ErrorCode.DeadlineExceeded,
                 $"not executed before the deadline{why}");
+        if (last is { Code: ErrorCode.Overloaded } or { Cause: ErrorCode.Overloaded }) failure.Cause = ErrorCode.Overloaded;
+        return failure;
     }
 
     /// <param name="Heard">Completes when another leader is discovered.</param>

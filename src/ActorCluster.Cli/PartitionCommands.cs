@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Membership;
 
 namespace ActorCluster.Cli;
 
@@ -43,6 +44,7 @@ sealed class PartitionCommands
                 _partition, _to, _from));
         Root.Subcommands.Add(command("lead", "makes another replica the partition's leader from now on", (client, parsed, ct) =>
             ChangeAsync(client, parsed, new ChangePartition { LeadOn = parsed.GetRequiredValue(_on) }, ct), _partition, _on));
+        Root.Subcommands.Add(command("reset-time", "sets back the time of partitions that a wrong clock has advanced", ResetTimeAsync));
     }
 
     public Command Root { get; }
@@ -56,6 +58,32 @@ sealed class PartitionCommands
             : string.Create(
                 CultureInfo.InvariantCulture,
                 $"Committed in version {changed.MapVersion} of the partition map. \"actorctl partitions\" shows the progress."));
+        return ActorCtl.Done;
+    }
+
+    /// <summary>Repeats until a pass finds all partitions correct, because leaders change and transactions carry a wrong time to others.</summary>
+    async Task<int> ResetTimeAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
+    {
+        const int maxPasses = 10;
+        var reset = new SortedSet<uint>();
+        for (var pass = 1; ; pass++)
+        {
+            var open = (await client.Admin.PartitionsAsync(ct)).Partitions_.Select(info => info.Partition.Id).ToHashSet();
+            var members = (await client.Admin.MembersAsync(ct)).Members_.Where(member => member.State is MemberState.Up or MemberState.Leaving);
+            foreach (var result in await Task.WhenAll(members.Select(member => client.Admin.ResetPartitionTimeAsync(member.Address, ct))))
+            {
+                reset.UnionWith(result.Reset);
+                open.ExceptWith(result.Correct);
+            }
+
+            if (open.Count == 0) break;
+            if (pass == maxPasses)
+                throw new OutcomeUnknownException(ErrorCode.NoQuorum, $"partitions {string.Join(", ", open)} have no leader or are still ahead");
+        }
+
+        await _output.WriteLineAsync(parsed.GetValue(_json)
+            ? ProtobufJson.ToText(new PartitionTimeReset { Reset = { reset } }, indented: true)
+            : $"All partitions have the cluster's time. Set back: {(reset.Count == 0 ? "none" : string.Join(", ", reset))}.");
         return ActorCtl.Done;
     }
 

@@ -61,6 +61,12 @@ public sealed class AdminClient
     public Task<PartitionChanged> ChangePartitionAsync(ChangePartition change, CancellationToken ct = default) =>
         AskAsync<PartitionChanged>(change, ct);
 
+    /// <summary>Sets back the time of the partitions that a wrong clock has advanced, among those that one node leads.</summary>
+    /// <param name="address">The node's cluster address.</param>
+    /// <param name="ct">Ends the wait.</param>
+    public Task<PartitionTimeReset> ResetPartitionTimeAsync(string address, CancellationToken ct = default) =>
+        AskAsync<PartitionTimeReset>(new ResetPartitionTime(), ct, address);
+
     /// <summary>Returns where an identity is hosted, without activating it.</summary>
     /// <exception cref="NotExecutedException">No node responded in time.</exception>
     public Task<WhereReply> WhereAsync(string kind, string identity, CancellationToken ct = default) =>

@@ -9,6 +9,7 @@ using ActorCluster.Grains.Transfer;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Membership;
+using ActorCluster.Raft.Actors;
 using Proto;
 
 namespace ActorCluster.Grains.Actors;
@@ -54,6 +55,7 @@ sealed class GrainFeatures
         LockKeeper = transactions.Keeper;
         shared.Execution.Transactions = shared.Transactions = transactions;
         shared.Execution.WaitForGraph = new WaitForGraph(environment.Transactions, kind => shared.Hosts.OptionsOf(kind).Workers > 0);
+        shared.Execution.Memory = new ActivationMemory(environment.Keyspace.Memory.Activations);
         shared.Execution.StatisticsOf = shared.Statistics.Of;
         if (shared.Kinds.HasWorkers) client.UseWorkers(new StatelessWorkers(calls.HasWorkers, calls.CallWorkerAsync));
         _stops.Push(() => calls.DisposeAsync().AsTask());
@@ -92,6 +94,8 @@ sealed class GrainFeatures
     public IReadOnlyList<PID> LeadershipSubscribers { get; }
 
     public KindHosts Hosts => _shared.Hosts;
+
+    public NodeCondition ActivationsFull => _shared.Rejections.Condition;
 
     public IGrainLockKeeper LockKeeper { get; }
 
@@ -134,7 +138,11 @@ sealed class GrainFeatures
         var (state, links, kinds, options, time, _) = _shared;
         new ChannelService(state, environment.Keyspace, links.Deadlines).Serve(links.Handlers);
         var services = new EffectsActor.Services(
-            state, environment.Deliveries, calls, kinds.HandlesUndelivered, options.ToDeliveryLimits(), options, links.Deadlines, time);
+            state, environment.Deliveries, calls, kinds.HandlesUndelivered, options.ToDeliveryLimits(), options, links.Deadlines, time)
+        {
+            Memory = environment.Keyspace.Memory,
+            Pacer = new BackgroundPacer(_shared.Background, time),
+        };
         return StopLater(EffectsActor.Spawn(_system, services));
     }
 

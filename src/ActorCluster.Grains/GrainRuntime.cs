@@ -15,6 +15,7 @@ using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
+using ActorCluster.Raft.Actors;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
 using Proto;
@@ -110,6 +111,8 @@ public sealed class GrainRuntime
 
     /// <summary>Gets the keeper of the grains that transactions have locked. It is available after <see cref="Start"/>.</summary>
     internal IGrainLockKeeper? LockKeeper => _features?.LockKeeper;
+
+    internal NodeCondition ActivationsFull => Features.ActivationsFull;
 
     GrainFeatures Features => _features ?? throw new InvalidOperationException("The node has not started.");
 

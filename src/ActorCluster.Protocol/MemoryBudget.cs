@@ -27,6 +27,9 @@ public sealed class MemoryBudget
         Reads = new("reads of several partitions", Math.Max(shared / 16, LeastShare));
         Logs = new("log entries", Math.Max(shared / 8, LeastShare));
         Cache = Math.Max(shared / 8, LeastShare);
+        Activations = Math.Max(shared / 4, LeastShare);
+        Backlogs = Math.Max(shared / 8, LeastShare);
+        Streams = Math.Max(shared / 16, LeastShare);
         State = new("the stored state of its partitions", Math.Max(shared * 2 / 5, LeastShare));
     }
 
@@ -65,6 +68,15 @@ public sealed class MemoryBudget
 
     /// <summary>Gets the size of the read cache for on-disk state. A full cache never causes a rejection.</summary>
     public long Cache { get; }
+
+    /// <summary>Gets the size of the active grains at which the least recently used ones are deactivated.</summary>
+    public long Activations { get; }
+
+    /// <summary>Gets the size of the undelivered messages for one kind, in all partitions of the node.</summary>
+    public long Backlogs { get; }
+
+    /// <summary>Gets the size of the open streams of grains, and separately of the queued notifications for observers.</summary>
+    public long Streams { get; }
 
     /// <summary>
     /// Gets the maximum number of bytes that are queued on one link. These are mostly log entries, and requests whose callers may have stopped

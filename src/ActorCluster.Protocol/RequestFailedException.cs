@@ -13,8 +13,8 @@ public abstract class RequestFailedException(string message, Exception? inner = 
     public abstract ErrorCode Error { get; }
 
     /// <summary>
-    /// Gets the error of the grain's own request, if the failure of that request ended its turn with <see cref="ErrorCode.GrainFailed"/>. Otherwise,
-    /// the value is <see cref="ErrorCode.None"/>.
+    /// Gets the error of the grain's own request, if the failure of that request ended its turn with <see cref="ErrorCode.GrainFailed"/>. It is
+    /// <see cref="ErrorCode.Overloaded"/> if the request waited for capacity until its deadline, and otherwise <see cref="ErrorCode.None"/>.
     /// </summary>
     public virtual ErrorCode Cause => ErrorCode.None;
 

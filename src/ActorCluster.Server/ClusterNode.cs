@@ -33,6 +33,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
 {
     readonly ActorClusterOptions _options;
     readonly ClusterNodeSetup _setup;
+
+    /// <summary>The setup of the layers that store dates. The others use the machine's clock.</summary>
+    readonly ClusterNodeSetup _dated;
     readonly ILogger _logger;
     readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly Lazy<NodeTls?> _tls;
@@ -59,13 +62,14 @@ public sealed partial class ClusterNode : IAsyncDisposable
         ActorClusterOptionsValidator.ThrowIfWrong(options, setup.Time);
         _options = options;
         _setup = setup = setup with { Time = CoalescedTimers.For(setup.Time), Application = new(options.Application, options.ApplicationVersion) };
+        _dated = setup.TrustsClock ? setup : setup with { Time = new ClusterTime(setup.Time) };
         _logger = setup.Loggers.CreateLogger<ClusterNode>();
         _tls = new(() => NodeTls.Open(options, setup.Time, setup.Loggers));
-        _access = new(() => new AccessHost(options, _tls.Value, setup.Time, setup.Loggers));
+        _access = new(() => new AccessHost(options, _tls.Value, _dated.Time, setup.Loggers));
         Observers = new ObserverRegistry(setup.Loggers, setup.Time);
         _stages = new Stages(Name, setup.Time, _logger);
         _engine = new EngineHost(options, setup);
-        _features = new FeatureContext(this, options, setup, _cancelStart.Token);
+        _features = new FeatureContext(this, options, _dated, _cancelStart.Token);
         Memory = MemoryBudget.OfProcess(divisor: options.IsInMemory ? 2 : 1);
         // The in-memory file system fills up before the process runs out of memory. That acts as a full disk, which fails writes but not the process.
         var files = options.IsInMemory ? new InMemoryFileSystem(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2) : setup.Files;
@@ -118,7 +122,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     internal GrainKinds Kinds => _setup.Kinds;
 
     /// <summary>Gets the client for tables whose items are .NET objects. Available after <see cref="StartAsync"/>.</summary>
-    public TableClient TableClient => field ??= new TableClient(Tables, _setup.Time);
+    public TableClient TableClient => field ??= new TableClient(Tables, _dated.Time);
 
     /// <summary>Gets the public gRPC API, which the cluster port serves and an application can map.</summary>
     internal GrpcApi GrpcApi => field ??= CreateGrpcApi();
@@ -353,7 +357,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part]);
         var cacheBytes = _options.CacheMegabytes == 0 ? Memory.Cache : _options.CacheMegabytes * 1024L * 1024;
         _rows = new NodeRowStores(_options, _setup, cacheBytes, _member, Fail);
-        _keyspace = new KeyspaceHost(Name, Observers, _setup, _options.Keyspace with { Memory = Memory }, _options.Grains, _rows, _member, Fail);
+        _keyspace = new KeyspaceHost(Name, Observers, _dated, _options.Keyspace with { Memory = Memory }, _options.Grains, _rows, _member, Fail);
         Cluster = _keyspace.MakeCluster(System);
         _keyspace.AuditRepairsWith(Access.Audit);
     }
@@ -391,6 +395,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _admin = new AdminHost(Name, _member, _keyspace.State, MapChanges, _keyspace.Loads, () => IsStopping, Access.Audit)
         {
             Deployment = Deployment.ReportAsync,
+            ResetTime = ct => TimeReset.RunAsync(_keyspace.State, _keyspace.Clock, ct),
             Tls = () => (_tls.Value?.ValidUntil, HttpTls is not null),
         };
         _admin.Start(System, Access.Actors, _keyspace.ReportStatisticsAsync, _setup.Time);

@@ -42,6 +42,9 @@ public sealed record ClusterNodeSetup
     /// <summary>Gets the health warning about security settings that the application ignores, or null if there are none.</summary>
     internal string? IgnoredProtection { get; init; }
 
+    /// <summary>Gets whether the node takes its wall clock as it is, for a test that stops that clock while its timers run.</summary>
+    internal bool TrustsClock { get; init; }
+
     /// <summary>Gets the engine that keeps rows on disk, or null if no installed package has one.</summary>
     internal IRowEngine? RowEngine { get; init; } =
         OptionalPackage.InstalledFeatures.Select(feature => feature.RowEngine).OfType<IRowEngine>().FirstOrDefault();

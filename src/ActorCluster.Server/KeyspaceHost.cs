@@ -60,6 +60,8 @@ sealed class KeyspaceHost(
 
     public DeploymentMonitor Deployment => _runtime.Deployment;
 
+    public ClusterClock Clock => field ??= new ClusterClock(member.Links, State, setup.Time);
+
     public KvRouter Kv => _runtime.Kv;
 
     public GrainRepairClient Repair => _runtime.Repair;
@@ -114,14 +116,14 @@ sealed class KeyspaceHost(
         var lookup = _runtime.Lookup;
         system.EventStream.Subscribe<NodeQuarantined>(node => lookup.Quarantine(node.Address, node.Reason, TimeSpan.FromMilliseconds(node.ForMs)));
         system.EventStream.Subscribe<QuarantineEnded>(node => lookup.EndQuarantine(node.Address, node.Why));
+        State.Clock = Clock;
+        Clock.Serve();
         _runtime.Start(system, member.Links, Replicas(), ReportSettled);
         new TableService(State, options, member.Links.Deadlines) { CommitTimes = new CommitTimes(Tables) }.Serve(member.Links.Handlers);
-        var clock = new ClusterClock(member.Links, State, setup.Time);
-        clock.Serve();
         Map.Serve();
         _chores = TableMaintenanceActor.Spawn(
             system,
-            new TableMaintenanceActor.Services(State, clock, member.Links.Deadlines, options.RequestTimeout, setup.Time));
+            new TableMaintenanceActor.Services(State, Clock, member.Links.Deadlines, options.RequestTimeout, setup.Time));
         _system = system;
         _transactions = new TransactionKeeper(State, new TransactionEnds(Tables, _runtime.Caller), options, member.Links.Deadlines, setup.Time, Fail)
         {
@@ -133,11 +135,13 @@ sealed class KeyspaceHost(
         Loads.Start();
         _memory = new MemoryWatch(options.Memory, rows.MostRecentBytes, member.Raft!, State, setup.Time);
         member.Warnings!.Watch(
-            PartitionConditions.Full(() => State.Replicas.Select(r => (r.Partition.Id, r.Bytes)), options.MaxPartitionBytes),
+            PartitionConditions.Full(Sizes, options.MaxPartitionBytes),
+            PartitionConditions.NearlyFull(Sizes, options.MaxPartitionBytes, options.Memory.State),
             PartitionConditions.MemoryFull(options.Memory.State));
-        member.Warnings.Watch(_runtime.IndexBuilders.Condition);
+        member.Warnings.Watch(_runtime.IndexBuilders.Condition, _runtime.ActivationsFull);
         member.Warnings.Watch(DeliveryConditions.Of(() => LocalDeliveries, setup.Time));
         member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));
+        member.Warnings.Watch(Clock.Conditions);
         member.Warnings.Watch(Deployment.Start(system));
         member.Membership.Changed += _runtime.Update;
         var placement = system.Root.SpawnNamed(Props.FromProducer(() => new PlacementActor(PlacementServices())), PlacementActor.ActorName);
@@ -169,6 +173,8 @@ sealed class KeyspaceHost(
         if (_chores is { } chores) await _system!.Root.StopAsync(chores);
         await _runtime.StopAsync();
     }
+
+    IEnumerable<(uint Partition, long Bytes)> Sizes() => State.Replicas.Select(replica => (replica.Partition.Id, replica.Bytes));
 
     void Fail(Exception error) => fail(error);
 

@@ -62,8 +62,9 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
 
     async ValueTask<TableReply> WriteAsync(PartitionReplica replica, TableRequest request, CancellationToken deadline)
     {
-        // Drops and the final transaction steps free space or use none, so they are allowed when full.
-        var needsMemory = request.RequestCase is not (Op.Drop or Op.Decide or Op.Resolve or Op.Finish);
+        // Deletions and the final transaction steps free space or use none, so they are allowed when full.
+        var onlyDeletes = request.Write?.Writes.All(static write => write.Delete) == true;
+        var needsMemory = !onlyDeletes && request.RequestCase is not (Op.Drop or Op.Decide or Op.Resolve or Op.Finish);
         if (_dispatcher.CheckCapacity(replica, Capabilities.Tables, needsMemory, "tables") is { } rejected) return Fail(rejected);
         var command = new TableCommand { Table = request.Table };
         switch (request.RequestCase)

@@ -26,6 +26,7 @@ public sealed class WarningsTests
         { "log_long", (2048 * MiB) + 1, 1900 * MiB, 1792 * MiB, "its log uses 2048 MiB, above the target of 2048" },
         { "partition_full", 1024 * MiB, 1000 * MiB, 900 * MiB, "partition 3 holds 1024 MiB of at most 1024" },
         { "memory_full", 64 * MiB, 62 * MiB, 60 * MiB, "the node's partitions hold 64 MiB and its memory allows 64" },
+        { "nearly_full", 52 * MiB, 49 * MiB, 47 * MiB, "partitions use 81% of their 64 MiB" },
     };
 
     [Theory]
@@ -42,6 +43,7 @@ public sealed class WarningsTests
             DiskConditions.LongLog(() => measured, 2048 * MiB),
             PartitionConditions.Full(() => [(2, 5), (3, measured)], 1024 * MiB),
             PartitionConditions.MemoryFull(memory),
+            PartitionConditions.NearlyFull(() => [], 1024 * MiB, memory),
         ];
         var log = new LogLines();
         using var metrics = new PrometheusMetrics();

@@ -26,6 +26,7 @@ static class DeliverySummaries
             Reason = group.Key.Reason,
             Kind = group.Key.Kind,
             MessageType = group.Key.MessageType,
+            Identity = group.OrderByDescending(d => d.Messages).First().Identity,
             Messages = Total(group, d => d.Messages),
             Reminders = Total(group, d => d.Reminders),
             SinceMs = group.Min(d => d.SinceMs),

@@ -1,3 +1,5 @@
+using ActorCluster.Protocol;
+
 namespace ActorCluster.Calls.Observers;
 
 /// <summary>Defines the limits and intervals of observers.</summary>
@@ -12,7 +14,7 @@ static class ObserverLimits
     public const int QueueBytes = 16 * 1024 * 1024;
 
     /// <summary>The maximum size of all queues on the sending side of a node, and on the receiving side of a process.</summary>
-    public const int TotalBytes = 64 * 1024 * 1024;
+    public static readonly long TotalBytes = Math.Min(64 * 1024 * 1024, MemoryBudget.OfProcess().Streams);
 
     /// <summary>The size at which a response takes no further notification.</summary>
     public const int BatchBytes = 512 * 1024;

@@ -34,6 +34,8 @@ sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, Gr
 
     public CodeScheduler Scheduler { get; set; } = CodeScheduler.ThreadPool;
 
+    public ActivationMemory Memory { get; set; } = new(long.MaxValue);
+
     public ITransactionParticipants Transactions { get => field ?? throw NotStarted(); set; }
 
     public WaitForGraph WaitForGraph { get => field ?? throw NotStarted(); set; }

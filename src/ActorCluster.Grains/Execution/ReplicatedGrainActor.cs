@@ -16,6 +16,8 @@ namespace ActorCluster.Grains.Actors;
 /// </summary>
 sealed class ReplicatedGrainActor : IActor, IActivationActor
 {
+    const int LongQueue = 16;
+
     static readonly MailboxProducer SmallMailbox = static () => new DefaultMailbox(new SmallQueue(), new SmallQueue());
     static readonly MessageEnvelope Nothing = new(new object(), null);
 
@@ -99,6 +101,9 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
                 ReplyTarget.Of(context).Answer(CallResponse.Of(wrong));
                 break;
         }
+
+        CountMemory();
+        Activation.HasLongQueue = _calls.Scheduler.Waiting >= LongQueue;
 
         // Proto.Actor keeps an actor's last message until the next one arrives, which for an idle grain takes long.
         context.Apply(new CapturedContext(Nothing, context));
@@ -199,6 +204,12 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
         };
     }
 
+    void CountMemory()
+    {
+        var bytes = ActivationMemory.OverheadBytes + Grain.Committed.State.Length + (int)Grain.Committed.Reminders.Bytes;
+        Services.Memory.Resize(Activation, _calls.HasEnded ? 0 : bytes);
+    }
+
     long DeadlineAfter(TimeSpan time) => Services.NowMs + (long)time.TotalMilliseconds;
 
     void PassivateIfIdle(Passivate passivate)
@@ -232,6 +243,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
             _root.Send(_host, new ActivationEnded(Activation, GrainEventKind.Deactivated, "it stopped"));
         }
 
+        CountMemory();
         return _deactivation.FinishAsync();
     }
 

@@ -27,6 +27,9 @@ public sealed class GrainHost : IActor, IActivationHost
     /// <summary>The kind of a partition's own virtual actor. Every key of the partition is an identity of that actor.</summary>
     public const string KvKind = "kv";
 
+    /// <summary>A lookup is rejected before its caller's attempt times out, so that the caller learns the cause.</summary>
+    const int MaxWaitsForRoom = 10;
+
     readonly Shared _shared;
     readonly ActivationTable _table;
     readonly Dictionary<Activation, List<PID>> _waiting = [];
@@ -34,6 +37,7 @@ public sealed class GrainHost : IActor, IActivationHost
     readonly HashSet<Activation> _passivating = [];
     readonly HashSet<string> _singletonRetries = new(StringComparer.Ordinal);
     readonly GrainFinder _finder;
+    readonly Evictor _evictor;
     readonly ReplicatedActivator _replicated;
     readonly PlainActivator _plain;
     EventStreamSubscription<object>? _events;
@@ -41,9 +45,10 @@ public sealed class GrainHost : IActor, IActivationHost
     Action? _buildsChanged;
     ITimer? _sweep;
 
-    GrainHost(ActorSystem system, Shared shared)
+    GrainHost(ActorSystem system, IContext context, Shared shared)
     {
         _shared = shared;
+        _evictor = new Evictor(shared, context);
         _finder = new GrainFinder(system, shared);
         _table = new ActivationTable(shared.Options.MaxActivations);
         _replicated = new ReplicatedActivator(shared, this);
@@ -77,6 +82,8 @@ public sealed class GrainHost : IActor, IActivationHost
 
         /// <summary>The nodes that have each kind.</summary>
         internal KindHosts Hosts => field ?? Interlocked.CompareExchange(ref field, new KindHosts(this), null) ?? field;
+
+        internal ActivationRejections Rejections { get; } = new(Time);
 
         internal GrainPins Pins { get; } = new();
 
@@ -134,7 +141,8 @@ public sealed class GrainHost : IActor, IActivationHost
     /// Starts the host. Call this before <see cref="PartitionHost.Spawn"/>, so that the node leads no partition before the host has subscribed.
     /// </summary>
     public static PID Spawn(ActorSystem system, Shared shared) =>
-        system.Root.SpawnNamed(Props.FromProducer(() => new GrainHost(system, shared)).FailingTheNode(system, ActorName), ActorName);
+        system.Root.SpawnNamed(
+            Props.Empty.WithProducer((_, context) => new GrainHost(system, context, shared)).FailingTheNode(system, ActorName), ActorName);
 
     public Task ReceiveAsync(IContext context)
     {
@@ -179,6 +187,9 @@ public sealed class GrainHost : IActor, IActivationHost
                 }
 
                 break;
+            case Evictor.Round:
+                _evictor.Run([.. _table.All], (activation, request) => Passivate(context, activation, request));
+                break;
             case Sweep:
                 Passivate(context);
                 break;
@@ -210,6 +221,7 @@ public sealed class GrainHost : IActor, IActivationHost
         _removals?.Unsubscribe();
         _shared.Hosts.Changed -= _buildsChanged;
         _sweep?.Dispose();
+        _evictor.Dispose();
         var pids = _table.All.Where(a => a.HasDeactivationWork).Select(a => PidOf(context, a)).ToArray();
         EndAll(context, DeactivationReason.NodeStopping, "the node is stopping");
         await _shared.PendingDeactivations.EndedAsync(pids.Select(context.System.Root.StopAsync), _shared.Options.ActivationTimeout, _shared.Time);
@@ -250,7 +262,7 @@ public sealed class GrainHost : IActor, IActivationHost
         if (change.Leads) KeepSingletons(context, change.Partition.Id);
     }
 
-    void Answer(IContext context, Locate locate)
+    void Answer(IContext context, Locate locate, int waits = 0)
     {
         if (context.Sender is not { } sender) return;
         if (_finder.Check(locate) is { } wrong)
@@ -267,7 +279,7 @@ public sealed class GrainHost : IActor, IActivationHost
             var pid = PID.FromAddress(context.System.Address, KeyspaceState.KvGrainId(partition, leaderEpoch.Term));
             context.Respond(_finder.Found(partition.Id, pid.Id, leaderEpoch with { Generation = partition.Generation }, active: true));
         }
-        else Activate(context, sender, locate, partition);
+        else Activate(context, sender, locate, partition, waits);
     }
 
     /// <summary>Activates the singletons of a partition that this node leads.</summary>
@@ -304,7 +316,7 @@ public sealed class GrainHost : IActor, IActivationHost
         });
     }
 
-    void Activate(IContext context, PID sender, Locate locate, PartitionView partition)
+    void Activate(IContext context, PID sender, Locate locate, PartitionView partition, int waits)
     {
         var activation = _table.Find(locate.Kind, locate.Identity);
         if (activation is { State: ActivationState.Active })
@@ -331,15 +343,9 @@ public sealed class GrainHost : IActor, IActivationHost
 
         if (activation is null)
         {
-            if (_table.IsFull)
+            if (_evictor.MakeRoom(_table.Count) is { } full)
             {
-                context.Respond(new Located
-                {
-                    Failure = Failures.NotExecuted(
-                        ErrorCode.Overloaded,
-                        $"node {_shared.NodeName} has reached its limit of {_shared.Options.MaxActivations} activations; "
-                            + $"retry later or raise MaxActivations"),
-                });
+                WaitForRoom(context, locate, waits, full);
                 return;
             }
 
@@ -360,6 +366,18 @@ public sealed class GrainHost : IActor, IActivationHost
                     ErrorCode.Overloaded,
                     $"{waiting.Count} requests are already waiting for {activation.Address} to activate; retry later"),
             });
+    }
+
+    void WaitForRoom(IContext context, Locate locate, int waits, Failure full)
+    {
+        if (waits < MaxWaitsForRoom)
+        {
+            context.ReenterAfter(Task.Delay(Evictor.Pause, _shared.Time), () => Answer(context, locate, waits + 1));
+            return;
+        }
+
+        _shared.Rejections.Note(full);
+        context.Respond(new Located { Failure = full });
     }
 
     /// <summary>Forwards the lookup to the leader's node.</summary>
@@ -435,11 +453,16 @@ public sealed class GrainHost : IActor, IActivationHost
             if (options.IsSingleton) continue;
             var idleMs = (long)options.IdleOr(_shared.Options.Idle).TotalMilliseconds / divisor;
             if (_shared.NowMs - activation.LastUsedMs < idleMs) continue;
-            var pid = PidOf(context, activation);
-            if (activation.Pid is not null) context.Send(pid, new Passivate(idleMs, reason));
-            // A plain actor drains its queue. Its entry stays until it has stopped, so that two instances never run concurrently.
-            else if (_passivating.Add(activation)) context.Poison(pid);
+            Passivate(context, activation, new Passivate(idleMs, reason));
         }
+    }
+
+    void Passivate(IContext context, Activation activation, Passivate request)
+    {
+        var pid = PidOf(context, activation);
+        if (activation.Pid is not null) context.Send(pid, request);
+        // A plain actor drains its queue. Its entry stays until it has stopped, so that two instances never run concurrently.
+        else if (_passivating.Add(activation)) context.Poison(pid);
     }
 
     static bool IsAlive(IContext context, Activation activation) =>

@@ -60,6 +60,7 @@ sealed class RequestDispatcher(KeyspaceState state, DeadlineTokens deadlines)
         var status = replica.Group.Status;
         var isLeader = status.Role == RaftRole.Leader;
         if (!isLeader && !anyReplica) return new(state.NotLeader(partition), partition);
+        if (isLeader && !state.EnsureTimeIsSet()) return new(state.NotLeader(partition), partition);
         return new(CheckCapacity(replica, level, needsMemory), partition, map, replica, isLeader, status.Term);
     }
 

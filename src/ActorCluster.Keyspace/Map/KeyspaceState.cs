@@ -75,6 +75,12 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <summary>Returns the ID of a partition's KV grain. The leader's term is the grain's epoch, so the term determines the PID.</summary>
     public static string KvGrainId(PartitionView partition, ulong term) => $"kv/{partition.Id}@{partition.Generation}.{term}.1";
 
+    /// <summary>Gets or sets the comparison of the members' clocks. Without one, the node trusts its own.</summary>
+    internal ClusterClock? Clock { get; set; }
+
+    /// <inheritdoc cref="ClusterClock.EnsureSet"/>
+    internal bool EnsureTimeIsSet() => Clock?.EnsureSet() ?? true;
+
     public PartitionReplica? Replica(GroupId group) => _replicas.GetValueOrDefault(group);
 
     /// <summary>Gets or sets the address at which other nodes reach this node. It is set once the node is listening.</summary>
@@ -216,6 +222,7 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
         if (members.Capability != level) CapabilityChanged?.Invoke();
         if (members.Partitions is not { } map || (_map is { } current && map.Version <= current.Version)) return false;
         _map = PartitionMapView.Of(map);
+        _ = Clock?.RefreshAsync();
         _mapKnown.TrySetResult();
         return true;
     }

@@ -31,6 +31,18 @@ public static class PartitionConditions
             $"the node's partitions hold {used / MiB} MiB and its memory allows {limit / MiB} MiB; above the limit it accepts only deletions");
     });
 
+    /// <summary>Creates the condition that the stored state has reached 80% of a limit, while there is still time to add capacity.</summary>
+    internal static NodeCondition NearlyFull(Func<IEnumerable<(uint Partition, long Bytes)>> sizes, long limit, MemoryShare state) =>
+        new("nearly_full", isWarning =>
+        {
+            bool IsNear(long bytes, long max) => bytes < max && bytes >= max * (isWarning ? 0.75 : 0.8);
+            if (IsNear(state.Used, state.Limit))
+                return Text($"the node's partitions use {state.Used * 100 / state.Limit}% of their {state.Limit / MiB} MiB of memory");
+            return sizes().Where(size => IsNear(size.Bytes, limit))
+                .Select(size => Text($"partition {size.Partition} uses {size.Bytes * 100 / limit}% of its {limit / MiB} MiB"))
+                .FirstOrDefault();
+        });
+
     static bool IsFull(long bytes, long limit, bool isWarning) => bytes >= (isWarning ? limit / 20 * 19 : limit);
 
     static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

@@ -84,7 +84,10 @@ public sealed partial class PartitionReplica(
     public void Forget() => machine.Dispose();
 
     /// <summary>Gets the proposer's timestamp for log entries, as Unix time in milliseconds.</summary>
-    public ulong NowMs => (ulong)time.GetUtcNow().ToUnixTimeMilliseconds();
+    public ulong NowMs => Cluster?.EnsureTimeIsSet() == false ? TimeMs : (ulong)time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Gets the highest timestamp among the applied entries.</summary>
+    internal ulong TimeMs => machine.TimeMs;
 
     /// <summary>Gets the partition's clock, for commands on expiring keys.</summary>
     internal LeaderClock Clock => Keys.Clock;
@@ -387,7 +390,9 @@ public sealed partial class PartitionReplica(
         const int atMost = 1000;
         var (now, idleMs) = (NowMs, (ulong)options.SessionIdle.TotalMilliseconds);
         _watch.Look(time.GetElapsedTime(_start), machine.TimeMs, machine.AppliedIndex);
-        if (now < Volatile.Read(ref _noneIdleBeforeMs) || _watch.IdleBefore(machine.AppliedIndex) is null) return null;
+        // A bound that is further ahead than the timeout was computed with a wrong clock.
+        var noneIdleBeforeMs = Volatile.Read(ref _noneIdleBeforeMs);
+        if ((now < noneIdleBeforeMs && noneIdleBeforeMs <= now + idleMs) || _watch.IdleBefore(machine.AppliedIndex) is null) return null;
         var (found, failure) = await ReadAsync(
             m => (
                 Idle: m.Sessions.IdleFor(idleMs, Math.Max(now, m.TimeMs), atMost, _watch.IdleBefore(m.AppliedIndex) ?? 0),
@@ -396,7 +401,7 @@ public sealed partial class PartitionReplica(
         if (failure is not null) return failure;
         if (found.Idle is not { Count: > 0 } idle)
         {
-            Volatile.Write(ref _noneIdleBeforeMs, (found.Since ?? now) + idleMs);
+            Volatile.Write(ref _noneIdleBeforeMs, Math.Min(found.Since ?? now, now) + idleMs);
             return null;
         }
 
@@ -408,6 +413,9 @@ public sealed partial class PartitionReplica(
 
     /// <summary>Removes the keys of ended leases through the log. Called on the leader; costs nothing while no key has a lease.</summary>
     internal Task SweepLeasesAsync() => machine.Leased.Latest.IsEmpty ? Task.CompletedTask : Leases.SweepAsync();
+
+    /// <summary>Gets whether the log entries fill their share of the memory, so that even a write that stores no more has to wait.</summary>
+    internal bool IsLogFull => options.Memory.Logs.Full() is not null;
 
     Failure TooMany() => Failures.NotExecuted(
         ErrorCode.Overloaded, $"partition {partition.Id} has reached its limit of {options.MaxInFlightPerPartition} in-flight requests; retry later");

@@ -54,6 +54,8 @@ sealed partial class AdminActor(
     /// <summary>Gets the function that returns whether a subscriber may still be notified.</summary>
     public Func<PID, bool> MayNotify { get; init; } = static _ => true;
 
+    public required Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; }
+
     public Task ReceiveAsync(IContext context) =>
         CallerInfo.Of(context.Headers).Failure is { } refused ? Refuse(context, refused) : AnswerAsync(context);
 
@@ -75,6 +77,7 @@ sealed partial class AdminActor(
         // The response is sent when the decision is committed, not when the member has left.
         Drain drain => RespondLater(context, ct => decideLeave(drain.Node, drain.Stay, ct), $"{(drain.Stay ? "undrain" : "drain")} {drain.Node}"),
         ChangePartition change => RespondLater(context, ct => changePartition(change, ct), AuditActionOf(change)),
+        ResetPartitionTime => RespondLater(context, ResetTime, "reset the time of partitions"),
         Subscribe subscribe => OnSubscribe(context, subscribe.AllEvents),
         Unsubscribe => OnUnsubscribe(context, context.Sender),
         Terminated terminated => OnUnsubscribe(context, terminated.Who),

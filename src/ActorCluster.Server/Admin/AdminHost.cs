@@ -31,6 +31,8 @@ sealed class AdminHost(
     /// <inheritdoc cref="AdminActor.Deployment"/>
     public required Func<CancellationToken, Task<DeploymentReport>> Deployment { get; init; }
 
+    public required Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; }
+
     /// <summary>Gets the function that returns when the node's certificate expires, if it has one, and whether the HTTP API uses it.</summary>
     public Func<(DateTimeOffset? Ends, bool Https)> Tls { get; init; } = static () => default;
 
@@ -101,6 +103,7 @@ sealed class AdminHost(
         {
             Vitals = () => new(NodeReports.Vitals(name, member, Groups(), Tls(), time)) { ClusterWarnings = { ClusterWarnings } },
             Deployment = Deployment,
+            ResetTime = ResetTime,
             MayNotify = subscriber => gate.MayNotify(subscriber, system.Address),
         });
         system.Root.SpawnNamed(admin, AdminActor.Name);

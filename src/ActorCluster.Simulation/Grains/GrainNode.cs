@@ -28,8 +28,8 @@ sealed class GrainNode : IDisposable
 {
     readonly ActorSystem _system;
     readonly KeyspaceState _state;
-    readonly KeyspaceOptions _options = new() { Memory = new MemoryBudget(1L << 30) };
-    readonly SimTime _time;
+    readonly KeyspaceOptions _options;
+    readonly ClusterTime _time;
     readonly NodeLinks _links;
     readonly ReplicatedIdentityLookup _lookup;
     readonly GrainFeatures _features;
@@ -47,6 +47,7 @@ sealed class GrainNode : IDisposable
     /// <param name="waits">Is notified of each task that an actor waits for.</param>
     /// <param name="carrier">Delivers requests to nodes, including this one.</param>
     /// <param name="deliveries">The call options for outbox deliveries.</param>
+    /// <param name="memory">The budget of the node.</param>
     public GrainNode(
         NodeUid self,
         GrainKinds kinds,
@@ -57,9 +58,11 @@ sealed class GrainNode : IDisposable
         Action<Action> soon,
         Action<Task> waits,
         Func<string, LinkMessage, TimeSpan, CancellationToken, ValueTask<LinkAnswer>> carrier,
-        CallOptions deliveries)
+        CallOptions deliveries,
+        MemoryBudget memory)
     {
-        _time = time;
+        _options = new() { Memory = memory };
+        _time = new ClusterTime(time);
         var name = members.Find(self)!.Name;
         _system = SimActors.Make(name, soon, waits);
         _state = new KeyspaceState(self) { Address = _system.Address };
@@ -70,7 +73,7 @@ sealed class GrainNode : IDisposable
         _lookup = new ReplicatedIdentityLookup(_state, options, time);
         _lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random), OutgoingFilters.Of(kinds.OutgoingFilters));
-        var shared = new GrainHost.Shared(_state, _links, kinds, options, time, name)
+        var shared = new GrainHost.Shared(_state, _links, kinds, options, _time, name)
         {
             Grains = Grains,
             ReadRemoteRows = (leader, request) => FindPeer(leader)?._features.Placed.ReadRows(request)
@@ -115,8 +118,27 @@ sealed class GrainNode : IDisposable
 
     public string Address => _system.Address;
 
+    /// <summary>The active warnings about load and clocks, each after the name of its condition.</summary>
+    public IEnumerable<string> Warnings =>
+        from condition in DeliveryConditions.Of(_features.DeadLetters.LocalSummary, _time)
+            .Append(_features.ActivationsFull)
+            .Concat(_state.Clock?.Conditions ?? [])
+        let reason = condition.Look(false)
+        where reason is not null
+        select $"{condition.Name}: {reason}";
+
+    public EventStream Events => _system.EventStream;
+
     /// <summary>The newest partition map that the node knows.</summary>
     public PartitionMapView? Map => _state.Map;
+
+    /// <summary>Starts to compare the node's clock with those of the others.</summary>
+    public void CompareClocks()
+    {
+        var clock = _state.Clock = new ClusterClock(_links, _state, _time);
+        clock.Serve();
+        _time.CreateTimer(_ => clock.RefreshAsync(), null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+    }
 
     /// <summary>Applies a membership snapshot with a newer partition map.</summary>
     public void Hear(MembershipSnapshot members) => _state.Update(members);

@@ -56,6 +56,7 @@ sealed class GrainRun : GroupSimulation
         (_options, _scenario) = (options, scenario);
         Time = new SimTime(SimTime.Epoch, () => World.NowMicros, Later);
         Random = World.RandomFor("scenario");
+        ClockErrors = new TimeSpan[swarm.Nodes];
         _versions = new Deployments(kinds, swarm.Nodes, Time);
         _indexes = new IndexOracle(_versions, Coverage);
         _story = new GrainEventLog(World);
@@ -76,7 +77,7 @@ sealed class GrainRun : GroupSimulation
             View = 1,
             Members = members.ToImmutableSortedDictionary(m => m.Uid, m => m),
             Partitions = map,
-            Capability = Capabilities.Current,
+            Capability = options.Capability,
         };
         _known = [.. Enumerable.Repeat(known, swarm.Nodes + options.Clients)];
     }
@@ -84,6 +85,9 @@ sealed class GrainRun : GroupSimulation
     public SimTime Time { get; }
 
     public Xoshiro256 Random { get; }
+
+    /// <summary>Gets by how much the wall clock of each node is ahead.</summary>
+    public TimeSpan[] ClockErrors { get; }
 
     public int ClientCount => _options.Clients;
 
@@ -182,6 +186,7 @@ sealed class GrainRun : GroupSimulation
     public Task HealAsync()
     {
         Nemesis.Heal();
+        Array.Clear(ClockErrors);
         var healed = new TaskCompletionSource();
         var until = World.NowMicros + HealMicros;
         Look();
@@ -254,17 +259,23 @@ sealed class GrainRun : GroupSimulation
 
     internal override void Started(SimNode node)
     {
-        var time = new SimTime(SimTime.Epoch, () => World.NowMicros, (delay, action) => Later(delay, action, node));
+        var time = new SimTime(SimTime.Epoch, () => World.NowMicros, (delay, action) => Later(delay, action, node))
+        {
+            WallError = () => ClockErrors[node.Index],
+        };
         var life = node.Life;
         GrainNode running = null!;
         running = new GrainNode(
             node.Uid, _versions[node.Index](time, new TableClient(_ => ValueTask.FromResult(running.Tables), time)),
             _options.Grains,
             _known[node.Index] with { Self = node.Uid }, time, node.RandomFor("calls"), action => Later(0, action, node), Waits,
-            (to, question, timeout, ct) => Ask(node.Index, AddressOf(node.Index), Within, to, question, timeout, time, ct), new CallOptions());
+            (to, question, timeout, ct) => Ask(node.Index, AddressOf(node.Index), Within, to, question, timeout, time, ct),
+            new CallOptions(),
+            _options.Memory());
         running.FindPeer = address => _running.Values.FirstOrDefault(peer => peer.Address == address);
         _versions.Advertise(running, _running.Values);
         _running.Add(node.Index, running);
+        if (_options.ClockFaults || _options.ComparesClocks) running.CompareClocks();
         foreach (var replica in node.Replicas)
             if (running.Map!.ByGroup(replica.Group) is { } partition && partition.MayHaveReplica(node.Uid))
                 running.Add(partition, GroupOf(node, replica), StateOf(replica));
@@ -293,6 +304,7 @@ sealed class GrainRun : GroupSimulation
     {
         foreach (var node in Nodes) node.Start();
         Nemesis.Begin();
+        if (_options.ClockFaults) DisturbClocks(World.RandomFor("clocks"));
         _coordinator.Begin(_options);
         var scenario = _scenario(new GrainCluster(this));
         Await(scenario);
@@ -329,6 +341,15 @@ sealed class GrainRun : GroupSimulation
         return observers;
 
         byte[] NextBytes(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)random.Next(256))];
+    }
+
+    void DisturbClocks(Xoshiro256 random)
+    {
+        if (Nemesis.HasHealed) return;
+        var error = TimeSpan.FromDays(random.Next(731) - 365);
+        Array.Fill(ClockErrors, error, 0, (ClockErrors.Length - 1) / 2);
+        Coverage.Count("clocks jumped");
+        World.After(1 + random.Next(5_000_000), () => DisturbClocks(random));
     }
 
     void Await(Task task)

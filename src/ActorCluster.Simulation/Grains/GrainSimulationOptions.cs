@@ -1,4 +1,6 @@
 using ActorCluster.Grains.Actors;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Simulation.Groups;
 
@@ -42,6 +44,18 @@ public sealed record GrainSimulationOptions
         NemesisMove.OneWayCut,
         NemesisMove.SlowLink, NemesisMove.StallLeader, NemesisMove.StrikeNewLeader, NemesisMove.TransferLeadership,
     ];
+
+    /// <summary>Gets whether the wall clocks of a minority of the nodes jump by up to a year in either direction, until the faults end.</summary>
+    public bool ClockFaults { get; init; }
+
+    /// <summary>Gets whether the nodes compare their clocks without <see cref="ClockFaults"/>, for a test that sets the clocks itself.</summary>
+    internal bool ComparesClocks { get; init; }
+
+    /// <summary>Gets the capability level of the cluster, which is lower during an upgrade.</summary>
+    internal uint Capability { get; init; } = Capabilities.Current;
+
+    /// <summary>Gets the function that creates a node's memory budget.</summary>
+    internal Func<MemoryBudget> Memory { get; init; } = static () => new(1L << 30);
 
     /// <summary>Gets the mean virtual time between two faults. Most faults last less than half a second.</summary>
     public TimeSpan FaultEvery { get; init; } = TimeSpan.FromMilliseconds(300);

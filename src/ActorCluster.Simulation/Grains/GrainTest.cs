@@ -80,7 +80,8 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IDisp
         var deliveries = new CallOptions { AttemptTimeout = TimeSpan.FromDays(20), RequestTimeout = TimeSpan.FromDays(20) };
         // No deployment will add a missing method, so a message for one becomes a dead letter too.
         var runtime = new GrainOptions { DeploymentPatience = TimeSpan.FromMinutes(1) };
-        _node = new GrainNode(Self, _kinds, runtime, members, _loop.Time, new Xoshiro256(1), _loop.Soon, _loop.Waits, Carry, deliveries);
+        var memory = new MemoryBudget(1L << 30);
+        _node = new GrainNode(Self, _kinds, runtime, members, _loop.Time, new Xoshiro256(1), _loop.Soon, _loop.Waits, Carry, deliveries, memory);
         _node.Grains.BindReferencesTo(this);
         _node.Add(_partition, _group, _machine);
         _loop.Run(() => _node.Heard(_partition.Group, leads: true, _group.Term));

@@ -21,7 +21,10 @@ sealed class SimTime(DateTimeOffset start, Func<long> nowMicros, Action<long, Ac
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    public override DateTimeOffset GetUtcNow() => start.AddMicroseconds(nowMicros());
+    /// <summary>Returns by how much the wall clock is wrong. Timers and timestamps are not affected.</summary>
+    public Func<TimeSpan> WallError { get; init; } = static () => TimeSpan.Zero;
+
+    public override DateTimeOffset GetUtcNow() => start.AddMicroseconds(nowMicros()) + WallError();
 
     public override long GetTimestamp() => nowMicros();
 

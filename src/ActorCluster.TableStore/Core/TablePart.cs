@@ -18,7 +18,7 @@ namespace ActorCluster.TableStore;
 /// can be in memory or on disk. Invariant: an item and its index rows change in the same log entry.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TablePart : IPartitionPart, ITransactionTables
+public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart
 {
     /// <summary>All stored rows. <c>_rows</c> has only the visible ones.</summary>
     IRowStore _stored;
@@ -453,5 +453,13 @@ public sealed class TablePart : IPartitionPart, ITransactionTables
             part._stored = _rows.Complete();
             part.See(part._stored);
         }
+    }
+
+    bool IDatedPart.IsAhead(ulong nowMs) => PartitionTime.IsAhead(ClockMs(nowMs), nowMs);
+
+    bool IDatedPart.TrySetTimeBack(ulong nowMs)
+    {
+        _decisions.SetTimeBack(nowMs);
+        return HistoryClock.TrySetBack(_rows, _tables, nowMs);
     }
 }

@@ -170,7 +170,8 @@ public sealed class GrainLifetimeTests : IAsyncLifetime
 
     async Task StartAsync(int nodes, Action<GrainKinds> kinds, Action<ActorClusterOptions>? configure = null)
     {
-        _running.Push(_cluster = await InProcessCluster.StartAsync(nodes, kinds, time: _clock, configure: options =>
+        static ClusterNodeSetup Trust(int number, ClusterNodeSetup setup) => setup with { TrustsClock = true };
+        _running.Push(_cluster = await InProcessCluster.StartAsync(nodes, kinds, time: _clock, setup: Trust, configure: options =>
         {
             options.Partitions = 1;
             configure?.Invoke(options);

@@ -56,6 +56,12 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
 
     public Task Delay(int ms, CancellationToken ct = default) => Task.Delay(TimeSpan.FromMilliseconds(ms), time, ct);
 
+    public new DateTimeOffset Now => base.Now;
+
+    public new void DeleteState() => base.DeleteState();
+
+    public void RemindEvery(int ms, Func<IProbe, Task> call) => RemindEvery("probe", TimeSpan.FromMilliseconds(ms), me => call(me.Probe(Identity)));
+
     public new void Send(Action<IGrainCaller> call) => base.Send(call);
 
     public void Remind(int ms, Func<IProbe, Task> call) => Remind("probe", TimeSpan.FromMilliseconds(ms), me => call(me.Probe(Identity)));

@@ -11,11 +11,15 @@ public abstract class RuleTest
 
     protected GrainSimulationOptions Options { get; set; } = new() { Nodes = 1, Faults = [], IsNetworkReliable = true };
 
+    protected GrainKindOptions ProbeOptions { get; set; } = new();
+
     protected GrainCluster Cluster => _cluster ?? throw new InvalidOperationException("The scenario has not started.");
 
     protected IGrainCaller Client => Cluster.Client();
 
     protected IProbe Probe(string identity) => Client.Probe(identity);
+
+    protected string WarningsOf(int node = 0) => string.Join('\n', Cluster.Run.Running(Cluster.Run.Nodes[node])!.Warnings);
 
     protected Task Delay(int ms) => Task.Delay(TimeSpan.FromMilliseconds(ms), Cluster.Time);
 
@@ -45,7 +49,9 @@ public abstract class RuleTest
 
     protected void Run(Func<GrainKinds, GrainKinds> register, Func<Task> scenario)
     {
-        GrainSimulation.Run(1, time => register(new GrainKinds().Add(ProbeGrain.KindName, () => new ProbeGrain(_scripts, time))), Start, Options);
+        GrainSimulation.Run(1, time => register(Probes(time)), Start, Options);
+
+        GrainKinds Probes(TimeProvider time) => new GrainKinds().Add(ProbeGrain.KindName, () => new ProbeGrain(_scripts, time), ProbeOptions);
 
         Task Start(GrainCluster cluster)
         {

@@ -31,6 +31,18 @@ public sealed class SentIdempotencyKeyTests : RuleTest
         Assert.Equal(5, await Probe("shop").Balance());
     });
 
+    [Fact]
+    public void During_an_upgrade_a_send_is_stored_without_its_key()
+    {
+        Options = Options with { Capability = 6 };
+        Run(async () =>
+        {
+            await Pay("ann", "invoice-1", 5);
+            await Pay("ann", "invoice-1", 5);
+            Assert.Equal(10, await Probe("shop").Balance());
+        });
+    }
+
     async Task Pay(string sender, string key, int cents)
     {
         await Probe(sender).Plain(Script(me => me.Send(to => to.Once(key).Probe("shop").Add(cents))));

@@ -49,6 +49,8 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
     public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
         GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline)
     {
+        // The reply to a call with an idempotency key is stored too.
+        if (session?.IdempotencyKey.Length > 0 && replica.Full() is { } full) return new((null, full, 0));
         if (turn.Records is not { Calls: var calls })
             return ProposeAsync(turn, Commands.Of(GrainStatePart.PartName, turn.Serialize(), session, hash, replica.NowMs), deadline);
         turn.Records = null;
@@ -75,9 +77,19 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
     ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> ProposeAsync(
         GrainCommand turn, ByteString command, CancellationToken deadline)
     {
-        if ((replica.Full() ?? replica.Part<GrainStatePart>().Delays.Reject(turn)) is { } full) return new((null, full, 0));
+        if (replica.Part<GrainStatePart>().Delays.Reject(turn) is { } delayed) return new((null, delayed, 0));
         replica.Asked(activation.Identity);
+        if (replica.Full() is { } full && !TurnGrowth.OnlyRemoves(turn)) return ProposeIfItFitsAsync(turn, command, full, deadline);
         return replica.ProposeSharedAsync(command, deadline, continuesInline: true);
+    }
+
+    async ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> ProposeIfItFitsAsync(
+        GrainCommand turn, ByteString command, Failure full, CancellationToken deadline)
+    {
+        if (replica.IsLogFull || turn.BaseVersion == 0) return (null, full, 0);
+        var (fits, _) = await replica.ReadAsync(
+            activation.Identity, machine => TurnGrowth.Fits(turn, machine.Part<GrainStatePart>().Find(turn.Kind, turn.Identity)), deadline);
+        return fits ? await replica.ProposeSharedAsync(command, deadline, continuesInline: true) : (null, full, 0);
     }
 
     /// <summary>A lock of another activation may belong to a commit, so it counts as a version that this one does not have.</summary>

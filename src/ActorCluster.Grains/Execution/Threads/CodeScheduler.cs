@@ -7,8 +7,14 @@ namespace ActorCluster.Grains.Actors;
 /// <param name="Watch">Receives a task for each running call, so that a simulation can detect a handler that awaits real work.</param>
 sealed record CodeScheduler(Action<Action> Schedule, Action<Task>? Watch = null)
 {
-    public static CodeScheduler ThreadPool { get; } =
-        new(GrainScheduler.Shared.Schedule) { Continuations = TaskCreationOptions.RunContinuationsAsynchronously };
+    public static CodeScheduler ThreadPool { get; } = new(GrainScheduler.Shared.Schedule)
+    {
+        Continuations = TaskCreationOptions.RunContinuationsAsynchronously,
+        IsBehind = static () => GrainScheduler.Shared.IsBehind,
+    };
+
+    /// <summary>Gets the function that returns whether application code has to wait long for a thread.</summary>
+    public Func<bool> IsBehind { get; private init; } = static () => false;
 
     /// <summary>Gets the options of a task whose continuations must leave the thread that completes it, if there are other threads.</summary>
     public TaskCreationOptions Continuations { get; private init; }

@@ -24,6 +24,9 @@ sealed class GrainScheduler
     /// <summary>A worker returns its thread to the pool after this many milliseconds.</summary>
     const int QuantumMs = 2;
 
+    /// <summary>The threads are overloaded while work waits for this many milliseconds.</summary>
+    const int BehindMs = 500;
+
     static readonly TimeSpan BusyCheckInterval = TimeSpan.FromMilliseconds(20);
     static readonly TimeSpan IdleCheckInterval = TimeSpan.FromMilliseconds(100);
     static readonly int Processors = Environment.ProcessorCount;
@@ -35,10 +38,17 @@ sealed class GrainScheduler
     volatile int _limit = Processors;
     int _workers;
 
+    /// <summary>When the empty work item that measures the wait was queued, or 0 after it has run.</summary>
+    long _probeQueuedAt;
+    volatile bool _isBehind;
+
     GrainScheduler() => new Thread(Monitor) { IsBackground = true, Name = "Grain monitor" }.UnsafeStart();
 
     /// <summary>The scheduler of this process. Its nodes share the processors and the thread pool, so they share the limit too.</summary>
     public static GrainScheduler Shared { get; } = new();
+
+    /// <summary>Gets whether work has to wait long for a thread.</summary>
+    public bool IsBehind => _isBehind;
 
     /// <summary>Queues a work item, which must not throw.</summary>
     public void Schedule(Action work)
@@ -72,6 +82,24 @@ sealed class GrainScheduler
         if (!_queue.IsEmpty) TryStartWorker();
     }
 
+    void MeasureWait()
+    {
+        var now = Environment.TickCount64;
+        if (Volatile.Read(ref _probeQueuedAt) is > 0 and var queuedAt)
+        {
+            if (now - queuedAt >= BehindMs) _isBehind = true;
+        }
+        else if (_queue.IsEmpty)
+        {
+            _isBehind = false;
+        }
+        else
+        {
+            Volatile.Write(ref _probeQueuedAt, now);
+            Schedule(() => _isBehind = Environment.TickCount64 - Interlocked.Exchange(ref _probeQueuedAt, 0) >= BehindMs);
+        }
+    }
+
     void Monitor()
     {
         var blockedBefore = 0;
@@ -95,6 +123,7 @@ sealed class GrainScheduler
             _limit = Math.Min(Processors + replaced + growth, Math.Max(MaxWorkers, Processors));
             var isStrained = _reserve.Check(heldUp: blocked + computing > 0 ? Math.Max(_limit, Volatile.Read(ref _workers)) : 0);
             for (var waiting = _queue.Count; waiting > 0 && TryStartWorker();) waiting--;
+            MeasureWait();
             Thread.Sleep(isStrained || Volatile.Read(ref _workers) > 0 ? BusyCheckInterval : IdleCheckInterval);
         }
     }

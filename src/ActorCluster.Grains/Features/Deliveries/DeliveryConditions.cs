@@ -37,6 +37,9 @@ static class DeliveryConditions
         if (summary.FullBacklogs.Count > 0)
             return $"the backlog of undelivered messages or reminders is full in partitions {string.Join(", ", summary.FullBacklogs)}; "
                 + "new ones are rejected or postponed";
+        if (summary.Delayed.Where(d => d.Reason == DelayReason.SlowReceiver).MaxBy(d => d.Messages) is { } slow)
+            return Text($"{Printable.Of(slow.Kind)}/{Printable.Of(slow.Identity)} is slower than its senders: {slow.Messages} messages ")
+                + "fill the backlog";
         if (Describe(summary, DelayReason.AwaitsUpgrade, time) is { } failing)
             return $"handlers keep failing, and dead letters are available only after all nodes are upgraded: {failing}";
         return Describe(summary, DelayReason.Unavailable, time) is { } unavailable

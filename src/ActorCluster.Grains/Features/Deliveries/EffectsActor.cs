@@ -3,6 +3,7 @@ using ActorCluster.Grains.Effects;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
@@ -50,7 +51,12 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         DeliveryLimits Limits,
         GrainOptions Options,
         Links.DeadlineTokens Deadlines,
-        TimeProvider Time);
+        TimeProvider Time)
+    {
+        public required MemoryBudget Memory { get; init; }
+
+        public required BackgroundPacer Pacer { get; init; }
+    }
 
     /// <summary>
     /// Starts the actor. Call this before <see cref="PartitionHost.Spawn"/>, so that the node leads no partition before the actor has subscribed.
@@ -117,8 +123,15 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         if (leadership.Leads && services.State.Replica(leadership.Partition.Group) is { } replica) Lead(context, leadership, replica);
     }
 
-    void Lead(IContext context, PartitionLeadership leadership, PartitionReplica replica) =>
-        Begin(context, _led[leadership.Partition.Id] = new LedPartition(leadership, replica, services.Limits, services.HandlesUndelivered));
+    void Lead(IContext context, PartitionLeadership leadership, PartitionReplica replica)
+    {
+        var led = _led[leadership.Partition.Id] = new LedPartition(leadership, replica, services.Limits, services.HandlesUndelivered);
+        // Followers store the messages too, so the share is divided among all replicas of the node.
+        var replicas = services.State.Map?.Partitions.Count(partition => partition.HasReplica(services.State.Self)) ?? 0;
+        var share = Math.Max(Limits.MaxValueBytes, services.Memory.Backlogs / 2 / Math.Max(1, replicas));
+        led.Outbox.Backlogs.Limit = Math.Min(services.Limits.MaxBacklogBytes, share);
+        Begin(context, led);
+    }
 
     /// <summary>Gives the pure parts the current capability level, queue capacity, wall clock and version floor.</summary>
     void Refresh(LedPartition led)
@@ -135,6 +148,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         var (root, self) = (context.System.Root, context.Self);
         Run(context, led, async () =>
         {
+            while (!led.HasEnded && !services.State.EnsureTimeIsSet()) await Task.Delay(RetryDelay, services.Time);
             var (found, failure) = await led.Replica.ReadAsync(
                 machine =>
                 {
@@ -256,7 +270,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
 
     void Execute(IContext context, LedPartition led, TickCommand order) => Run(context, led, async () =>
     {
-        var failure = await _calls.TickAsync(order);
+        var failure = await services.Pacer.RunAsync(() => _calls.TickAsync(order));
         return l => l.Reminders.Ended(order.Due.Id, failure, WallMs);
     });
 
@@ -303,8 +317,11 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
     void ReportDelays(LedPartition led)
     {
         Delay[] delays = [.. led.Outbox.TakeDelays(), .. led.Reminders.TakeDelays()];
-        led.Part.Delays = new DelayReport(led.Leadership.Partition.Id, delays, led.Reminders.IsBacklogFull, services.Limits.MaxBacklogBytes);
-        led.ReportAtMs = NowMs + ReportEveryMs + (delays.Length / 20);
+        led.Part.Delays = new DelayReport(led.Leadership.Partition.Id, delays, led.Reminders.IsBacklogFull, led.Outbox.Backlogs.Limit)
+        {
+            Backlogs = led.Outbox.Backlogs.FindFull(led.Outbox.Lines, WallMs),
+        };
+        led.ReportAtMs = NowMs + ReportEveryMs + (delays.Length / 20) + (led.Outbox.Lines.Count / 200);
         _log.Delayed(delays, NowMs);
     }
 

@@ -102,7 +102,9 @@ sealed partial class ExpirySweeper : IAsyncDisposable
         {
             var timeout = _shared.Deadlines.After(_shared.Options.RequestTimeout);
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, timeout);
-            (from, var failure) = await StepAsync(replica, kind, from, Math.Max(replica.NowMs, timeToLive) - timeToLive, deadline.Token);
+            var agreedMs = _shared.State.Clock is { } clock ? await clock.NowMsAsync(CancellationToken.None) : replica.NowMs;
+            if (agreedMs is not { } nowMs) return Failures.NotExecuted(ErrorCode.NoQuorum, "no majority of the clocks agrees");
+            (from, var failure) = await StepAsync(replica, kind, from, Math.Max(nowMs, timeToLive) - timeToLive, deadline.Token);
             if (failure is not null || from is null) return failure;
         }
 
@@ -116,11 +118,11 @@ sealed partial class ExpirySweeper : IAsyncDisposable
         if (unread is not null) return (null, unread);
         using var rows = captured!;
         await _shared.Execution.Scheduler.YieldAsync(); // The read may have completed on the replica's thread.
-        var (command, next) = ExpiryRules.Scan(rows, kind, from, idleBeforeMs);
+        var (command, next) = ExpiryRules.Scan(rows, kind, from, idleBeforeMs, replica.TimeMs);
         var inactive = command.Idle.Count == 0 ? null : await _activations.FindInactiveAsync(kind, [.. command.Idle], deadline);
         command.Idle.Clear();
         command.Idle.Add(inactive ?? []);
-        if (command.Idle.Count + command.Expired.Count == 0) return (next, null);
+        if (ExpiryRules.CountOf(command) == 0) return (next, null);
 
         var (deleted, failure) = await IdleMarks.CommitAsync(replica, kind, command, deadline);
         if (deleted > 0) GrainMetrics.Expired.Add(deleted, new KeyValuePair<string, object?>("kind", kind));

@@ -106,7 +106,8 @@ sealed class ShareService(NodeTransactions node)
             if (replica.Part<GrainStatePart>().Delays.Reject(locked.Turn) is { } delayed) return delayed;
         }
 
-        return command.Grains.Count + command.Items.Count > 0 ? replica.Full() : null;
+        if (replica.Full() is not { } full) return null;
+        return command.Items.Count == 0 && command.Grains.All(locked => TurnGrowth.OnlyRemoves(locked.Turn)) ? null : full;
     }
 
     /// <summary>Seals and locks a share. The caller continues on the thread of the replica.</summary>

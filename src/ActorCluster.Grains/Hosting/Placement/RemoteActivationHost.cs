@@ -20,6 +20,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
     readonly Dictionary<string, Guest> _guests = new(StringComparer.Ordinal);
     EventStreamSubscription<object>? _removals;
     ITimer? _sweep;
+    Evictor? _evictor;
 
     /// <summary>Ends a guest activation.</summary>
     internal sealed record Unload(string Id, DeactivationReason Reason, string Text);
@@ -56,6 +57,9 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
             case RejoiningAfterRemoval removal:
                 EndAll(context, DeactivationReason.NodeRemoved, $"this node was removed from the cluster: {removal.Reason}");
                 break;
+            case Evictor.Round:
+                _evictor?.Run([.. _guests.Values.Select(g => g.Activation)], (idle, request) => context.Send(_guests[idle.Address.Id].Pid, request));
+                break;
             case Sweep:
                 VerifyIdleActivations(context);
                 break;
@@ -70,6 +74,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
     {
         var (root, self) = (context.System.Root, context.Self);
         _removals = context.System.EventStream.Subscribe<RejoiningAfterRemoval>(removal => root.Send(self, removal));
+        _evictor = new Evictor(shared, context);
         _sweep = shared.Time.CreateTimer(_ => root.Send(self, Sweep.Instance), null, shared.Options.Idle, shared.Options.Idle);
     }
 
@@ -117,12 +122,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
         if (shared.State.Fence is { } fence) return fence;
         if (!shared.Kinds.Contains(state.Kind))
             return DeploymentFailures.Of(ErrorCode.UnknownKind, $"kind '{state.Kind}' is not registered on node {shared.NodeName}");
-        if (_guests.Count >= shared.Options.MaxActivations)
-            return Failures.NotExecuted(
-                ErrorCode.Overloaded,
-                $"node {shared.NodeName} has reached its limit of {_guests.Count} activations placed by other nodes; "
-                    + $"retry later or raise MaxActivations");
-        return null;
+        return _evictor?.MakeRoom(_guests.Count);
     }
 
     void Spawn(IContext context, string id, HostGrain host, Activation activation, GrainTurns turns, IGrainLog log)
@@ -201,6 +201,7 @@ sealed class RemoteActivationHost(GrainHost.Shared shared) : IActor
     {
         _removals?.Unsubscribe();
         _sweep?.Dispose();
+        _evictor?.Dispose();
         var pids = _guests.Values.Where(g => g.Activation.HasDeactivationWork).Select(g => g.Pid).ToArray();
         EndAll(context, DeactivationReason.NodeStopping, "the node is stopping");
         await shared.PendingDeactivations.EndedAsync(pids.Select(context.System.Root.StopAsync), shared.Options.ActivationTimeout, shared.Time);

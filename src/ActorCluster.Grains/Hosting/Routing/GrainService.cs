@@ -79,6 +79,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         request.Kind = _mover.HostedKind(request.Kind, request.Call);
         var isReplicated = _finder.IsReplicated(request.Kind);
         if (request.Call?.Transaction is { } transaction && ExecuteWithoutGrain(request, transaction, isReplicated) is { } reply) return new(reply);
+        if (from is not null && isReplicated && IsRetryUnderOverload(request)) return ExecuteOverloadedAsync(question, from);
         if (request.Call?.IsCancellation() != true) return ExecuteAsync(question, from, isReplicated ? CallsOf(request.Kind) : null, cancellation);
         shared.Transactions.Methods.Cancel(request);
         // A plain actor would get the cancellation as a message.
@@ -97,6 +98,21 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         if (!transaction.Abort || shared.Hosts.OptionsOf(request.Kind).Workers == 0) return null;
         shared.Transactions.Abort(transaction.Attempt);
         return new GrainReply();
+    }
+
+    bool IsRetryUnderOverload(CallGrain request) =>
+        request.Call is { Repeated: true, UsesNumber: false, Transaction: null, Session: not null }
+        && !request.Call.IsCancellation()
+        && (shared.Execution.Scheduler.IsBehind() || shared.Active.Find(request.Kind, request.Identity) is { HasLongQueue: true });
+
+    /// <summary>Ends an attempt before its caller does, so that the caller learns the cause. The call keeps its place for the next attempt.</summary>
+    async ValueTask<GrainReply> ExecuteOverloadedAsync(LinkMessage question, LinkPeer from)
+    {
+        var request = question.GrainRequest;
+        var shorter = new LinkMessage { GrainRequest = request, TimeLeftMs = question.TimeLeftMs - (question.TimeLeftMs / 4) };
+        var reply = await ExecuteAsync(shorter, from, CallsOf(request.Kind), CancellationToken.None);
+        if (reply.Failure is not { Code: ErrorCode.DeadlineExceeded } late) return reply;
+        return new GrainReply(reply) { Failure = new Failure(late) { Cause = ErrorCode.Overloaded, Message = $"{late.Message}; it is overloaded" } };
     }
 
     KindCalls CallsOf(string kind) =>

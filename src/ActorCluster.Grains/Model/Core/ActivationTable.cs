@@ -56,6 +56,15 @@ public sealed class Activation(string kind, string identity, uint partition, Epo
     /// <summary>The time at which the activation began, on the same clock as <see cref="LastUsedMs"/>.</summary>
     internal long BeganMs { get; } = nowMs;
 
+    /// <summary>The approximate memory of the activation on this node. Its actor writes it through <see cref="ActivationMemory"/>.</summary>
+    internal int Bytes { get; set; }
+
+    /// <summary>Whether many calls wait for it. Its actor writes this, and any thread may read it.</summary>
+    internal bool HasLongQueue { get; set; }
+
+    /// <summary>When its host last asked it to make room.</summary>
+    internal long AskedToEndMs { get; set; }
+
     long _lastUsedMs = nowMs;
 
     /// <summary>

@@ -23,18 +23,21 @@ static class ExpiryRules
     /// <param name="kind">The kind.</param>
     /// <param name="from">The position that the previous step returned, or null to start.</param>
     /// <param name="idleBeforeMs">The time at or before which an expired grain became idle.</param>
+    /// <param name="partitionMs">The partition's time.</param>
     /// <returns>The command, and the position of the next step, which is null after the last grain.</returns>
-    public static (ExpiryCommand Command, byte[]? Next) Scan(IRowReader rows, string kind, byte[]? from, ulong idleBeforeMs)
+    public static (ExpiryCommand Command, byte[]? Next) Scan(
+        IRowReader rows, string kind, byte[]? from, ulong idleBeforeMs, ulong partitionMs = ulong.MaxValue)
     {
         var prefix = GrainRows.Of(GrainStatePart.KeyOf(kind, ""));
         var (command, count, bytes) = (new ExpiryCommand { IdleBeforeMs = idleBeforeMs }, 0, 0);
         foreach (var row in rows.Read(from ?? prefix, CollectionKeys.EndOf(prefix)))
         {
-            if (count++ == RowsPerStep || bytes >= BytesPerStep || command.Idle.Count + command.Expired.Count == GrainsPerEntry)
+            if (count++ == RowsPerStep || bytes >= BytesPerStep || CountOf(command) == GrainsPerEntry)
                 return (command, row.Key);
             bytes += row.Value.Length;
             var grain = GrainRows.GrainOf(row.Value);
             var list = CanBeMarked(grain) ? command.Idle : HasExpired(grain, idleBeforeMs) ? command.Expired : null;
+            if (grain.IdleSinceMs > partitionMs) list = command.Used; // The time was set back, so the grain needs a new mark.
             list?.Add(OrderedText.Read(row.Key.AsSpan(prefix.Length)));
         }
 
@@ -59,6 +62,8 @@ static class ExpiryRules
 
         return reply;
     }
+
+    public static int CountOf(ExpiryCommand command) => command.Idle.Count + command.Expired.Count + command.Used.Count;
 
     /// <summary>A committed reminder must fire (guarantee G10), so its grain is not idle.</summary>
     static bool CanBeMarked(in StoredGrain grain) => grain is { IdleSinceMs: 0, Reminders.Count: 0 };

@@ -200,6 +200,7 @@ public sealed class GrainTurns
         if (e is GrainRefusedException refused) return TurnResult.Of(Failures.NotExecuted(ErrorCode.Refused, refused.Message));
         var failure = Failures.OfHandler(_grain.Kind, _grain.Identity, method, e).CausedBy(e);
         failure.AwaitsDeployment |= e is Actors.GrainCallException { Failure.AwaitsDeployment: true };
+        if (e is Actors.GrainCallException own) failure.FullBacklogs.Add(own.Failure.FullBacklogs);
         return TurnResult.Of(failure) with { Error = e };
     }
 

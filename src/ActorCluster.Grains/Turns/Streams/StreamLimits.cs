@@ -14,10 +14,7 @@ static class StreamLimits
 
     public const int PerGrain = 1024;
 
-    /// <summary>The budget of a node for the arguments, last batches and earlier copies of the state that its streams keep.</summary>
-    public const int NodeBytes = 256 * 1024 * 1024;
-
-    /// <summary>What a stream counts toward <see cref="NodeBytes"/> in addition to its data.</summary>
+    /// <summary>What a stream counts toward the node's budget in addition to its data.</summary>
     public const int OverheadBytes = 8 * 1024;
 
     /// <summary>A stream without a call for this long is closed within the same time again.</summary>

@@ -361,6 +361,8 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
                 return new CommandReply { Found = _keys.Drop(command.DropLeased, Version) };
             case PartitionCommand.OpOneofCase.PassTime:
                 return new CommandReply();
+            case PartitionCommand.OpOneofCase.ResetTime:
+                return new CommandReply { Found = SetTimeBack(command.TimeMs) };
             case PartitionCommand.OpOneofCase.OpenSession:
                 var open = command.OpenSession;
                 return new CommandReply { SessionId = _sessions.Open(SessionIdOf(open), open, TimeMs, command.Principal) };
@@ -389,6 +391,18 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
                 Invariant.Fail("known command", $"partition {Partition}: entry {AppliedIndex} holds a command that this version does not know");
                 return null!;
         }
+    }
+
+    /// <summary>Does one step, and returns false if none was left. Versions do not depend on the time, so none of them changes.</summary>
+    bool SetTimeBack(ulong nowMs)
+    {
+        var isAhead = PartitionTime.IsAhead(TimeMs, nowMs);
+        var parts = _parts.OfType<IDatedPart>().Where(part => isAhead || part.IsAhead(nowMs)).ToList();
+        if (parts.Exists(part => !part.TrySetTimeBack(nowMs))) return true;
+        if (!isAhead) return parts.Count > 0;
+        TimeMs = nowMs;
+        _sessions.SetTimeBack(nowMs);
+        return true;
     }
 
     /// <summary>Imports data from another cluster, giving it this entry's version and time.</summary>

@@ -253,6 +253,16 @@ public sealed class SessionTable
         ReplyBytes += place.Session.StoredBytes;
     }
 
+    /// <summary>Dates the activity that lies in the future to now. The order of the sessions stays.</summary>
+    internal void SetTimeBack(ulong nowMs)
+    {
+        foreach (var place in _sessions.Values.Where(place => place.Session.LastActiveMs > nowMs))
+        {
+            if (place.Session.Edit != _edit) place.Session = place.Session.Copy(_edit);
+            place.Session.LastActiveMs = nowMs;
+        }
+    }
+
     void Add(Place place)
     {
         _sessions.Add(place.Session.Id, place);

@@ -21,5 +21,29 @@ static class HistoryClock
             rows.Set(RowSpaces.HistoryClock, UnsafeByteOperations.UnsafeWrap(new KeyWriter().Add(toMs).ToArray()));
     }
 
+    /// <summary>
+    /// Removes a batch of the changes that are dated in the future, and returns whether none is left. Their real times are unknown, so the
+    /// history of their table begins now.
+    /// </summary>
+    public static bool TrySetBack(IRowStore rows, DefinedTables tables, ulong nowMs)
+    {
+        const int rowsPerEntry = 256;
+        tables.Oldest.Forget();
+        foreach (var table in tables.All.Where(table => table.History is not null).OrderBy(table => table.Id))
+        {
+            var sinceMs = table.History.SinceMs;
+            var end = KeyWriter.After(RowSpaces.PastOf(table.Id, sinceMs));
+            var future = rows.Read(RowSpaces.PastFrom(table.Id, sinceMs, nowMs + 1), end).Take(rowsPerEntry).ToArray();
+            foreach (var row in future) rows.Remove(row.Key);
+            var counts = new CountRow(rows, table.Id);
+            counts.RemoveFuture(nowMs, future.Sum(row => row.Value.Length));
+            counts.Save();
+            if (future.Length == rowsPerEntry) return false;
+        }
+
+        rows.Remove(RowSpaces.HistoryClock);
+        return true;
+    }
+
     public static ulong TimeOf(ByteString row) => BinaryPrimitives.ReadUInt64BigEndian(row.Span);
 }

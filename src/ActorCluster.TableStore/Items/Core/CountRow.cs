@@ -79,6 +79,14 @@ sealed class CountRow(IRowStore rows, ulong table)
         if (timeMs > 0) Counts.HistoryTrimmedMs = timeMs;
     }
 
+    /// <summary>Accounts for removed history rows that were dated after now.</summary>
+    public void RemoveFuture(ulong nowMs, int bytes)
+    {
+        Counts.HistoryBytes -= Math.Min(Counts.HistoryBytes, (ulong)bytes);
+        Counts.HistoryFromMs = bytes > 0 ? nowMs : Math.Min(Counts.HistoryFromMs, nowMs);
+        Counts.HistoryTrimmedMs = Math.Min(Counts.HistoryTrimmedMs, nowMs);
+    }
+
     public void Save()
     {
         if (_counts is not null) rows.Set(RowSpaces.CountsOf(table), _counts.ToByteString());

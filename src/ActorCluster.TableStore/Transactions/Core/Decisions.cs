@@ -147,6 +147,14 @@ sealed class Decisions
 
     bool IsOver(TransactionId transaction) => transaction.UntilMs <= CoordinatorClock.Of(_clock, transaction);
 
+    /// <summary>Lets the clock run again from an earlier date. The time that has passed stays, so no transaction's deadline moves.</summary>
+    public void SetTimeBack(ulong nowMs)
+    {
+        if (_clock.TimeMs <= nowMs) return;
+        _clock.TimeMs = nowMs;
+        _rows.Set(RowSpaces.HomeClock, _clock.ToByteString());
+    }
+
     void Pass(ulong timeMs)
     {
         if (timeMs <= _clock.TimeMs) return;

@@ -13,6 +13,7 @@ const reasons = {
   AwaitsUpgrade: 'Waiting for the cluster upgrade',
   Unavailable: 'The receiver is unavailable',
   TimeZoneMissing: 'The leader lacks the time zone',
+  SlowReceiver: 'The receiver is slower than its senders',
 };
 
 const receiver = letter => `${letter.kind}/${letter.identity}`;

@@ -67,5 +67,5 @@ sealed class OutboxLine(GrainPair pair)
     /// <summary>Prepares the line for a first message that has not been attempted under its number.</summary>
     public void Restart() => (Plan, IsFirstClosed, MayBeTaken) = (LinePlan.Deliver, false, false);
 
-    static long BytesOf(PendingMessage message) => DeliveryLimits.OverheadBytes + message.Message.Message.Length;
+    public static long BytesOf(PendingMessage message) => DeliveryLimits.OverheadBytes + message.Message.Message.Length;
 }

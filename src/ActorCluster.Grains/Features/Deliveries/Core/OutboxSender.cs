@@ -42,6 +42,10 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     /// <summary>Gets whether <see cref="TakeDelays"/> would return something new.</summary>
     public bool HaveDelaysChanged { get; private set; }
 
+    public Backlogs Backlogs { get; } = new(limits.MaxBacklogBytes);
+
+    public IReadOnlyCollection<OutboxLine> Lines => _lines.Values;
+
     /// <summary>Gets the time at which <see cref="Next"/> has work without any event, or null.</summary>
     public long? WakeAtMs => _scheduler.WakeAtMs;
 
@@ -74,7 +78,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
             line.Restart();
             foreach (var message in messages)
             {
-                line.Remove(line.First);
+                Remove(line, line.First);
                 _scheduler.Settle(_scheduler.ChannelOf(message), message.Sequence);
             }
         }
@@ -110,7 +114,8 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         var retry = line.Retry ??= new DeliveryRetry(line.First.Message.Attempts, limits);
         retry.Record(failure, (ulong)(nowMs + WallOffsetMs));
         line.Plan = PlanAfterFailure(line, retry);
-        HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified;
+        Backlogs.NoteFailure(line, failure);
+        HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified || Backlogs.IsUnderPressure;
         if (retry.Reason != DelayReason.Unspecified) _delayed.Add(line);
         if (retry.ShouldStore && DeadLetters.IsSupported && line.Plan != LinePlan.DeadLetter)
             ProgressOf(line.First).Failed.Add(new FailedMessage { Sequence = line.First.Sequence, Attempts = retry.Attempts });
@@ -135,7 +140,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         else
         {
             ProgressOf(order.Message).Taken.Add(order.Message.Sequence);
-            line.Remove(order.Message);
+            Remove(line, order.Message);
             Renumber(line);
         }
     }
@@ -190,7 +195,8 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         var pair = GrainPair.Of(message);
         if (!_lines.TryGetValue(pair, out var line)) _lines.Add(pair, line = new OutboxLine(pair));
         line.Add(message);
-        HaveDelaysChanged |= _delayed.Contains(line);
+        Backlogs.Bytes += OutboxLine.BytesOf(message);
+        HaveDelaysChanged |= _delayed.Contains(line) || Backlogs.IsUnderPressure;
         if (line.Messages.Count == 1) _scheduler.Schedule(line);
     }
 
@@ -200,6 +206,13 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     /// </summary>
     bool WasSettledInLostHistory(PendingMessage message, Failure? failure) =>
         failure?.Code == ErrorCode.SessionExpired && message.Sequence < Math.Min(Floor, _scheduler.ChannelOf(message).ReceiverLowest);
+
+    void Remove(OutboxLine line, PendingMessage message)
+    {
+        line.Remove(message);
+        Backlogs.Bytes -= OutboxLine.BytesOf(message);
+        HaveDelaysChanged |= Backlogs.IsUnderPressure;
+    }
 
     OutboxLine? CommittingLineOf(PendingMessage message) =>
         _hasBegun ? _scheduler.ChannelOf(message).Committing.GetValueOrDefault(message.Sequence) : null;
@@ -278,7 +291,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
 
     void Advance(OutboxLine line)
     {
-        line.Remove(line.First);
+        Remove(line, line.First);
         line.Restart();
         line.Retry = null;
         HaveDelaysChanged |= _delayed.Remove(line);

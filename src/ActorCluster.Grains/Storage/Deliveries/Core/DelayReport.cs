@@ -12,6 +12,12 @@ namespace ActorCluster.Grains.Effects;
 /// <param name="Bytes">The size of the messages.</param>
 readonly record struct Delay(string Kind, string MessageType, DeliveryRetry Retry, int Messages, long Bytes);
 
+/// <summary>A grain or a kind for which too much is waiting. Without a rejection, it still accepts messages.</summary>
+sealed record FullBacklog(DelayedDeliveries Delayed, bool IsWholeKind, Failure? Rejection)
+{
+    public bool Covers(OutgoingMessage message) => message.Kind == Delayed.Kind && (IsWholeKind || message.Identity == Delayed.Identity);
+}
+
 /// <summary>An immutable snapshot of the deliveries that a partition's leader is retrying. It is not replicated.</summary>
 sealed class DelayReport
 {
@@ -49,6 +55,17 @@ sealed class DelayReport
     /// <summary>Gets the delays, without the counts of dead letters. Callers must not change it.</summary>
     public DeliverySummary Summary { get; } = new();
 
+    /// <summary>Gets the backlogs that are full for any reason. Setting them adds them to the summary.</summary>
+    public IReadOnlyList<FullBacklog> Backlogs
+    {
+        get;
+        init
+        {
+            field = value;
+            Summary.Delayed.Add(value.Select(backlog => backlog.Delayed).Where(delayed => delayed.Messages > 0));
+        }
+    } = [];
+
     /// <summary>Returns the report of a partition that delivers nothing until a restore has ended.</summary>
     public static DelayReport Held(uint partition) =>
         new(partition, [], areRemindersPostponed: false, long.MaxValue) { Summary = { HeldPartitions = { partition } } };
@@ -56,9 +73,13 @@ sealed class DelayReport
     /// <summary>Returns the failure for a turn that sends to a kind whose backlog is full, or null.</summary>
     public Failure? Reject(GrainCommand turn)
     {
-        if (_rejections.Count == 0 || turn.Effects is not { } effects) return null;
+        if (_rejections.Count + Backlogs.Count == 0 || turn.Effects is not { } effects) return null;
         foreach (var message in effects.Messages)
+        {
             if (_rejections.TryGetValue(message.Kind, out var reason)) return Failures.NotExecuted(ErrorCode.Overloaded, reason);
+            if (Backlogs.FirstOrDefault(backlog => backlog.Covers(message))?.Rejection is { } rejection) return rejection.Clone();
+        }
+
         return null;
     }
 }

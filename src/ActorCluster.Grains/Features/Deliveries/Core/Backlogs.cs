@@ -1,0 +1,70 @@
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Effects;
+
+/// <summary>Finds the receivers for which too much is waiting in a partition's outbox.</summary>
+/// <remarks>
+/// A receiver that passes messages on is rejected in turn, so the pressure reaches the producer. In a cycle, that would stop all deliveries. A
+/// rejection therefore lists the kinds that cause it, and a kind that finds itself in that list accepts messages until its backlog has drained.
+/// </remarks>
+sealed class Backlogs(long limit)
+{
+    readonly HashSet<string> _inCycle = new(StringComparer.Ordinal);
+    Dictionary<string, ulong> _fullSinceMs = [];
+
+    /// <summary>Gets or sets the size of the messages for one grain at which it is full. All grains of a kind together get twice that.</summary>
+    public long Limit { get; set; } = limit;
+
+    /// <summary>Gets or sets the size of all pending messages.</summary>
+    public long Bytes { get; set; }
+
+    /// <summary>Gets whether a change to the outbox can change the result of <see cref="FindFull"/>.</summary>
+    public bool IsUnderPressure => Bytes >= Limit || _fullSinceMs.Count > 0;
+
+    public void NoteFailure(OutboxLine line, Failure failure)
+    {
+        if (failure.FullBacklogs.Contains(line.Pair.ToKind)) _inCycle.Add(line.Pair.ToKind);
+    }
+
+    public IReadOnlyList<FullBacklog> FindFull(IEnumerable<OutboxLine> lines, ulong nowMs)
+    {
+        FullBacklog[] full = Bytes < Limit ? [] : [.. lines.GroupBy(line => line.Pair.ToKind).SelectMany(kind => FullOf(kind, nowMs))];
+        _fullSinceMs = full.Select(backlog => backlog.Delayed).DistinctBy(delayed => delayed.Kind).ToDictionary(d => d.Kind, d => d.SinceMs);
+        _inCycle.IntersectWith(_fullSinceMs.Keys);
+        return full;
+    }
+
+    /// <summary>One grain counts toward its kind only up to its own limit, which its senders can exceed between two reports.</summary>
+    IEnumerable<FullBacklog> FullOf(IGrouping<string, OutboxLine> kind, ulong nowMs)
+    {
+        var receivers = kind.GroupBy(line => line.Pair.ToIdentity).ToList();
+        if (receivers.Sum(receiver => Math.Min(Limit, BytesOf(receiver))) >= 2 * Limit) return [Describe(kind, isWholeKind: true, nowMs)];
+        return receivers.Where(receiver => BytesOf(receiver) >= Limit).Select(receiver => Describe(receiver, isWholeKind: false, nowMs));
+    }
+
+    FullBacklog Describe(IEnumerable<OutboxLine> lines, bool isWholeKind, ulong nowMs)
+    {
+        var message = lines.OrderByDescending(line => line.Bytes).First().First.Message;
+        var delayed = new DelayedDeliveries
+        {
+            Reason = DelayReason.SlowReceiver,
+            Kind = message.Kind,
+            Identity = message.Identity,
+            MessageType = message.MessageType,
+            Messages = (ulong)lines.Where(line => line.Retry?.Reason is null or DelayReason.Unspecified).Sum(line => line.Messages.Count),
+            SinceMs = _fullSinceMs.GetValueOrDefault(message.Kind, nowMs),
+        };
+        if (_inCycle.Contains(message.Kind)) return new FullBacklog(delayed, isWholeKind, Rejection: null);
+
+        var receiver = $"{message.Kind}/{message.Identity}{(isWholeKind ? " and the other grains of its kind" : "")}";
+        var rejection = Failures.NotExecuted(
+            ErrorCode.Overloaded,
+            $"{lines.Sum(line => line.Messages.Count)} undelivered messages for {receiver} fill the backlog limit of "
+                + $"{(isWholeKind ? 2 : 1) * Limit} bytes; retry later");
+        rejection.FullBacklogs.Add(lines.SelectMany(line => line.Retry?.Last.FullBacklogs ?? []).Append(message.Kind).Distinct());
+        return new FullBacklog(delayed, isWholeKind, rejection);
+    }
+
+    static long BytesOf(IEnumerable<OutboxLine> lines) => lines.Sum(line => line.Bytes);
+}

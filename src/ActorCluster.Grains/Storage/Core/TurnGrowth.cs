@@ -1,0 +1,32 @@
+using ActorCluster.Grains.Collections;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains;
+
+/// <summary>Decides which turns a full partition or node still accepts.</summary>
+static class TurnGrowth
+{
+    /// <summary>A turn that removes rows can also count that in its state.</summary>
+    const int CounterBytes = 16;
+
+    /// <summary>Returns whether a turn adds no message, reminder or row. A deletion may send its last messages.</summary>
+    public static bool AddsNoEffects(GrainCommand turn)
+    {
+        if (turn.Effects is not { DeleteState: false } effects) return true;
+        return effects.Messages.Count == 0
+            && effects.Reminders.All(reminder => reminder.Cancel)
+            && effects.Rows.All(row => !row.HasValue || CollectionKeys.IsInfo(row.Key));
+    }
+
+    /// <summary>Returns whether a turn frees memory whatever the stored state is.</summary>
+    public static bool OnlyRemoves(GrainCommand turn) =>
+        turn.Effects is { DeleteState: true } || (turn.BaseVersion > 0 && !turn.HasState && AddsNoEffects(turn));
+
+    /// <summary>Returns whether a turn leaves a stored grain no larger than it is.</summary>
+    public static bool Fits(GrainCommand turn, in StoredGrain grain)
+    {
+        if (turn.BaseVersion == 0 || turn.BaseVersion != grain.Version || !AddsNoEffects(turn)) return false;
+        var freed = turn.Effects?.Rows.Count > 0 ? CounterBytes : 0;
+        return GrainStatePart.StateAfter(turn, grain).Length <= grain.State.Length + freed;
+    }
+}
