@@ -386,7 +386,7 @@ sealed class GrainRun : GroupSimulation
             {
                 var reply = (await _running[target.Index].AnswerAsync(sender, sent).ConfigureAwait(false)).Clone();
                 tamper?.Invoke(sent, reply);
-                Reply(reply);
+                if (_options.LosesResponse?.Invoke(sent) != true) Reply(reply);
             }
             catch (Exception e)
             {

@@ -68,6 +68,9 @@ public sealed record GrainSimulationOptions
     /// </summary>
     internal Action<LinkMessage, LinkMessage>? Tamper { get; init; }
 
+    /// <summary>Gets a function that decides whether the response to a request is lost.</summary>
+    internal Func<LinkMessage, bool>? LosesResponse { get; init; }
+
     /// <summary>Gets a function that changes commands before they are proposed. Tests use it to plant faults.</summary>
     internal Func<Google.Protobuf.ByteString, Google.Protobuf.ByteString>? TamperCommand { get; init; }
 

@@ -46,6 +46,8 @@ static class SimCaller
 
         public void Refused(uint partition, string address, Failure failure) => state.Refused(partition, address, failure);
 
+        public bool HasEnded(uint partition) => state.HasEnded(partition);
+
         public Task HearAsync(uint partition) => _never;
     }
 }

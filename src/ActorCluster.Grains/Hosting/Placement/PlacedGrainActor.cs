@@ -75,12 +75,35 @@ sealed class PlacedGrainActor(Activation activation, HostingNode place, GrainHos
     async Task ForwardAsync(IRootContext root, PID self, GrainCall call, ReplyTarget asker)
     {
         var patience = call.TimeLeftMs > 0 ? TimeSpan.FromMilliseconds(call.TimeLeftMs) : shared.Options.RequestTimeout;
-        var (answer, failure) = await AskAsync(new PlacedGrain { Id = activation.Address.Id, Call = call }, patience);
-        var reply = answer?.Reply ?? new GrainReply { Failure = failure };
+        var isRetriedHere = call.Tick is not null || call is { Transaction: not null, Session: not null };
+        var reply = await (isRetriedHere ? CallInAttemptsAsync(call, patience) : CallAsync(call, patience));
         if (IsOver(reply.Failure)) root.Send(self, new Over(reply.Failure.Message));
         asker.Answer(new CallResponse(
             reply,
             asker.HasEnvelope || reply.Failure is not null ? null : shared.Kinds.ReadMessage(reply.MessageType, reply.Message)));
+    }
+
+    /// <summary>The leader sends a tick or the start of a transaction only once and waits for minutes, so a lost reply would stall it.</summary>
+    async ValueTask<GrainReply> CallInAttemptsAsync(GrainCall call, TimeSpan patience)
+    {
+        var attemptMs = (long)shared.Options.RequestTimeout.TotalMilliseconds;
+        var endsMs = shared.NowMs + (long)patience.TotalMilliseconds;
+        for (var attempt = call; ;)
+        {
+            var beganMs = shared.NowMs;
+            var reply = await CallAsync(attempt, TimeSpan.FromMilliseconds(Math.Clamp(endsMs - beganMs, 1, attemptMs)));
+            var leftMs = endsMs - shared.NowMs;
+            var hasTimedOut = reply.Failure is { Code: ErrorCode.DeadlineExceeded, Outcome: OutcomeKind.Unknown }
+                && shared.NowMs - beganMs > attemptMs / 2;
+            if (!hasTimedOut || leftMs <= 0 || activation.State == ActivationState.Ended) return reply;
+            attempt = new GrainCall(call) { Repeated = true, PatienceMs = (uint)Math.Min(call.PatienceMs, leftMs) };
+        }
+    }
+
+    async ValueTask<GrainReply> CallAsync(GrainCall call, TimeSpan patience)
+    {
+        var (answer, failure) = await AskAsync(new PlacedGrain { Id = activation.Address.Id, Call = call }, patience);
+        return answer?.Reply ?? new GrainReply { Failure = failure };
     }
 
     /// <summary>Forwards the request, because only the hosting node knows whether the grain's turns and timers allow it to be unloaded.</summary>
