@@ -146,9 +146,9 @@ static class IndexEncoding
         GrainIndexType.Float when double.TryParse(text, NumberStyles.Float, Invariant, out var number) => number,
         GrainIndexType.Decimal when decimal.TryParse(text, NumberStyles.Float, Invariant, out var number) => number,
         GrainIndexType.Guid when Guid.TryParse(text, out var id) => id,
-        GrainIndexType.Time when DateTimeOffset.TryParse(text, Invariant, DateTimeStyles.AssumeUniversal, out var time) => time,
-        GrainIndexType.Date when DateOnly.TryParse(text, Invariant, out var date) => date,
-        GrainIndexType.Duration when TimeSpan.TryParse(text, Invariant, out var span) => span,
+        GrainIndexType.Time => TimeLiterals.Time(text),
+        GrainIndexType.Date => TimeLiterals.Date(text),
+        GrainIndexType.Duration => TimeLiterals.Duration(text),
         _ => null,
     };
 }

@@ -36,6 +36,10 @@ public sealed class IndexEncodingTests
         [
             ("0", -0.0), ("0.1", 0.1f), ("1.5", 1.500m), ("monday", DayOfWeek.Monday), ("18446744073709551615", ulong.MaxValue),
             ("2027-01-01T12:00:00", Noon), ("2027-01-01T14:00:00+02:00", Noon.LocalDateTime), ("1.00:00:00", TimeSpan.FromDays(1)),
+            ("24:00:00", TimeSpan.FromDays(1)), ("-100:30:00.5", -new TimeSpan(0, 100, 30, 0, 500)), ("90s", TimeSpan.FromSeconds(90)),
+            ("0", TimeSpan.Zero), ("12:30", new TimeOnly(12, 30)), ("1:02:03:04", new TimeSpan(1, 2, 3, 4)),
+            ($"{TimeSpan.MinValue}", TimeSpan.MinValue), ("2027/02/03", new DateOnly(2027, 2, 3)), ("3 Feb 2027", new DateOnly(2027, 2, 3)),
+            ("Fri, 01 Jan 2027 12:00:00 GMT", Noon),
         ];
         Assert.All(cases, one =>
         {
@@ -46,6 +50,21 @@ public sealed class IndexEncodingTests
             Assert.False(IndexEncoding.TryParse(column, "soon", out _));
         });
     }
+
+    [Theory]
+    [InlineData(GrainIndexType.Date, "03.02.2027")]
+    [InlineData(GrainIndexType.Date, "03/02/27")]
+    [InlineData(GrainIndexType.Date, "Feb 3")]
+    [InlineData(GrainIndexType.Date, "2027-02-03T12:00:00")]
+    [InlineData(GrainIndexType.Time, "03-02-2027 12:00 GMT")]
+    [InlineData(GrainIndexType.Time, "Feb 3 12:00 +0100")]
+    [InlineData(GrainIndexType.Time, "12:00")]
+    [InlineData(GrainIndexType.Time, "1.5")]
+    [InlineData(GrainIndexType.Duration, "30")]
+    [InlineData(GrainIndexType.Duration, "999999999:00:00")]
+    [InlineData(GrainIndexType.Duration, "24:60:00")]
+    public void A_text_whose_meaning_would_be_guessed_is_rejected(GrainIndexType type, string text) =>
+        Assert.False(IndexEncoding.TryParse(new GrainIndexColumn { Type = type }, text, out _));
 
     [Theory]
     [InlineData("aé", "0262C4AA00")]

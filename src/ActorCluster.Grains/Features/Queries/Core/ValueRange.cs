@@ -64,7 +64,7 @@ readonly record struct ValueRange(byte[] From, byte[] To)
         GrainIndexType.Guid => "a GUID",
         GrainIndexType.Time => "a time such as 2027-01-31T12:00:00Z",
         GrainIndexType.Date => "a date such as 2027-01-31",
-        GrainIndexType.Duration => "a duration such as 12:30:00",
+        GrainIndexType.Duration => "a duration such as 12:30:00, 7.00:00:00 or 90s",
         _ => "a number",
     };
 }
