@@ -171,6 +171,24 @@ public sealed class HttpTokensTests : IAsyncLifetime
         Assert.InRange(answer.Headers.RetryAfter!.Delta!.Value, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
     }
 
+    [Fact]
+    public async Task Health_shows_the_text_of_warnings_only_to_a_caller_with_a_token()
+    {
+        (_tokens.Warnings, _tokens.ClusterWarnings) = (["payroll/ann is slow"], ["n2: payroll/bob is slow"]);
+        foreach (var path in (string[])["/health", "/health/ready", "/health/live", "/health/cluster"])
+        {
+            var full = await SendAsync(HttpMethod.Get, path, "root");
+            Assert.Matches("payroll/ann.*payroll/bob", full.Answer.ToString());
+            foreach (var token in (string?[])[null, "revoked"])
+            {
+                var (status, health) = await SendAsync(HttpMethod.Get, path, token);
+                Assert.DoesNotContain("payroll", health.ToString(), StringComparison.Ordinal);
+                Assert.Contains("2 warning(s)", health.ToString(), StringComparison.Ordinal);
+                Assert.Equal((full.Status, full.Answer.GetProperty("status").GetString()), (status, health.GetProperty("status").GetString()));
+            }
+        }
+    }
+
     static ByteString HashOf(string token) => ByteString.CopyFrom(Credential.Of(token).ToHash());
 
     async Task<(HttpStatusCode Status, JsonElement Answer)> SendAsync(HttpMethod method, string path, string? token)
@@ -194,6 +212,10 @@ public sealed class HttpTokensTests : IAsyncLifetime
         public IAccessOperations Access => this;
 
         public bool IsStopping => false;
+
+        public IReadOnlyList<string> Warnings { get; set; } = [];
+
+        public IReadOnlyList<string> ClusterWarnings { get; set; } = [];
 
         public Protocol.Admin.Members Members() => _known.Members();
 

@@ -28,6 +28,9 @@ sealed class HttpGate(AccessGuard guard, OriginPolicy origins)
     /// <summary>Returns whether the response streams until the client disconnects. Such a response must end with the caller's token.</summary>
     public static bool IsStream(RoutedRequest request) => request.Path is DashboardHandler.StreamPath || KeysHandler.IsWatch(request.Http);
 
+    /// <summary>Returns whether a request that needs no token has a valid one anyway.</summary>
+    public bool IsAuthenticated(HttpContext http) => Authenticate(http).Failure is null;
+
     Admission Authenticate(HttpContext http)
     {
         var request = http.Request;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Protocol;
+using ActorCluster.Web.Access;
 using Google.Protobuf;
 
 namespace ActorCluster.Web.Admin;
@@ -7,7 +8,7 @@ namespace ActorCluster.Web.Admin;
 /// <summary>
 /// Serves GET for the /health endpoints, /v1/members, /v1/groups and /v1/partitions from this node's own state, without contacting other nodes.
 /// </summary>
-sealed class AdminHandler(string self, IAdminQueries admin)
+sealed class AdminHandler(string self, IAdminQueries admin, HttpGate? gate)
 {
     readonly NodeHealth _health = new(self, admin);
 
@@ -15,13 +16,22 @@ sealed class AdminHandler(string self, IAdminQueries admin)
         ? JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.NotAMember, reason))
         : JsonResponse.WriteAsync(http, StatusCodes.Status200OK, view(admin));
 
-    public ValueTask WriteLivenessAsync(HttpContext http) => WriteAsync(http, _health.Report(), isGood: true);
+    public ValueTask WriteLivenessAsync(HttpContext http) => WriteAsync(http, ReportFor(http), isGood: true);
 
     public ValueTask WriteReadinessAsync(HttpContext http) =>
-        admin.Starting is { Length: > 0 } ? WriteAsync(http, _health.Report(), isGood: false) : WriteReadyAsync(http, _health.Report());
+        admin.Starting is { Length: > 0 } ? WriteAsync(http, ReportFor(http), isGood: false) : WriteReadyAsync(http, ReportFor(http));
 
     public ValueTask WriteClusterHealthAsync(HttpContext http) =>
-        admin.Starting is { Length: > 0 } ? WriteAsync(http, _health.Report(), isGood: false) : WriteClusterAsync(http, _health.Report());
+        admin.Starting is { Length: > 0 } ? WriteAsync(http, ReportFor(http), isGood: false) : WriteClusterAsync(http, ReportFor(http));
+
+    /// <summary>Any warning can name kinds, methods and grains, so a caller that lacks a required token gets only their number.</summary>
+    HealthReport ReportFor(HttpContext http)
+    {
+        var report = _health.Report();
+        return report.Warnings.Count == 0 || gate is null || gate.IsAuthenticated(http)
+            ? report
+            : report with { Warnings = [$"{report.Warnings.Count} warning(s); send a token or run actorctl status to read them"] };
+    }
 
     ValueTask WriteReadyAsync(HttpContext http, HealthReport report) =>
         WriteAsync(http, report with { Warnings = [.. report.Broken, .. report.Warnings] }, report.IsReady);

@@ -33,7 +33,7 @@ sealed class HttpHandlers : IDisposable
         Transfer = new TransferHandler(admin, deadlines, memory.Bodies);
         Grains = new GrainsHandler(kv, deadlines, memory.Bodies, time);
         DeadLetters = new DeadLettersHandler(new DeadLetterOperations(admin), deadlines);
-        Admin = new AdminHandler(settings.NodeName, admin);
+        Admin = new AdminHandler(settings.NodeName, admin, settings.Guard is null ? null : new HttpGate(settings.Guard, settings.Origins));
         Dashboard = new DashboardHandler(admin, new DashboardHub(admin, time, logs.CreateLogger("dashboard")), deadlines);
         Statistics = new StatisticsHandler(admin, time);
         Operator = new OperatorHandler(admin, deadlines);
