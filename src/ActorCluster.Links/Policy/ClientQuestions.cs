@@ -27,6 +27,7 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
         if (admission.Refusal(QuestionRights.Of(question)) is { } refused
             && !(admission.Caller is { Limits: null } && await IsTrue(question).ConfigureAwait(false)))
             return new LinkMessage { Failure = Explain(refused, question, admission.Caller) };
+        if (TopicRights.Refusal(admission.Caller!, question) is { } beyondLimits) return new LinkMessage { Failure = beyondLimits };
         QuestionRights.RestrictToRole(admission.Caller!.Role, question);
         CallerBinding.Apply(question, BindsCallers() ? admission.Caller.Principal : Principals.None);
         var deed = QuestionRights.Deed(question);

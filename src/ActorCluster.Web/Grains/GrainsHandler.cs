@@ -44,21 +44,21 @@ sealed class GrainsHandler(IKvOperations node, Deadlines deadlines, MemoryShare 
         }
 
         if (node.Grains is not { } grains) await JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.NotAMember, "this node is starting"));
-        else if (isCall) await CallAsync(http, grains, names, onlyReads, deadlines.After(timeout));
+        else if (isCall) await CallAsync(http, grains, names, caller, onlyReads, deadlines.After(timeout));
         else if (names.Length == 0) await WriteAsync(http, KindFilter.Description(grains.Description, caller));
         else await LocateAsync(http, grains, names, deadlines.After(timeout));
     }
 
     static string[] PartsOf(string path) => path.Length <= Path.Length + 1 ? [] : path[(Path.Length + 1)..].Split('/');
 
-    async ValueTask CallAsync(HttpContext http, IGrainOperations grains, string[] names, bool onlyReads, CancellationToken deadline)
+    async ValueTask CallAsync(HttpContext http, IGrainOperations grains, string[] names, Caller? caller, bool onlyReads, CancellationToken deadline)
     {
         var held = 0;
         try
         {
             var (body, problem) = await RequestBody.ReadAsync(http, bodies, deadline, mayBeEmpty: true);
             held = body.Length;
-            problem ??= JsonCheck.Check(body.Span, "the body");
+            problem ??= JsonCheck.Check(body.Span, "the body") ?? TopicRights.Refusal(caller, names[0], names[2], body, isProtobuf: false);
             if (problem is not null)
             {
                 await JsonResponse.WriteAsync(http, problem);

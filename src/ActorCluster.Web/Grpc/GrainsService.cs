@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Links.Access;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.V1;
 using ActorCluster.Web.Access;
@@ -22,6 +23,7 @@ sealed class GrainsService(GrpcApi api) : Service.GrainsBase
         var isProtobuf = request.BodyCase == Body.Protobuf;
         var body = isProtobuf ? request.Protobuf : ByteString.CopyFromUtf8(request.Json);
         if (!isProtobuf && JsonCheck.Check(body.Span, "json") is { } malformed) throw GrpcErrors.Of(malformed);
+        if (TopicRights.Refusal(caller, request.Kind, request.Method, body, isProtobuf) is { } refusal) throw GrpcErrors.Of(refusal);
         var onlyReads = caller is { Role: AccessRole.Reader };
         var key = IdempotencyKey.Of(context, request.IdempotencyKey);
         var (reply, failure) = await Operations.CallAsync(request.Kind, request.Identity, request.Method, body, isProtobuf, key, onlyReads, ct)

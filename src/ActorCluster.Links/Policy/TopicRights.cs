@@ -1,0 +1,66 @@
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Access;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Links;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+
+namespace ActorCluster.Links.Access;
+
+/// <summary>
+/// Authorizes the contents of a call to a topic. A topic sends its events with a node's rights, so a caller with limits must choose neither a
+/// receiver outside of them nor a method to run.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class TopicRights
+{
+    const string Kind = "topic";
+
+    static readonly MessageDescriptor[] Checked = [TopicSubscribe.Descriptor, TopicUnsubscribe.Descriptor, TopicPublish.Descriptor];
+
+    /// <summary>The messages that the runtime acts on. A topic that subscribes to another one would execute its own requests.</summary>
+    static readonly MessageDescriptor[] Reserved = [.. TopicPublish.Descriptor.File.MessageTypes, Undelivered.Descriptor, CancelCall.Descriptor];
+
+    /// <summary>Returns the failure if a grain call reaches beyond the caller's limits through a topic; otherwise, null.</summary>
+    /// <param name="caller">The caller, or null if the node requires no token.</param>
+    /// <param name="kind">The kind of the called grain.</param>
+    /// <param name="method">The name of the message, with or without its package, in any letter case.</param>
+    /// <param name="body">The message.</param>
+    /// <param name="isProtobuf">Whether the message is protobuf instead of JSON.</param>
+    public static Failure? Refusal(Caller? caller, string kind, string method, ByteString body, bool isProtobuf)
+    {
+        if (caller?.Limits is null || kind != Kind) return null;
+        var name = method[(method.LastIndexOf('.') + 1)..];
+        if (Array.Find(Checked, known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is not { } type) return null;
+        try
+        {
+            return Refusal(caller, isProtobuf || body.IsEmpty ? type.Parser.ParseFrom(body) : type.Parser.ParseJson(body.ToStringUtf8()));
+        }
+        catch (Exception e) when (e is InvalidProtocolBufferException or InvalidJsonException)
+        {
+            return Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid request body for {type.Name}: {e.Message}");
+        }
+    }
+
+    /// <summary>Checks a client's request. A grain reads the signature of a call as the end of its message.</summary>
+    internal static Failure? Refusal(Caller caller, LinkMessage question) =>
+        caller.Limits is not null && (question.GrainRequest ?? question.BlockRequest?.Call) is { Kind: Kind, Call: { } call }
+            ? Refusal(caller, Kind, call.MessageType, ByteString.CopyFrom([.. call.Message.Span, .. call.Signature.Span]), isProtobuf: true)
+            : null;
+
+    static Failure? Refusal(Caller caller, IMessage request) => request switch
+    {
+        TopicSubscribe subscribe => SubscriberRefusal(caller, subscribe.Grain),
+        TopicUnsubscribe unsubscribe => SubscriberRefusal(caller, unsubscribe.Grain),
+        TopicPublish { MessageType: var type } when type.StartsWith('/') || Array.Exists(Reserved, known => known.FullName == type) =>
+            Failures.NotExecuted(
+                ErrorCode.Refused,
+                $"'{caller.Name}' has limits, so it may publish only events; message_type names a grain method or a message of the runtime"),
+        _ => null,
+    };
+
+    static Failure? SubscriberRefusal(Caller caller, GrainRef? subscriber) =>
+        caller.Refusal(new(AccessRole.Writer, AccessScope.Kinds, subscriber?.Kind ?? "")) is { } refused
+            ? Failures.NotExecuted(refused.Code, $"{refused.Message}. Changing a subscription requires a writer of the subscriber's kind")
+            : null;
+}
