@@ -86,6 +86,9 @@ public sealed class TransferNode : IAsyncLifetime
     static void AddKinds(GrainKinds kinds)
     {
         kinds.Add<ShelfGrain>("shelf").Add<LedgerGrain>("ledger").Add<BasketGrain>("basket").Add<MeterGrain>("meter");
+        kinds.Add<AccountGrain>("account").Add<SnapshotGrain>("snapshots").Add<LogGrain>("logs");
+        kinds.Add<StateGrain<Contacts>>("contacts").Add<StateGrain<OrleansShop.Profile>>("profile");
+        kinds.Add<StateGrain<Funds>>("remarks").Add<StateGrain<Funds>>("spent").Add<StateGrain<StateInputTests.Delivery>>("delivery");
         kinds.Add<ShelfGrain>("migrated", new()
         {
             StateVersion = 2,

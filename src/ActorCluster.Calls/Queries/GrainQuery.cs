@@ -91,6 +91,8 @@ public sealed class GrainQuery : IAsyncEnumerable<GrainEntry>
     public IAsyncEnumerator<GrainEntry> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
         ReadAsync(EntryOf, long.MaxValue, cancellationToken).GetAsyncEnumerator(cancellationToken);
 
+    internal GrainQuery WithEnumNames(bool enabled) => With(new(Spec) { EnumNames = enabled });
+
     internal GrainQuery With(GrainQuerySpec spec) => new(_provider, spec);
 
     internal async Task<GrainPage<T>> ReadPageAsync<T>(Func<FoundGrain, T> convert, int limit, string? after, CancellationToken ct)

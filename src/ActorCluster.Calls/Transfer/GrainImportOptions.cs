@@ -1,3 +1,5 @@
+using ActorCluster.Protocol.Grains;
+
 namespace ActorCluster;
 
 /// <summary>Specifies what an import does with a grain that already has stored state.</summary>
@@ -33,4 +35,13 @@ public sealed record GrainImportOptions
 
     /// <summary>Gets the receiver of progress reports, or null for none.</summary>
     public IProgress<GrainImportProgress>? Progress { get; init; }
+
+    /// <summary>Gets a value that indicates whether a state may have null for a member of a non-nullable reference type.</summary>
+    public bool AllowNull { get; init; }
+
+    /// <summary>Gets whether a value from Orleans that no member receives is an error instead of a warning.</summary>
+    internal bool RejectsUnknown { get; init; }
+
+    /// <summary>Gets the rule for a member that has an initializer and that Orleans did not store.</summary>
+    internal OmittedMembers Omitted { get; init; }
 }

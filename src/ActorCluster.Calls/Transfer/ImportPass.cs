@@ -38,6 +38,7 @@ sealed class ImportPass(TransferCalls calls, GrainLineReader reader, GrainImport
 
     async ValueTask AddAsync(GrainLine line)
     {
+        (line.Grain.AllowsNull, line.Grain.RejectsUnknown, line.Grain.Omitted) = (options.AllowNull, options.RejectsUnknown, options.Omitted);
         var (identity, bytes) = (line.Grain.Identity, TransferSizes.Of(line.Grain));
         var isLarge = line.HasMore || (bytes > TransferLimits.BatchBytes && line.Grain.Collections.Count > 0);
         if (isLarge || _windowBytes >= TransferLimits.WindowBytes || _window.ContainsKey(identity)) await FlushAsync().ConfigureAwait(false);

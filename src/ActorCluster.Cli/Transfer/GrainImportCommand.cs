@@ -20,12 +20,13 @@ sealed class GrainImportCommand
     };
 
     readonly Option<uint> _fromLine = new("--from-line") { Description = "resume an interrupted import at this line", HelpName = "N" };
+    readonly Option<bool> _allowNull = new("--allow-null") { Description = "accept null for non-nullable members of a state" };
 
     public GrainImportCommand(ActorCtl ctl)
     {
         (_ctl, _runner) = (ctl, new ImportRunner(ctl));
         const string description = "imports grains from JSON Lines, after checking every line";
-        Root = ctl.Command("import", description, RunAsync, _kind, _file, _runner.Existing, _runner.DryRun, _singlePass, _fromLine);
+        Root = ctl.Command("import", description, RunAsync, _kind, _file, _runner.Existing, _runner.DryRun, _singlePass, _fromLine, _allowNull);
     }
 
     public Command Root { get; }
@@ -35,7 +36,12 @@ sealed class GrainImportCommand
         var (kind, path) = (parsed.GetRequiredValue(_kind), parsed.GetRequiredValue(_file));
         if (Directory.Exists(path) && path != "-") throw new IOException($"'{path}' is a directory; specify a file. Nothing was imported.");
         await using var file = path == "-" ? _ctl.OpenInput() : File.OpenRead(path);
-        var options = _runner.OptionsOf(parsed) with { SinglePass = parsed.GetValue(_singlePass), FromLine = parsed.GetValue(_fromLine) };
+        var options = _runner.OptionsOf(parsed) with
+        {
+            SinglePass = parsed.GetValue(_singlePass),
+            FromLine = parsed.GetValue(_fromLine),
+            AllowNull = parsed.GetValue(_allowNull),
+        };
         if (await _runner.RunAsync(client, kind, await DecodeAsync(file, ct), options, total: null, ct) is not { } result) return ActorCtl.Failed;
         _runner.Print(parsed, kind, result);
         return ActorCtl.Done;

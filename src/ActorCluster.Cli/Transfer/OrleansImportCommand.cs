@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Cli.Transfer;
 
@@ -23,6 +24,15 @@ sealed class OrleansImportCommand
         HelpName = "TYPE=KIND:KEY",
     };
 
+    readonly Option<bool> _allowUnknown =
+        new("--allow-unknown") { Description = "warn instead of stopping when a stored value has no member in the ported state" };
+
+    readonly Option<string> _omitted = new Option<string>("--omitted")
+    {
+        Description = "the value of a member that has an initializer but was not stored: default (0, false or null) or initial",
+        DefaultValueFactory = _ => "fail",
+    }.AcceptOnlyFromAmong("fail", "default", "initial");
+
     public OrleansImportCommand(ActorCtl ctl)
     {
         (_ctl, _runner) = (ctl, new ImportRunner(ctl) { HasLines = false });
@@ -35,7 +45,8 @@ sealed class OrleansImportCommand
             return mappings;
         };
         const string description = "imports the state that Orleans' ADO.NET provider stored in PostgreSQL";
-        Root = ctl.Command("import-orleans", description, RunAsync, _connection, _mappings, _serviceId, _runner.Existing, _runner.DryRun);
+        Root = ctl.Command(
+            "import-orleans", description, RunAsync, _connection, _mappings, _serviceId, _runner.Existing, _runner.DryRun, _allowUnknown, _omitted);
     }
 
     public Command Root { get; }
@@ -47,7 +58,12 @@ sealed class OrleansImportCommand
         {
             await ExtractAsync(parsed, extracts, ct);
             // All kinds are checked before any of them is written.
-            var options = _runner.OptionsOf(parsed) with { SinglePass = true };
+            var options = _runner.OptionsOf(parsed) with
+            {
+                SinglePass = true,
+                RejectsUnknown = !parsed.GetValue(_allowUnknown),
+                Omitted = Enum.Parse<OmittedMembers>(parsed.GetRequiredValue(_omitted), ignoreCase: true),
+            };
             foreach (var pass in new[] { options with { DryRun = true }, options }.Distinct())
             {
                 foreach (var extract in extracts)

@@ -4,6 +4,7 @@ using ActorCluster.Web.Access;
 using ActorCluster.Web.Input;
 using ActorCluster.Web.Queries;
 using ActorCluster.Web.Routing;
+using Microsoft.AspNetCore.Mvc;
 using static ActorCluster.Web.Description.Routes;
 
 namespace ActorCluster.Web.Description;
@@ -31,6 +32,7 @@ static class GrainQueryRoutes
                     [Description("Indexed properties, separated by commas.")] string? orderBy,
                     [Description("Returns the grains in descending order.")] bool? reverse,
                     [Description("Includes each grain's state.")] bool? state,
+                    [FromQuery(Name = "enum-names"), Description(RepairRoutes.EnumNames)] bool? enumNames,
                     [Description("The page size, from 1 to 1000. The default is 100.")] int? limit,
                     [Description(After)] string? after,
                     [AsParameters] Timed timed) => Returns<GrainPageView>())

@@ -14,6 +14,8 @@ namespace ActorCluster.Web.Description;
 /// <summary>Declares the routes of <see cref="RepairHandler"/>.</summary>
 static class RepairRoutes
 {
+    public const string EnumNames = "Shows the enums in a state by name, even if they are stored as numbers.";
+
     const string Change = "It ends the grain's activation and is audited. With tokens, it requires an operator.";
     const string Version = "The version that the grain must have, or `any`. Version 0 means that nothing is stored.";
     const string AllowUnknown = "Stores properties that the type does not declare, and discards stored data that JSON does not show.";
@@ -23,15 +25,22 @@ static class RepairRoutes
     public static HttpResource[] Declare() =>
     [
         new HttpResource(Repairs, RightOf, RepairPaths.Grain)
-            .Get("InspectGrain", Run(RepairOperation.Inspect), signature =>
-                signature((string kind, string identity, [AsParameters] Timed timed) => Returns<GrainDetailsView>()).Is(
+            .Get("InspectGrain", Run(RepairOperation.Inspect), signature => signature((
+                    string kind,
+                    string identity,
+                    [FromQuery(Name = "enum-names"), Description(EnumNames)] bool? enumNames,
+                    [AsParameters] Timed timed) => Returns<GrainDetailsView>())
+                .Is(
                     "Returns a grain's state, version, collections and reminders without activating it",
                     "Operators also get its pending sends, dead letters and last exception.")),
 
         new HttpResource(Repairs, RightOf, RepairPaths.State)
-            .Get("ReadGrainState", Run(RepairOperation.ReadState), signature =>
-                signature((string kind, string identity, [AsParameters] Timed timed) => Returns<JsonElement>())
-                    .Is("Returns only a grain's state, with its version as the ETag").Fails(409))
+            .Get("ReadGrainState", Run(RepairOperation.ReadState), signature => signature((
+                    string kind,
+                    string identity,
+                    [FromQuery(Name = "enum-names"), Description(EnumNames)] bool? enumNames,
+                    [AsParameters] Timed timed) => Returns<JsonElement>())
+                .Is("Returns only a grain's state, with its version as the ETag").Fails(409))
             .Put("ReplaceGrainState", Run(RepairOperation.Replace), signature => signature((
                     string kind,
                     string identity,

@@ -26,6 +26,7 @@ static class TransferRoutes
                     string kind,
                     [Description("What to do with a grain that exists: `fail` (the default), `skip` or `replace`.")] string? existing,
                     [FromQuery(Name = "dry-run"), Description("Checks the lines and writes nothing.")] bool? dryRun,
+                    [FromQuery(Name = "allow-null"), Description("Accepts null for non-nullable members of a state.")] bool? allowNull,
                     [AsParameters] Timed timed) => Returns<GrainImportResult>())
                 .Accepts<string>(TransferHandler.ContentType)
                 .Is("Checks up to 1 MiB of JSON Lines, and then writes their grains", "With tokens, it requires an operator.").Fails(409, 413)),

@@ -11,14 +11,14 @@ sealed class GrainQueriesHandler(IAdminQueries node, Deadlines deadlines)
     /// <summary>Returns the query parameters of a path, or null if the path has none of this handler's.</summary>
     public static string[]? ParametersOf(ReadOnlySpan<char> path) => path.ToString().Split('/') switch
     {
-        ["", "v1", "kinds", _, "grains"] => ["prefix", "filter", "scan", "after", "orderBy", "reverse", "state", "limit"],
+        ["", "v1", "kinds", _, "grains"] => ["prefix", "filter", "scan", "after", "orderBy", "reverse", "state", "enum-names", "limit"],
         ["", "v1", "kinds", _, "count"] => ["prefix", "filter", "scan", "after"],
         _ => null,
     };
 
     public ValueTask ListAsync(HttpContext http, string kind) => RespondAsync(http, kind, async (grains, query, ct) => GrainPageView.Of(
         await Filtered(grains, query).OrderBy(query["orderBy"].ToString()).Descending(Flag(query, "reverse")).WithState(Flag(query, "state"))
-            .ToPageAsync(Limit(query), query["after"], ct)));
+            .WithEnumNames(Flag(query, "enum-names")).ToPageAsync(Limit(query), query["after"], ct)));
 
     public ValueTask CountAsync(HttpContext http, string kind) =>
         RespondAsync(http, kind, async (grains, query, ct) => GrainCountView.Of(await Filtered(grains, query).CountPageAsync(query["after"], ct)));

@@ -19,12 +19,13 @@ static class RepairPaths
 
     const int KindSegment = 3, IdentitySegment = 5, NameSegment = 7;
 
-    static readonly PathPattern StatePattern = new(State), CollectionPattern = new(Collection);
+    static readonly PathPattern GrainPattern = new(Grain), StatePattern = new(State), CollectionPattern = new(Collection);
 
     /// <summary>Returns the query parameters of a repair route, or null if the request is for no route that has any.</summary>
     public static string[]? ParametersOf(string method, ReadOnlySpan<char> path) => method switch
     {
         "GET" when CollectionPattern.Matches(path, out _) => ["after", "limit"],
+        "GET" when GrainPattern.Matches(path, out _) || StatePattern.Matches(path, out _) => ["enum-names"],
         "PUT" when StatePattern.Matches(path, out _) => ["version", "allow-unknown"],
         "DELETE" when StatePattern.Matches(path, out _) => ["version"],
         _ => null,
@@ -47,6 +48,7 @@ static class RepairPaths
             _ => throw new ArgumentOutOfRangeException(nameof(operation)),
         };
         (request.Kind, request.Identity) = (Decode(KindSegment, "kind"), Decode(IdentitySegment, "identity"));
+        if (request.Inspect is { } inspect) return invalid ?? TryReadForm(query, inspect);
         if (request.ReadCollection is { } read) return invalid ?? TryReadPage(query, read);
         return invalid ?? (operation is RepairOperation.Replace or RepairOperation.Delete ? TryReadConditions(query, request) : null);
 
@@ -56,6 +58,13 @@ static class RepairPaths
             invalid ??= Failures.NotExecuted(wrong.Code, wrong.Message.Replace("key", field, StringComparison.Ordinal));
             return "";
         }
+    }
+
+    static Failure? TryReadForm(IQueryCollection query, InspectGrain inspect)
+    {
+        var invalid = QueryCheck.TryReadFlag(query, "enum-names", out var enumNames);
+        inspect.EnumNames = enumNames;
+        return invalid;
     }
 
     static Failure? TryReadPage(IQueryCollection query, ReadCollection read)

@@ -20,7 +20,7 @@ sealed class TransferHandler(IAdminQueries node, Deadlines deadlines, MemoryShar
     public static string[]? ParametersOf(ReadOnlySpan<char> path) => path.ToString().Split('/') switch
     {
         ["", "v1", "kinds", _, "export"] => ["after"],
-        ["", "v1", "kinds", _, "import"] => ["existing", "dry-run"],
+        ["", "v1", "kinds", _, "import"] => ["existing", "dry-run", "allow-null"],
         _ => null,
     };
 
@@ -42,9 +42,11 @@ sealed class TransferHandler(IAdminQueries node, Deadlines deadlines, MemoryShar
     {
         if (deadlines.TryRead(http, out var timeout) is { } invalid) return invalid;
         if (QueryCheck.TryReadFlag(http.Request.Query, "dry-run", out var isDryRun) is { } wrong) return wrong;
+        if (QueryCheck.TryReadFlag(http.Request.Query, "allow-null", out var allowNull) is { } unclear) return unclear;
         var choice = http.Request.Query["existing"].FirstOrDefault() ?? "fail";
         if (choice is not ("fail" or "skip" or "replace")) return Invalid("existing must be fail, skip or replace");
-        var options = new GrainImportOptions { Existing = Enum.Parse<ExistingGrains>(choice, ignoreCase: true), DryRun = isDryRun };
+        var existing = Enum.Parse<ExistingGrains>(choice, ignoreCase: true);
+        var options = new GrainImportOptions { Existing = existing, DryRun = isDryRun, AllowNull = allowNull };
 
         var deadline = deadlines.After(timeout);
         var (body, unread) = await RequestBody.ReadAsync(http, bodies, deadline);

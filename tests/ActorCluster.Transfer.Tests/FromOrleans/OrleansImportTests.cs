@@ -77,12 +77,4 @@ public sealed class OrleansImportTests(TransferNode node) : IClassFixture<Transf
         await grains.GetGrain<IStockGrain>(255, keyExtension: "west").Set(6);
         await silo.StopAsync(Soon);
     }
-
-    sealed class PostgresFactAttribute : FactAttribute
-    {
-        public PostgresFactAttribute()
-        {
-            if (PostgresServer.Programs is null && !FullSuite.RequiresTools) Skip = "PostgreSQL is not installed";
-        }
-    }
 }

@@ -10,16 +10,20 @@ static class OrleansSilo
 {
     /// <summary>
     /// The provider loads its statements from the database, and its package does not contain them. These have the columns of Orleans' script for
-    /// PostgreSQL, and suffice to write each grain once.
+    /// PostgreSQL. The table <c>Overwritten</c> keeps the earlier rows, which a silo that crashed would have left.
     /// </summary>
     const string Schema = $"""
         CREATE TABLE OrleansStorage (
             grainidhash integer, grainidn0 bigint, grainidn1 bigint, graintypehash integer, graintypestring varchar(512),
             grainidextensionstring varchar(512), serviceid varchar(150), payloadbinary bytea, modifiedon timestamp, version integer);
+        CREATE TABLE Overwritten (LIKE OrleansStorage);
         CREATE TABLE OrleansQuery (QueryKey text, QueryText text);
         INSERT INTO OrleansQuery VALUES
-            ('WriteToStorageKey', 'INSERT INTO OrleansStorage VALUES (@GrainIdHash, @GrainIdN0, @GrainIdN1, @GrainTypeHash, @GrainTypeString,
-                @GrainIdExtensionString, @ServiceId, @PayloadBinary, now(), 1) RETURNING version AS NewGrainStateVersion'),
+            ('WriteToStorageKey', 'WITH earlier AS (DELETE FROM OrleansStorage {OfGrain} RETURNING *),
+                kept AS (INSERT INTO Overwritten SELECT * FROM earlier)
+                INSERT INTO OrleansStorage VALUES (@GrainIdHash, @GrainIdN0, @GrainIdN1, @GrainTypeHash, @GrainTypeString,
+                @GrainIdExtensionString, @ServiceId, @PayloadBinary, now(), 1 + coalesce((SELECT version FROM earlier), 0))
+                RETURNING version AS NewGrainStateVersion'),
             ('ReadFromStorageKey', 'SELECT payloadbinary, version FROM OrleansStorage {OfGrain}'),
             ('ClearStorageKey', 'UPDATE OrleansStorage SET payloadbinary = NULL, version = 2 {OfGrain} RETURNING version AS NewGrainStateVersion');
         """;
@@ -36,16 +40,21 @@ static class OrleansSilo
             .UseLocalhostClustering(endpoint.Port, gatewayPort: 0, endpoint, serviceId: "shop")
             .ConfigureEndpoints(endpoint.Address, endpoint.Port, gatewayPort: 0)
             .Configure<Orleans.Configuration.SiloMessagingOptions>(options => options.ResponseTimeout = WaitTimeout)
+            .Configure<Orleans.Configuration.TransactionalStateOptions>(options =>
+                options.LockTimeout = options.LockAcquireTimeout = options.PrepareTimeout = WaitTimeout)
+            .UseTransactions()
+            .AddStateStorageBasedLogConsistencyProvider()
+            .AddLogStorageBasedLogConsistencyProvider()
             .AddAdoNetGrainStorageAsDefault(options => (options.Invariant, options.ConnectionString) = ("Npgsql", connection)));
         var host = builder.Build();
         await host.StartAsync(Soon);
         return host;
     }
 
-    public static async Task ExecuteAsync(string connection, string sql)
+    public static async Task<object?> ExecuteAsync(string connection, string sql)
     {
         await using var database = NpgsqlDataSource.Create(connection);
         await using var command = database.CreateCommand(sql);
-        await command.ExecuteNonQueryAsync();
+        return await command.ExecuteScalarAsync();
     }
 }

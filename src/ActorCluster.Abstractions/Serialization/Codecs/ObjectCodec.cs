@@ -25,6 +25,13 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
     /// <summary>Returns the contract of a value of the declared type or of a derived type.</summary>
     public ObjectContract ContractOf(Type actual) => actual == Type ? Contract : _derived.GetOrAdd(actual, Derive).Contract;
 
+    /// <summary>Returns the contract of the type that JSON names, or of the declared type. Returns null if that type is abstract.</summary>
+    public ObjectContract? ContractIn(JsonElement json)
+    {
+        var actual = json.ValueKind == JsonValueKind.Object && !Type.IsSealed ? NamedType(json) ?? Type : Type;
+        return actual.IsAbstract ? null : ContractOf(actual);
+    }
+
     public override void Write(GraphWriter writer, object value, object? initial, Origin? origin)
     {
         var contract = ContractOf(value.GetType());
@@ -58,9 +65,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
 
     public override Codec? Child(JsonElement json, string? name)
     {
-        var actual = json.ValueKind == JsonValueKind.Object ? NamedType(json) ?? Type : Type;
-        if (name is null || actual.IsAbstract) return null;
-        var contract = ContractOf(actual);
+        if (ContractIn(json) is not { } contract || name is null) return null;
         return contract.IndexOf(name) is var index and >= 0 ? contract.Members[index].Codec : null;
     }
 

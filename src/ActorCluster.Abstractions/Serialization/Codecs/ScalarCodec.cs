@@ -20,6 +20,12 @@ abstract class ScalarCodec(Type type) : Codec(type)
     /// <summary>Gets whether values can be the property names of a JSON object.</summary>
     public abstract bool CanBeKey { get; }
 
+    /// <summary>Gets whether the converter belongs to System.Text.Json.</summary>
+    public abstract bool IsBuiltIn { get; }
+
+    /// <summary>Gets whether the type is an enum whose members are written as their numbers.</summary>
+    public abstract bool IsNumericEnum { get; }
+
     public static ScalarCodec Create(CodecCatalog catalog, Type type, JsonConverter converter, JsonNumberHandling? numbers) =>
         (ScalarCodec)Activator.CreateInstance(typeof(ScalarCodec<>).MakeGenericType(converter.Type!), catalog, type, converter, numbers)!;
 
@@ -57,11 +63,14 @@ sealed class ScalarCodec<T> : ScalarCodec
     /// <summary>The contract for numbers in strings, including NaN and the infinities. Null: the type is not a number.</summary>
     readonly JsonTypeInfo<T>? _quoted;
 
+    readonly Lazy<bool> _isNumericEnum;
+
     public ScalarCodec(CodecCatalog catalog, Type type, JsonConverter<T> converter, JsonNumberHandling? numbers) : base(type)
     {
         (_catalog, _converter) = (catalog, converter);
         var underlying = Nullable.GetUnderlyingType(type) ?? type;
         _isBuiltIn = converter.GetType().Assembly == typeof(JsonConverter).Assembly && underlying == type;
+        _isNumericEnum = new(() => _isBuiltIn && type.IsEnum && Enum.GetValues(type) is T[] and [var first, ..] && IsWrittenAsNumber(first));
         // A converter for a scalar defines its precision on purpose. One for a composite type may have missed a member.
         _comparesFields = !_isBuiltIn && !underlying.IsEnum && underlying != typeof(object)
             && !(TypeRules.IsFramework(underlying) && !underlying.IsGenericType);
@@ -77,6 +86,10 @@ sealed class ScalarCodec<T> : ScalarCodec
     }
 
     public override bool CanBeKey { get; }
+
+    public override bool IsBuiltIn => _isBuiltIn;
+
+    public override bool IsNumericEnum => _isNumericEnum.Value;
 
     public override void Write(GraphWriter writer, object value, object? initial, Origin? origin)
     {

@@ -86,13 +86,15 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     public Codec Codec => field ??= Converter is { } converter ? catalog.For(type, converter) : catalog.For(type, NumberHandling);
 
     /// <summary>Gets whether a table item without this member means an empty set. Tables cannot store empty sets.</summary>
-    bool IsEmptyWhenAbsent => Initial is null && Codec is CollectionCodec { IsSet: true } && IsDeclaredNonNullable;
+    bool IsEmptyWhenAbsent => Initial is null && Codec is CollectionCodec { IsSet: true } && TypeRules.IsSet(type)
+        && Nullability?.ReadState == NullabilityState.NotNull;
 
-    bool IsDeclaredNonNullable { get; } = TypeRules.IsSet(type) && NullabilityState.NotNull == source switch
+    /// <summary>Gets the nullable annotations of the member, or null if a contract modifier added it.</summary>
+    public NullabilityInfo? Nullability => field ??= source switch
     {
-        PropertyInfo property => new NullabilityInfoContext().Create(property).ReadState,
-        FieldInfo info => new NullabilityInfoContext().Create(info).ReadState,
-        _ => NullabilityState.Unknown,
+        PropertyInfo property => new NullabilityInfoContext().Create(property),
+        FieldInfo info => new NullabilityInfoContext().Create(info),
+        _ => null,
     };
 
     /// <summary>Returns whether an ignore condition omits a value. A default value is written anyway if the initializer would replace it.</summary>

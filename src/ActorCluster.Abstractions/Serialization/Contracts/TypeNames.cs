@@ -40,7 +40,8 @@ sealed class TypeNames(Type declared)
         return new JsonException(message, new NotDeployedException(message));
     }
 
-    Type? Find(string name)
+    /// <summary>Returns the only type with a name, or null.</summary>
+    public Type? Find(string name)
     {
         if (_candidates?.ByFullName[name].ToArray() is [var known]) return known;
         var assemblies = AppDomain.CurrentDomain.GetAssemblies();

@@ -149,6 +149,7 @@ sealed class QueryService(GrainHost.Shared shared, IndexService indexes)
                 Kind = query.Kind,
                 Conditions = { plan.Residual },
                 StateForm = query.StateForm,
+                EnumNames = query.EnumNames,
                 MessageType = query.MessageType,
                 ClassName = query.ClassName,
                 ClassMembers = { query.ClassMembers },

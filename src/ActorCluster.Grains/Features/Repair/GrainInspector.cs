@@ -42,7 +42,7 @@ sealed class GrainInspector(GrainHost.Shared shared, StateConversions conversion
         if (grain.IdleSinceMs > 0 && ExpirySweeper.TimeToLiveMs(shared, kind) is > 0 and var ttl) details.ExpiresMs = grain.IdleSinceMs + ttl;
         if (grain.Version > 0)
         {
-            var (converted, unreadable) = await conversions.ConvertAsync(kind, grain, null, deadline);
+            var (converted, unreadable) = await conversions.ConvertAsync(kind, grain, null, deadline, request.Inspect.EnumNames);
             details.StateJson = (converted?.Result ?? StateCodec.AsJson(grain.State))?.ToStringUtf8() ?? "";
             details.StateError = unreadable?.Message ?? "";
         }

@@ -19,7 +19,7 @@ sealed class StateConversions(GrainHost.Shared shared)
 
     /// <summary>Converts a stored state to JSON or, if there is a replacement, converts that to the bytes to store.</summary>
     public async ValueTask<(ConvertedState? State, Failure? Failure)> ConvertAsync(
-        string kind, StoredGrain stored, ReplaceState? replacement, CancellationToken ct)
+        string kind, StoredGrain stored, ReplaceState? replacement, CancellationToken ct, bool enumNames = false)
     {
         var (reply, failure) = await AskAsync(stored.StateVersion);
         // After a rollback, no node knows the stored version. An older node explains that, and can still replace the state.
@@ -29,7 +29,7 @@ sealed class StateConversions(GrainHost.Shared shared)
         ValueTask<(LinkMessage?, Failure?)> AskAsync(uint stateVersion)
         {
             var request = new ConvertState { Kind = kind, State = stored.State, StateVersion = stored.StateVersion, Version = stored.Version };
-            request.Replace = replacement;
+            (request.Replace, request.EnumNames) = (replacement, enumNames);
             return shared.Hosts.AskAsync(kind, new LinkMessage { ConvertState = request }, shared.Options.RequestTimeout, ct, stateVersion);
         }
     }
@@ -41,7 +41,8 @@ sealed class StateConversions(GrainHost.Shared shared)
         var stored = new StoredGrain(request.State, Epoch.None, request.Version) { StateVersion = request.StateVersion };
         try
         {
-            if (request.Replace is not { } replace) return new LinkMessage { ConvertedState = new() { Result = codec.ToJson(stored) } };
+            if (request.Replace is not { } replace)
+                return new() { ConvertedState = new() { Result = request.EnumNames ? codec.ToJsonWithEnumNames(stored) : codec.ToJson(stored) } };
             var state = codec.FromJson(replace.Json.Memory, replace.AllowUnknown, stored);
             return new LinkMessage
             {

@@ -86,7 +86,7 @@ sealed class StateEvaluator
     ByteString Convert(StoredGrain stored, object state) => _query.StateForm switch
     {
         StateForm.Omitted => ByteString.Empty,
-        StateForm.Json => _codec.ToJson(stored),
+        StateForm.Json => _query.EnumNames ? _codec.ToJsonWithEnumNames(stored) : _codec.ToJson(stored),
         _ when state is IMessage message => message.ToByteString(),
         _ when _storesCallersFormat && stored.StateVersion == _codec.StateVersion && !stored.State.IsEmpty => stored.State,
         _ => UnsafeByteOperations.UnsafeWrap(_callersSerializer.Write(_stateType, state)),

@@ -18,7 +18,7 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
 
     GraphSerializer Serializer => field ??= GrainJsonAttribute.SerializerOf(_prototype.GetType(), Purpose.State);
 
-    OrleansJson Orleans => field ??= new OrleansJson(Serializer.Catalog, Warn);
+    OrleansStates Orleans => field ??= new OrleansStates(kinds, Serializer, _prototype.Model.JsonType!, Warn);
 
     /// <summary>Returns the grain to store, or only its identity if it is invalid. Its verdict has the reason or the warnings.</summary>
     public TransferGrain Encode(TransferGrain given)
@@ -52,9 +52,9 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
             Warn($"the kind has no method '{reminder.MessageType}', so a reminder waits for a deployment");
 
         stored.StateVersion = given.HasStateVersion ? given.StateVersion : _codec.StateVersion;
-        stored.StateBytes = given.HasOrleansJson ? FromOrleans(given.OrleansJson)
+        stored.StateBytes = given.HasOrleansJson ? FromOrleans(given)
             : !given.HasStateJson ? given.StateBytes
-            : _codec.StoresJson ? given.StateJson // It is not serialized again, so that an export returns to the same bytes.
+            : _codec.StoresJson ? FromJson(given, stored.StateVersion)
             : _codec.FromJson(given.StateJson.Memory);
         if (RequestValidation.CheckValue("state", stored.StateBytes.Length) is { } large) throw new InvalidDataException(large.Message);
         Validate(new StoredGrain(stored.StateBytes, Epoch.None, Version: 1) { StateVersion = stored.StateVersion });
@@ -62,8 +62,18 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
         return stored;
     }
 
-    ByteString FromOrleans(ByteString json) => _prototype.Model.JsonType is { } type
-        ? _codec.FromJson(Orleans.Convert(type, json.Memory), allowUnknown: true)
+    /// <summary>The state is not serialized again, so that an export returns to the same bytes.</summary>
+    ByteString FromJson(TransferGrain given, uint stateVersion)
+    {
+        // Only the kind's migration knows what the members of an older state mean.
+        if (stateVersion != _codec.StateVersion || given.StateJson.IsEmpty) return given.StateJson;
+        var editable = new EditableJson(Serializer.Catalog, _prototype.Model.JsonType!);
+        var stored = editable.ToStored(given.StateJson.Memory, _ => given.AllowsNull, "give it a value, or use allow-null");
+        return UnsafeByteOperations.UnsafeWrap(stored);
+    }
+
+    ByteString FromOrleans(TransferGrain given) => _codec.StoresJson
+        ? UnsafeByteOperations.UnsafeWrap(Orleans.Convert(given))
         : throw new InvalidDataException($"kind '{kind}' stores protobuf, but a state from Orleans needs a Grain<TState>");
 
     void Validate(StoredGrain stored)

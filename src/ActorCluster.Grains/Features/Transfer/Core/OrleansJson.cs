@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -10,15 +9,16 @@ namespace ActorCluster.Grains.Transfer;
 
 /// <summary>
 /// Translates the JSON of Orleans' default storage serializer, which is Json.NET with type names and object references, to the JSON of a state type.
-/// It follows the codecs of that type, because only they show whether an object is a dictionary and which derived types are allowed. A type name from
-/// the input never reaches the type loader.
+/// It follows the codecs of that type, because only they show whether an object is a dictionary and which derived types are allowed.
 /// </summary>
-sealed class OrleansJson(CodecCatalog catalog, Action<string> warn)
+sealed class OrleansJson
 {
-    static readonly ConcurrentDictionary<Type, TypeNames> Names = new();
     static readonly JsonSerializerOptions Output = new() { MaxDepth = 2 * TransferLimits.JsonDepth };
 
-    readonly Dictionary<(Type Declared, string Name), Type> _types = [];
+    readonly CodecCatalog _catalog;
+    readonly OrleansTypes _types;
+    readonly OrleansReferences _references;
+    readonly OrleansLosses _losses;
     readonly Dictionary<string, JsonElement> _byId = new(StringComparer.Ordinal);
     readonly HashSet<string> _shared = new(StringComparer.Ordinal);
 
@@ -28,21 +28,33 @@ sealed class OrleansJson(CodecCatalog catalog, Action<string> warn)
     /// <summary>A lower bound on the size of the result. References are written in full, so a small input can have a huge result.</summary>
     long _bytes;
 
-    /// <exception cref="InvalidDataException">The JSON cannot be translated.</exception>
-    public byte[] Convert(Type type, ReadOnlyMemory<byte> json)
+    public OrleansJson(JsonElement document, CodecCatalog catalog, OrleansTypes types, OrleansReferences references, OrleansLosses losses)
     {
-        using var document = JsonDocument.Parse(json, JsonLineText.LineOptions);
-        _byId.Clear();
-        _shared.Clear();
-        _enclosing.Clear();
-        _bytes = 0;
-        FindReferences(document.RootElement);
+        (_catalog, _types, _references, _losses) = (catalog, types, references, losses);
+        FindReferences(document);
+    }
+
+    /// <summary>Translates the document or a part of it.</summary>
+    /// <exception cref="InvalidDataException">The JSON cannot be translated.</exception>
+    public byte[] Convert(Type type, JsonElement json)
+    {
         var root = new Location([], "", 0);
-        var state = JsonSerializer.SerializeToUtf8Bytes(Translate(document.RootElement, catalog.For(type), root), Output);
+        var state = JsonSerializer.SerializeToUtf8Bytes(Translate(json, _catalog.For(type), root), Output);
         return root.Notes.Count == 0 ? state : [.. state, .. WhitespaceTrailer.Encode(root.Notes)];
     }
 
-    static string? TextOf(JsonElement json, string name) =>
+    /// <summary>Returns the object that a value refers to, or the value itself if it is not a reference.</summary>
+    public JsonElement Resolve(JsonElement json) => TextOf(json, "$ref") is not { } reference ? json
+        : _byId.TryGetValue(reference, out var target) ? target
+        : throw new InvalidDataException($"the state has no object for \"$ref\":\"{reference}\"");
+
+    /// <summary>Returns a list or a scalar without the object that names its type.</summary>
+    public static JsonElement ContentOf(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Object && (json.TryGetProperty("$values", out var inner) || json.TryGetProperty("$value", out inner))
+            ? inner
+            : json;
+
+    public static string? TextOf(JsonElement json, string name) =>
         json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value) ? value.ToString() : null;
 
     static IEnumerable<JsonProperty> DataOf(JsonElement json) => json.EnumerateObject().Where(property => property.Name is not ("$id" or "$type"));
@@ -65,32 +77,38 @@ sealed class OrleansJson(CodecCatalog catalog, Action<string> warn)
         Count(1);
         if (at.Depth > TransferLimits.JsonDepth) throw new InvalidDataException("the state is nested too deeply, or a collection contains itself");
         codec = codec?.Underlying;
-        if (TextOf(json, "$ref") is { } reference)
+        if (TextOf(json, "$ref") is { } reference && _enclosing.LastIndexOf(reference) is >= 0 and var level)
         {
-            if (_enclosing.LastIndexOf(reference) is >= 0 and var level)
-            {
-                at.Note(Metadata.AncestorNote, (_enclosing.Count - 1 - level).ToString(CultureInfo.InvariantCulture));
-                return null;
-            }
-
-            if (!_byId.TryGetValue(reference, out json)) throw new InvalidDataException($"the state has no object for \"$ref\":\"{reference}\"");
+            at.Note(Metadata.AncestorNote, (_enclosing.Count - 1 - level).ToString(CultureInfo.InvariantCulture));
+            return null;
         }
 
+        json = Resolve(json);
         var id = TextOf(json, "$id");
         if (codec is CollectionCodec && id is not null && _shared.Contains(id)) at.Note(Metadata.SharedNote, id);
         if (codec is UntypedCodec && json.ValueKind is JsonValueKind.Object or JsonValueKind.Array)
-            warn("a member that is declared as object holds an object or a collection, which becomes a JsonElement");
-        if (json.ValueKind == JsonValueKind.Object && (json.TryGetProperty("$values", out var inner) || json.TryGetProperty("$value", out inner)))
-            json = inner;
+            _losses.Warn("a member that is declared as object holds an object or a collection, which becomes a JsonElement");
+        if (codec is DelegatingCodec && _catalog.Options.ReferenceHandler is not null) _losses.AddUnverified(codec.Type);
+        json = ContentOf(json);
 
         return json.ValueKind switch
         {
             JsonValueKind.Array =>
                 new JsonArray([.. json.EnumerateArray().Select((element, i) => Translate(element, codec?.Child(json, null), at.Below($"{i}")))]),
             JsonValueKind.Object when codec is CollectionCodec => TranslateDictionary(json, codec, at),
+            JsonValueKind.Object when codec is ReferenceCodec => TranslateReference(json, codec.Type),
+            JsonValueKind.Object when codec is SurrogateCodec =>
+                throw new InvalidDataException($"Orleans stored a {TypeNames.Display(codec.Type)} as an object; give its member a JsonConverter"),
             JsonValueKind.Object => TranslateObject(json, id, codec as ObjectCodec, at.Depth),
             _ => TranslateScalar(json, codec, at),
         };
+    }
+
+    JsonValue TranslateReference(JsonElement json, Type contract)
+    {
+        var address = _references.Translate(json, contract);
+        Count(address.Length);
+        return JsonValue.Create(address);
     }
 
     JsonValue? TranslateScalar(JsonElement json, Codec? codec, Location at)
@@ -125,16 +143,16 @@ sealed class OrleansJson(CodecCatalog catalog, Action<string> warn)
 
     JsonObject TranslateObject(JsonElement json, string? id, ObjectCodec? codec, int depth)
     {
-        var (result, contract) = (new JsonObject(), codec?.ContractOf(depth == 0 ? codec.Type : TypeOf(codec.Type, TextOf(json, "$type"))));
-        if (contract?.Type != codec?.Type) result[Metadata.Type] = NamesOf(codec!.Type).NameOf(contract!.Type);
+        var result = new JsonObject();
+        var contract = codec?.ContractOf(depth == 0 ? codec.Type : _types.TypeOf(codec.Type, TextOf(json, "$type")));
+        if (contract?.Type != codec?.Type) result[Metadata.Type] = OrleansTypes.NamesOf(codec!.Type).NameOf(contract!.Type);
         if (contract is not null && id is not null && _shared.Contains(id)) result[Metadata.Shared] = id;
+        var members = contract is null ? [] : OrleansMembers.Of(contract).Match([.. DataOf(json).Select(property => property.Name)]);
         _enclosing.Add(id);
         foreach (var property in DataOf(json))
         {
-            // Orleans stored the C# name, which a naming policy or an attribute may change here.
-            var member = contract is null ? null
-                : contract.IndexOf(property.Name) is >= 0 and var index ? contract.Members[index]
-                : Array.Find(contract.Members, member => member.Source?.Name == property.Name);
+            var isKept = members.TryGetValue(property.Name, out var member) ? member is not null : KeepsUnknown(contract, property);
+            if (!isKept) continue;
             var (name, at) = (member?.Name ?? property.Name, new Location([], "", depth + 1));
             Count(name.Length);
             result[name] = Translate(property.Value, member?.Codec, at);
@@ -142,31 +160,30 @@ sealed class OrleansJson(CodecCatalog catalog, Action<string> warn)
         }
 
         _enclosing.RemoveAt(_enclosing.Count - 1);
-        // Orleans omits a member that has its default value, even if it is required.
-        foreach (var member in contract?.Members.Where(member => member.IsRequired && !result.ContainsKey(member.Name)) ?? [])
-            result[member.Name] = JsonSerializer.SerializeToNode(CodecCatalog.DefaultOf(member.Type), member.Type, catalog.Options);
+        if (contract is not null) AddOmitted(contract, result);
         return result;
     }
 
-    /// <summary>Finds the class for a name such as <c>Shop.Outer+Coupon, Shop</c>. It may have moved to another namespace.</summary>
-    Type TypeOf(Type declared, string? stored)
+    /// <summary>Reports a property without a member, and returns whether the state can preserve it.</summary>
+    bool KeepsUnknown(ObjectContract? contract, JsonProperty property)
     {
-        if (stored is null && declared.IsAbstract) throw new InvalidDataException($"a value of {TypeNames.Display(declared)} has no \"$type\"");
-        if (stored is null || declared.IsSealed || (TypeRules.IsFramework(declared) && !declared.IsAbstract)) return declared;
-        var name = stored.Split(',', '[')[0].Replace('+', '.');
-        if (_types.TryGetValue((declared, name), out var known)) return known;
-        try
-        {
-            return _types[(declared, name)] = NamesOf(declared).Resolve(name);
-        }
-        catch (JsonException) when (!declared.IsAbstract)
-        {
-            warn($"the application has no class '{name}', so its objects become {TypeNames.Display(declared)}");
-            return _types[(declared, name)] = declared;
-        }
+        if (contract is null) return true;
+        var canBeKept = contract.IndexOf(property.Name) == ObjectContract.Unknown;
+        var isReadable = canBeKept && contract.ExtensionData is not null;
+        if (!isReadable && property.Value.ValueKind != JsonValueKind.Null) _losses.AddUnknown(contract.Type, property.Name, canBeKept);
+        return canBeKept;
     }
 
-    static TypeNames NamesOf(Type declared) => Names.GetOrAdd(declared, static type => new TypeNames(type));
+    /// <summary>Orleans omits a member that has its default value, even if it is required or has an initializer.</summary>
+    void AddOmitted(ObjectContract contract, JsonObject result)
+    {
+        var initialized = OrleansMembers.Of(contract).Initialized;
+        foreach (var member in contract.Members.Where(member => !result.ContainsKey(member.Name)))
+        {
+            if (member.IsRequired || (initialized.Contains(member) && _losses.ResetsOmitted(contract.Type, member)))
+                result[member.Name] = JsonSerializer.SerializeToNode(OrleansMembers.OmittedValueOf(member), _catalog.Options);
+        }
+    }
 
     void Count(int bytes)
     {

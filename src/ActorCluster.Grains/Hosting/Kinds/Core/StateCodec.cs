@@ -36,6 +36,8 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
 
     GraphSerializer Serializer => field ??= GrainJsonAttribute.SerializerOf(prototype.GetType(), Purpose.State);
 
+    EditableJson Editable => new(Serializer.Catalog, prototype.Model.JsonType!);
+
     /// <summary>Returns the bytes without trailing whitespace if they are well-formed JSON, and otherwise null.</summary>
     public static ByteString? AsJson(ByteString bytes)
     {
@@ -67,6 +69,15 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         return ByteString.CopyFromUtf8(new JsonFormatter(settings).Format((IMessage)state));
     });
 
+    /// <summary>Returns the result of <see cref="ToJson"/> with the names of enums, unless it would be too large to be sent back.</summary>
+    /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
+    public ByteString ToJsonWithEnumNames(StoredGrain stored) => Guarded(() =>
+    {
+        var json = ToJson(stored);
+        var named = StoresJson ? Editable.WithEnumNames(json.Memory) : json.Memory;
+        return named.Length <= Protocol.Limits.MaxValueBytes ? UnsafeByteOperations.UnsafeWrap(named) : json;
+    });
+
     /// <summary>Validates JSON against the state's type and returns the bytes to store.</summary>
     /// <param name="json">The state in UTF-8.</param>
     /// <param name="allowUnknown">
@@ -81,8 +92,8 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         using (var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = MaxDepth, AllowDuplicateProperties = false }))
             if (document.RootElement.ValueKind == JsonValueKind.Null) throw new InvalidDataException("the state is null; expected an object");
 
-        var readable = allowUnknown ? null : ReadableBytesOf(replaced);
-        if (readable is not null && HasHiddenData(readable))
+        var readable = ReadableBytesOf(replaced);
+        if (!allowUnknown && readable is not null && HasHiddenData(readable))
             throw new InvalidDataException(
                 "the stored state has data that JSON does not show, such as events or another version's fields; use allow-unknown to discard it");
         var bytes = prototype.Model.JsonType is { } type ? JsonState(type, json, allowUnknown, readable) : ProtobufState(json, replaced);
@@ -91,7 +102,9 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
 
     ByteString JsonState(Type type, ReadOnlyMemory<byte> json, bool allowUnknown, ByteString? replaced)
     {
-        var state = Serializer.Decode(type, json);
+        // A null that the application itself stored must not prevent an edit of another member.
+        var storedNulls = replaced is null ? [] : Editable.MembersWithNull(replaced.Memory);
+        var state = Serializer.Decode(type, Editable.ToStored(json, storedNulls.Contains, "give it a value"));
         if (!allowUnknown && state.Unknown is { } unknown)
         {
             // A property that another version of the application stored is not a typing mistake.
