@@ -58,6 +58,41 @@ public sealed class DashboardDisplayTests(DashboardDisplayTests.OpenNode node, L
         window.HasNoComplaints();
     }
 
+    [BrowserFact]
+    public async Task A_page_on_which_any_visitor_can_edit_says_so()
+    {
+        await using var window = await browser.OpenAsync(node.Http.BaseAddress!);
+        await window.ShowsAsync("#live", "Live");
+        Assert.Equal("Open access", await window.Page.TextContentAsync("#operator"));
+    }
+
+    [BrowserFact]
+    public async Task A_count_that_is_not_finished_is_not_shown_as_a_total()
+    {
+        await using var window = await browser.OpenAsync(node.Http.BaseAddress!);
+        var survey = "\"time\":null,\"isComplete\":false";
+        // A real count of so few grains ends before a page can show it.
+        await window.Page.RouteAsync("**/dashboard/statistics?*", route => route.FulfillAsync(new()
+        {
+            Body = $$"""
+                {"missing":[],"calls":{"rate":0,"count":0,"failures":0},"history":[],"faults":[],"hottest":[],
+                 "kinds":[{"kind":"cart","loaded":1,"stored":0,"bytes":0,"methods":[]}],
+                 "sizes":{{{survey}},"count":0,"top":[]},"reminders":{{{survey}},"count":0,"overdue":0,"top":[]} }
+                """,
+        }));
+        await window.Page.ClickAsync("nav a[data-view=grains]");
+        await window.ShowsAsync("#kinds", "cart");
+        Assert.Equal(["Counting …", "Counting …"], await window.Page.Locator("#sum-stored, #sum-overdue").AllTextContentsAsync());
+        Assert.DoesNotContain("0", await window.Page.TextContentAsync("#kinds tbody"), StringComparison.Ordinal);
+        Assert.False(await window.Page.IsVisibleAsync("#largest .empty"));
+
+        survey = "\"time\":1000,\"isComplete\":false";
+        await window.ShowsAsync("#sum-stored", "incomplete");
+        survey = "\"time\":1000,\"isComplete\":true";
+        await window.Page.WaitForSelectorAsync("#largest .empty");
+        Assert.Matches("^0 with [^,]*$", await window.Page.TextContentAsync("#sum-stored"));
+    }
+
     async Task PutAsync(string path, string body)
     {
         using var response = await node.Http.PutAsync(path, new StringContent(body, Encoding.UTF8));

@@ -66,6 +66,18 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
     }
 
     [BrowserFact]
+    public async Task Enums_are_shown_by_name()
+    {
+        await using var window = await cluster.OpenAsync(browser, "search?kind=parcel&prefix=p-11");
+        await window.ShowsAsync("#found", "Pickup");
+        Assert.Contains("Friday", await window.Page.TextContentAsync("#found"), StringComparison.Ordinal);
+        await window.Page.ClickAsync("#found a");
+        await window.ShowsAsync("#state", "Friday");
+        await window.Page.ClickAsync("text=Edit state");
+        Assert.Contains("Friday", await window.Page.InputValueAsync("textarea"), StringComparison.Ordinal);
+    }
+
+    [BrowserFact]
     public async Task An_operator_repairs_a_grain_that_cannot_activate()
     {
         var parcel = cluster.Client.Parcel("broken");

@@ -23,6 +23,8 @@ public sealed class ParcelState
     public string Recipient { get; set; } = "";
 
     public long Barcode { get; set; }
+
+    public DayOfWeek Pickup { get; set; } = DayOfWeek.Friday;
 }
 
 public sealed class ParcelGrain : Grain<ParcelState>, IParcel

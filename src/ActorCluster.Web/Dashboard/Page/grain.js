@@ -47,7 +47,7 @@ export class Grain {
   /** A kind that no node hosts has no placement, but its stored grains can still be inspected. */
   async #read() {
     if (!this.#kind || !this.#identity) throw new Error('This address lacks the kind or the identity of a grain.');
-    return Promise.all([ask(this.#path), ask(`v1/grains/${segment(this.#kind)}/${segment(this.#identity)}`).catch(error => ({ why: error.message }))]);
+    return Promise.all([ask(this.#path, { 'enum-names': true }), ask(`v1/grains/${segment(this.#kind)}/${segment(this.#identity)}`).catch(error => ({ why: error.message }))]);
   }
 
   #say(text, isGood) {

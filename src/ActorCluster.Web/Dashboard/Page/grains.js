@@ -34,8 +34,8 @@ export class Grains {
     { name: 'Kind', cell: row => row.kind, make: kindLink },
     ...callColumns,
     { name: 'Loaded', class: 'number spare', cell: row => count(row.loaded) },
-    { name: 'Stored', class: 'number spare', cell: row => [row.kind, row.stored], make: ([kind, stored]) => stored > 0 ? h('a', { href: hashOf('search', { kind }) }, count(stored)) : '0' },
-    { name: 'Size', class: 'number spare', cell: row => bytes(row.bytes) },
+    { name: 'Stored', class: 'number spare', cell: row => [row.kind, row.stored], make: ([kind, stored]) => stored > 0 ? h('a', { href: hashOf('search', { kind }) }, count(stored)) : figure(stored) },
+    { name: 'Size', class: 'number spare', cell: row => row.bytes == null ? figure(null) : bytes(row.bytes) },
   ]);
   #methods = new LiveTable($('#methods table'), row => row.method, [
     { name: 'Method', cell: row => row.method, make: key => h('span', { title: key }, methodName(key)) },
@@ -77,18 +77,19 @@ export class Grains {
     say($('#grains-said'), missing.length > 0 ? `These figures leave out ${list(missing)}, which sent no statistics.` : '');
     sum('#sum-calls', figure(calls.rate));
     sum('#sum-failures', count(calls.failures), ` of ${count(calls.count)}`, calls.failures > 0);
-    sum('#sum-stored', count(sizes.count), ` with ${bytes(kinds.reduce((all, kind) => all + kind.bytes, 0))}`);
-    sum('#sum-overdue', count(reminders.overdue), ` of ${count(reminders.count)}`, reminders.overdue > 0);
+    surveyed('#sum-stored', sizes, count(sizes.count), ` with ${bytes(kinds.reduce((all, kind) => all + kind.bytes, 0))}`);
+    surveyed('#sum-overdue', reminders, count(reminders.overdue), ` of ${count(reminders.count)}`, reminders.overdue > 0);
     for (const plot of [this.#rate, this.#time]) plot.show(history.map(point => [point.time, point]), this.#minutes);
 
     $('#kinds').hidden = this.#kind !== '';
     $('#methods').hidden = this.#kind === '';
-    rows('#kinds', this.#kinds, kinds.toSorted((a, b) => urgencyOf(b) - urgencyOf(a)));
+    const known = kinds.map(kind => sizes.isComplete || kind.stored > 0 ? kind : { ...kind, stored: null, bytes: null });
+    rows('#kinds', this.#kinds, known.toSorted((a, b) => urgencyOf(b) - urgencyOf(a)));
     rows('#methods', this.#methods, this.#kind ? kinds.flatMap(kind => kind.methods) : []);
     this.#faults.show(faults);
     rows('#hottest', this.#hottest, hottest);
-    rows('#largest', this.#largest, sizes.top);
-    rows('#reminders', this.#reminders, reminders.top.map(row => ({ ...row, inMs: row.value - reminders.time })));
+    rows('#largest', this.#largest, sizes.top, sizes.isComplete);
+    rows('#reminders', this.#reminders, reminders.top.map(row => ({ ...row, inMs: row.value - reminders.time })), reminders.isComplete);
     say($('#largest .unit'), asOf(sizes));
     say($('#reminders .unit'), asOf(reminders));
     say($('#reminders .said'), reminders.count > 0 ? `${count(reminders.overdue)} overdue, ${count(reminders.due)} due within an hour.` : '');
@@ -105,8 +106,14 @@ function sum(id, value, rest = '', isBad = false) {
   $(id).classList.toggle('bad', isBad);
 }
 
-function rows(id, table, items) {
+/** Shows a total that the nodes count in the background, which may not have covered every partition yet. */
+function surveyed(id, survey, value, rest, isBad) {
+  if (survey.time) sum(id, value, survey.isComplete ? rest : `${rest}, incomplete`, isBad);
+  else sum(id, 'Counting …');
+}
+
+function rows(id, table, items, isComplete = true) {
   table.show(items);
   $(`${id} table`).hidden = items.length === 0;
-  $(`${id} .empty`).hidden = items.length > 0;
+  $(`${id} .empty`).hidden = items.length > 0 || !isComplete;
 }

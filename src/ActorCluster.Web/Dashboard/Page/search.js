@@ -85,7 +85,7 @@ export class Search {
     const wanted = search.grains.length + pageSize;
     try {
       for (let i = 0; i < maxRequests && search === this.#search; i++) {
-        const page = await ask(`${search.path}/grains`, { ...search.query, state: true, limit: wanted - search.grains.length, after: search.next });
+        const page = await ask(`${search.path}/grains`, { ...search.query, state: true, 'enum-names': true, limit: wanted - search.grains.length, after: search.next });
         search.grains.push(...page.grains.map(({ state, stateError, ...grain }) =>
           ({ ...grain, isBroken: Boolean(stateError), preview: truncate(stateError ?? JSON.stringify(state) ?? '') })));
         search.next = page.next ?? undefined;

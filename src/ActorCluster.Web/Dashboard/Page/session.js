@@ -11,7 +11,12 @@ export async function signedIn() {
   if (answer?.status === 401 || answer?.status === 403) return askForToken((await bodyOf(answer)).message, answer.status === 403);
   const who = answer?.ok ? await bodyOf(answer) : {};
   document.body.classList.toggle('may-repair', !who.tokens || who.role === 'Operator');
-  if (!who.tokens) return;
+  $('#operator').hidden = !answer?.ok; // The user's rights are unknown.
+  if (!who.tokens) {
+    say($('#operator'), 'Open access');
+    $('#operator').title = 'Any visitor can edit grains and dead letters, because the node requires no tokens. Use actorctl to change members and partitions.';
+    return;
+  }
   $('#operator').title = `Signed in as ${who.name} (${who.role})`;
   if (who.role === 'Operator') operates(who.name);
   $('#sign-out').hidden = false;

@@ -29,7 +29,7 @@ export async function stateEditor(path, grain, saved, canceled) {
 
 async function read(path, grain) {
   if (grain.state == null) return { text: '{}', version: JSON.stringify(grain.version) };
-  const response = await send('GET', `${path}/state`).catch(() => undefined);
+  const response = await send('GET', `${path}/state`, { 'enum-names': true }).catch(() => undefined);
   if (!response?.ok) throw new Error((await bodyOf(response)).message);
   // A proxy may weaken or drop the ETag. The version of the inspection is never newer than the text, so it is safe too.
   return { text: indent(await response.text()), version: response.headers.get('ETag')?.match(/\d+/)[0] ?? JSON.stringify(grain.version) };
