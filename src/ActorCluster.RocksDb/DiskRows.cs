@@ -35,7 +35,7 @@ public sealed class DiskRows : IDisposable
     public DiskRows(string directory, long cacheBytes, Action<GroupId, FilesDamagedException> damaged)
     {
         (_directory, _damaged) = (directory, damaged);
-        if (Directory.Exists(directory)) Directory.Delete(directory, recursive: true);
+        if (Directory.Exists(directory)) OsFileSystem.Instance.DeleteDirectory(directory);
         _options = new Lazy<DbOptions>(() => MakeOptions(cacheBytes));
     }
 
@@ -97,7 +97,7 @@ public sealed class DiskRows : IDisposable
             Directory.Delete(directory, recursive: true);
             return true;
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return false; // the next startup deletes all these directories
         }

@@ -8,11 +8,13 @@ namespace ActorCluster.Raft.Storage;
 /// </summary>
 public sealed class OsFileSystem : IFileSystem
 {
+    static readonly FileInUse InUse = new(Thread.Sleep);
+
     /// <summary>Gets the shared instance.</summary>
     public static OsFileSystem Instance { get; } = new();
 
     /// <inheritdoc/>
-    public IStorageFile Open(string path, FileOpening mode) => new OsFile(path, mode);
+    public IStorageFile Open(string path, FileOpening mode) => InUse.Open(path, () => new OsFile(path, mode));
 
     /// <inheritdoc/>
     public bool FileExists(string path) => File.Exists(path) || ThrowUnlessAbsent(path);
@@ -43,16 +45,16 @@ public sealed class OsFileSystem : IFileSystem
     public IReadOnlyList<string> ListDirectories(string directory) => DirectoryExists(directory) ? NamesOf(Directory.GetDirectories(directory)) : [];
 
     /// <inheritdoc/>
-    public void DeleteDirectory(string path) => Directory.Delete(path, recursive: true);
+    public void DeleteDirectory(string path) => InUse.Unlink(path, () => Directory.Delete(path, recursive: true));
 
     /// <inheritdoc/>
     public bool IsOfSystem => true;
 
     /// <inheritdoc/>
-    public void Rename(string from, string to) => File.Move(from, to, overwrite: true);
+    public void Rename(string from, string to) => InUse.Unlink(to, () => File.Move(from, to, overwrite: true));
 
     /// <inheritdoc/>
-    public void Delete(string path) => File.Delete(path);
+    public void Delete(string path) => InUse.Unlink(path, () => File.Delete(path));
 
     /// <inheritdoc/>
     public void SyncDirectory(string directory)
