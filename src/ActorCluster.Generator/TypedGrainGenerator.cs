@@ -32,7 +32,7 @@ public sealed class TypedGrainGenerator : IIncrementalGenerator
         context.RegisterSourceOutput(contracts, static (output, contract) =>
         {
             foreach (var problem in contract!.Problems) output.ReportDiagnostic(problem.ToDiagnostic());
-            if (contract.Problems.Count == 0) output.AddSource($"{contract.FullName}{contract.AritySuffix}.g.cs", InterfaceWriter.Write(contract));
+            if (contract.Problems.Count == 0) output.AddSource(contract.FileName, InterfaceWriter.Write(contract));
         });
 
         var misplaced = context.SyntaxProvider

@@ -16,6 +16,12 @@ sealed record GrainInterface(
 {
     public string Type => $"global::{FullName}{TypeArguments}";
 
+    public string ReferenceClass { get; init; } = "";
+
+    public string ExtensionClass { get; init; } = "";
+
+    public string FileName => $"{GeneratedNames.Unescaped(FullName)}{AritySuffix}.g.cs";
+
     /// <summary>The names of the type parameters, as C# source.</summary>
     public Items<string> TypeParameters { get; init; } = Array.Empty<string>().ToItems();
 

@@ -1,6 +1,7 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using static ActorCluster.Generator.Interfaces.GeneratedNames;
 
 namespace ActorCluster.Generator.Interfaces;
 
@@ -12,19 +13,22 @@ static class InterfaceReader
 
     public static bool IsCandidate(SyntaxNode node) => node is InterfaceDeclarationSyntax { BaseList: not null };
 
+    /// <summary>Selects the one declaration of a partial interface for which code is generated.</summary>
+    public static bool IsFirstCandidate(INamedTypeSymbol type, SyntaxNode node, CancellationToken ct) =>
+        type.DeclaringSyntaxReferences.Select(part => part.GetSyntax(ct)).First(IsCandidate) == node;
+
     /// <returns>The description, or null if the interface is not a grain interface.</returns>
     public static GrainInterface? Read(GeneratorSyntaxContext found, CancellationToken ct)
     {
         if (found.SemanticModel.GetDeclaredSymbol(found.Node, ct) is not INamedTypeSymbol type) return null;
-        if (!IsGrainInterface(type)) return null;
-        // For a partial interface, generate code only for the first declaration.
-        if (type.DeclaringSyntaxReferences[0].GetSyntax(ct) != found.Node) return null;
+        if (!IsGrainInterface(type) || !IsFirstCandidate(type, found.Node, ct)) return null;
 
         var problems = new List<Problem>();
         var methods = new List<IMethodSymbol>();
         var fullName = type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat
             .WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Omitted).WithGenericsOptions(SymbolDisplayGenericsOptions.None));
         if (type.ContainingType is not null) problems.Add(ProblemAt(type, "a grain interface cannot be nested; move it to a namespace"));
+        if (type.IsFileLocal) problems.Add(ProblemAt(type, "a grain interface must be public or internal"));
         foreach (var member in MembersOf(type))
         {
             // This is an accessor. Its property or event is reported separately.
@@ -44,6 +48,8 @@ static class InterfaceReader
             type.DeclaredAccessibility == Accessibility.Public, Has(type, "ActorCluster.GrainJsonAttribute"),
             methods.Select(m => Read(m) with { IsOverload = methods.Count(other => other.Name == m.Name) > 1 }).ToItems(), problems.ToItems())
         {
+            ReferenceClass = ReferenceClass(type, found),
+            ExtensionClass = ExtensionClass(type),
             TypeParameters = type.TypeParameters.Select(parameter => Escaped(parameter.Name)).ToItems(),
             Constraints = Generics.ConstraintsOf(type, Full),
         };
@@ -144,8 +150,6 @@ static class InterfaceReader
     };
 
     static Problem ProblemAt(ISymbol symbol, string why) => Problem.At(symbol, Rules.NotCallable, WireNames.Display(symbol), why);
-
-    static string Escaped(string name) => SyntaxFacts.GetKeywordKind(name) == SyntaxKind.None ? name : "@" + name;
 
     static bool IsTask(ITypeSymbol type) =>
         type is INamedTypeSymbol { Name: "Task" or "ValueTask" } && type.ContainingNamespace.ToDisplayString() == "System.Threading.Tasks";

@@ -1,3 +1,5 @@
+using static ActorCluster.Generator.Interfaces.GeneratedNames;
+
 namespace ActorCluster.Generator.Interfaces;
 
 /// <summary>
@@ -11,7 +13,7 @@ static class InterfaceWriter
 
     public static string Write(GrainInterface contract)
     {
-        var (access, reference) = (contract.IsPublic ? "public" : "internal", contract.Name + "Reference");
+        var (access, reference) = (contract.IsPublic ? "public" : "internal", contract.ReferenceClass);
         var (arguments, unbound) = (contract.TypeArguments, contract.IsGeneric ? $"<{new string(',', contract.TypeParameters.Count - 1)}>" : "");
         var kind = contract.IsGeneric ? "string? kind = null" : $"string kind = \"{contract.Kind}\"";
         var code = new CodeWriter($"interface {contract.FullName}");
@@ -33,10 +35,10 @@ static class InterfaceWriter
 
         var cref = contract.Type.Replace('<', '{').Replace('>', '}');
         code.Line($"/// <summary>Creates references to grains that implement <see cref=\"{cref}\"/>.</summary>");
-        code.Open($"{access} static class {contract.Name}Grains{contract.AritySuffix}");
+        code.Open($"{access} static class {contract.ExtensionClass}");
         code.Line("/// <summary>Returns a reference to the grain with the given identity. The first call activates the grain.</summary>");
         code.Line(
-            $"public static {contract.Type} {contract.Name}{arguments}(this {Runtime}IGrainCaller caller, string identity, "
+            $"public static {contract.Type} {Escaped(contract.Name)}{arguments}(this {Runtime}IGrainCaller caller, string identity, "
                 + $"{kind}){contract.Constraints} => new {reference}{arguments}(caller, identity, kind);");
         code.Close();
         if (contract.Namespace.Length > 0) code.Close();
@@ -66,10 +68,10 @@ static class InterfaceWriter
         };
         var start = method.IsStream ? $"{Field(method)}.Read(this._caller" : $"this._caller.CallAsync({Field(method)}";
         var call = $"{start}, this._kind, this._identity, {given}{(method.Token.Length > 0 ? ", " + method.Token : "")})";
+        var body = method.IsValueTask ? $"new({call})" : call;
         code.Line("/// <inheritdoc/>");
         if (method.IsOverload) code.Line($"[{Runtime}WireName(\"{method.WireName}\")]");
-        code.Line($"public {method.Returns} {method.Name}({string.Join(", ", parameters)}) => {(method.IsValueTask ? $"new({call})" : call)};")
-            .Line();
+        code.Line($"public {method.Returns} {Escaped(method.Name)}({string.Join(", ", parameters)}) => {body};").Line();
     }
 
     /// <summary>Returns a method's message type. Multiple parameters are sent as one message, keyed by name.</summary>
@@ -96,7 +98,7 @@ static class InterfaceWriter
         if (method.Token.Length > 0) arguments = arguments.Append("ct");
         // Overload resolution prefers the methods of a derived interface, even to an exact match in its base.
         var grain = method.IsOverload ? $"(({method.DeclaredBy})grain)" : "grain";
-        var call = $"{grain}.{method.Name}({string.Join(", ", arguments)})";
+        var call = $"{grain}.{Escaped(method.Name)}({string.Join(", ", arguments)})";
         return method switch
         {
             { IsStream: true } => $"static (grain, message, ct) => {call}",

@@ -21,7 +21,9 @@ static class WireNames
     public static string QualifiedOf(INamedTypeSymbol type)
     {
         var name = PinnedOn(type) ?? type.Name;
-        return name.Contains('.') || type.ContainingNamespace.IsGlobalNamespace ? name : $"{type.ContainingNamespace.ToDisplayString()}.{name}";
+        return name.Contains('.') || type.ContainingNamespace.IsGlobalNamespace
+            ? name
+            : $"{GeneratedNames.Unescaped(type.ContainingNamespace.ToDisplayString())}.{name}";
     }
 
     public static string WithoutPrefix(string name) => name.Length > 1 && name[0] == 'I' && char.IsUpper(name[1]) ? name.Substring(1) : name;

@@ -1,7 +1,6 @@
 using ActorCluster.Generator.Interfaces;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace ActorCluster.Generator.Observers;
 
@@ -26,8 +25,7 @@ public sealed class ObserverGenerator : IIncrementalGenerator
     {
         if (found.SemanticModel.GetDeclaredSymbol(found.Node, ct) is not INamedTypeSymbol type) return null;
         if (!SymbolRules.IsAssignableTo(type, "ActorCluster.IGrainObserver") || InterfaceReader.IsGrainInterface(type)) return null;
-        var first = type.DeclaringSyntaxReferences.Select(part => part.GetSyntax(ct)).First(part => part is TypeDeclarationSyntax { BaseList: { } });
-        if (first != found.Node) return null;
+        if (!InterfaceReader.IsFirstCandidate(type, found.Node, ct)) return null;
 
         var members = InterfaceReader.MembersOf(type).Where(IsOverridable).ToList();
         var methods = members.OfType<IMethodSymbol>().ToList();

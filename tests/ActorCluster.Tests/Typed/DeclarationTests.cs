@@ -31,6 +31,29 @@ public sealed class DeclarationTests
         """));
 
     [Theory]
+    [InlineData("record OrderReference(int Id); interface IOrder : IGrain { Task Set(OrderReference to); }")]
+    [InlineData("class OrderGrains; class OrderReference; class OrderReference_; interface IOrder : IGrain;")]
+    [InlineData("namespace OrderReference { class Other; } interface IOrder : IGrain;")]
+    [InlineData("interface IOrder : IGrain { Task<string> OrderReference(); }")]
+    [InlineData("using A; namespace A { record OrderReference(int Id); } interface IOrder : IGrain { Task Set(OrderReference to); }")]
+    [InlineData("using shop.@event; namespace shop.@event { interface IOrder : IGrain { Task Ship(); } }")]
+    [InlineData("interface IOrder : IGrain { Task @lock(int @in, int @out); } interface @event : IGrain;")]
+    [InlineData("partial interface IOrder { Task Ship(); } partial interface IOrder : IGrain; partial interface IOrder : IGrain;")]
+    public void A_reference_is_generated_whatever_the_application_names_its_own_code(string source) =>
+        Assert.Empty(Compile(source + " class Caller { IOrder Get(IGrainCaller grains) => grains.Order(string.Empty); }"));
+
+    [Fact]
+    public void A_reference_keeps_its_name_next_to_unrelated_types() => Assert.Empty(Compile("""
+        namespace Billing { class OrderReference; }
+        class OrderReference<T>;
+        interface IOrder : IGrain;
+        class Caller { IOrder Get(IGrainCaller grains) => new OrderReference(grains, "a"); }
+        """));
+
+    [Fact]
+    public void A_file_local_interface_is_an_error() => AssertError("file interface IOrder : IGrain;", "ACTOR004", "public or internal");
+
+    [Theory]
     [InlineData("void Add();", "ACTOR004", "add [OneWay]")]
     [InlineData("int[] All();", "ACTOR004", "must return Task")]
     [InlineData("[OneWay] Task<int> Add();", "ACTOR004", "return Task, or remove [OneWay]")]
