@@ -21,6 +21,7 @@ sealed class ClusterHubLifetimeManager<THub> : HubLifetimeManager<THub>, IDispos
     readonly HubCodec _codec;
     readonly HubLogReader _reader;
     readonly HubLogWriter _writer;
+    readonly GroupChangeWriter _groups;
     readonly ResultRequester _requester;
     readonly ResultResponder _responder;
 
@@ -31,8 +32,9 @@ sealed class ClusterHubLifetimeManager<THub> : HubLifetimeManager<THub>, IDispos
         var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         (_codec, _options) = (codec, options.Value);
         _diagnostics = new BackplaneDiagnostics(codec.HubName, loggers.CreateLogger("ActorCluster.SignalR"));
-        _reader = new HubLogReader(log, Execute, () => _connections.CloseAll(CloseReason.Gap), _diagnostics, time, _stopping.Token);
+        _reader = new HubLogReader(log, Execute, () => _connections.CloseAll(CloseReason.Gap), _diagnostics, _stopping.Token);
         _writer = new HubLogWriter(log, _reader, _options.MaxSendBufferBytes, _stopping.Token);
+        _groups = new GroupChangeWriter(_writer, _connections);
         _requester = new ResultRequester(_writer, _options.ServerTimeout, time);
         _responder = new ResultResponder(_invocations, _writer, _diagnostics, time);
     }
@@ -81,10 +83,10 @@ sealed class ClusterHubLifetimeManager<THub> : HubLifetimeManager<THub>, IDispos
         SendAsync(Audience.Users, users, [], method, args, ct);
 
     public override Task AddToGroupAsync(string connectionId, string group, CancellationToken ct = default) =>
-        _writer.WriteAsync(HubCodec.GroupChange(connectionId, group, isMember: true), ct);
+        _groups.WriteAsync(HubCodec.GroupChange(connectionId, group, isMember: true), ct);
 
     public override Task RemoveFromGroupAsync(string connectionId, string group, CancellationToken ct = default) =>
-        _writer.WriteAsync(HubCodec.GroupChange(connectionId, group, isMember: false), ct);
+        _groups.WriteAsync(HubCodec.GroupChange(connectionId, group, isMember: false), ct);
 
     public override async Task<T> InvokeConnectionAsync<T>(string connectionId, string method, object?[] args, CancellationToken ct)
     {

@@ -25,13 +25,14 @@ class HubCodec(string hubName, IHubProtocol[] protocols)
 
     public IEnumerable<Payload> Serialize(HubMessage message) => protocols.Select(protocol => Serialize(message, protocol));
 
+    /// <summary>Creates a delivery. A null user or connection matches no client, and a null group is an error.</summary>
     public HubCommand Delivery(Audience audience, IEnumerable<string> names, IEnumerable<string> excluded, string method, object?[] args) => new()
     {
         Delivery = new()
         {
             Audience = audience,
-            Names = { names },
-            ExcludedConnections = { excluded },
+            Names = { audience == Audience.Groups ? names : names.Where(name => name is not null) },
+            ExcludedConnections = { excluded.Where(name => name is not null) },
             Payloads = { Serialize(new InvocationMessage(method, args)) },
         },
     };

@@ -34,6 +34,16 @@ public sealed class DeliveryTests(TwoServers servers)
     }
 
     [Fact]
+    public async Task A_null_user_or_connection_matches_no_client()
+    {
+        await using var ann = await ChatClient.ConnectAsync(servers.Web, "ann");
+        await servers.Node.Clients.Users(["ann", null!]).SendAsync("say", "users");
+        await servers.Node.Clients.Clients([null!, ann.Id]).SendAsync("say", "connections");
+        await servers.Node.Clients.AllExcept([null!]).SendAsync("say", "end");
+        Assert.Equal(["users", "connections"], await ann.ReadUntilAsync());
+    }
+
+    [Fact]
     public async Task A_group_change_from_another_server_applies_to_the_next_message()
     {
         await using var client = await ChatClient.ConnectAsync(servers.Web);

@@ -9,6 +9,8 @@ sealed class HubLog(IGrainCaller caller, string hubName)
 {
     const string Kind = "signalr";
 
+    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+
     static readonly GrainMethod<HubLogAppend, HubLogPosition> Append = Method<HubLogAppend, HubLogPosition>();
     static readonly GrainMethod<HubLogPost, Empty> Post = Method<HubLogPost, Empty>();
     static readonly GrainMethod<HubLogRead, HubLogPage> Read = Method<HubLogRead, HubLogPage>();
@@ -28,6 +30,10 @@ sealed class HubLog(IGrainCaller caller, string hubName)
         using (ExecutionContext.SuppressFlow()) started = Task.Run(work);
         return started;
     }
+
+    /// <summary>Waits before a retry, or until cancellation. It uses real time, because the application's clock may be frozen.</summary>
+    public static async Task DelayRetryAsync(CancellationToken ct) =>
+        await Task.Delay(RetryDelay, TimeProvider.System, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     public Task<HubLogPosition> AppendAsync(IEnumerable<HubCommand> commands, CancellationToken ct) =>
         caller.CallAsync(Append, Kind, hubName, new HubLogAppend { Data = new HubCommands { Commands = { commands } }.ToByteString() }, ct);

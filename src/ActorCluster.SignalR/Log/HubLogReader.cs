@@ -4,11 +4,8 @@ using Google.Protobuf;
 namespace ActorCluster.SignalR;
 
 /// <summary>Follows a hub's log and executes its commands in order. After a failure, it resumes at the same position.</summary>
-sealed class HubLogReader(
-    HubLog log, Action<HubCommand> execute, Action onGap, BackplaneDiagnostics diagnostics, TimeProvider time, CancellationToken stopping)
+sealed class HubLogReader(HubLog log, Action<HubCommand> execute, Action onGap, BackplaneDiagnostics diagnostics, CancellationToken stopping)
 {
-    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
-
     readonly Lock _gate = new();
     readonly Queue<(ulong Index, TaskCompletionSource Done)> _waiting = new();
     Task? _started;
@@ -16,14 +13,13 @@ sealed class HubLogReader(
     /// <summary>The index of the last executed entry. It is the maximum before the start and during a failure, when senders must not wait.</summary>
     ulong _executed = ulong.MaxValue;
 
-    /// <summary>Starts reading, unless that has happened. Every command that commits after the task completes is executed.</summary>
+    /// <summary>
+    /// Starts reading, unless that has happened. The task also succeeds if the cluster is unreachable. Every command that commits after it completes
+    /// is executed or reported as a gap.
+    /// </summary>
     public Task StartAsync()
     {
-        lock (_gate)
-        {
-            if (_started is null or { IsFaulted: true } or { IsCanceled: true }) _started = HubLog.RunDetachedAsync(FindEndAsync);
-            return _started;
-        }
+        lock (_gate) return _started ??= HubLog.RunDetachedAsync(FindEndAsync);
     }
 
     /// <summary>Completes a task when the entry with an index has been executed.</summary>
@@ -38,13 +34,28 @@ sealed class HubLogReader(
 
     async Task FindEndAsync()
     {
-        var end = (await log.ReadAsync(after: null, stopping)).End;
-        SetExecuted(end.Index);
-        _ = FollowAsync(end);
+        try
+        {
+            _ = FollowAsync((await log.ReadAsync(after: null, stopping)).End);
+        }
+        catch (Exception e) when (!stopping.IsCancellationRequested)
+        {
+            diagnostics.ReadFailed(e, isFirst: true);
+            _ = FollowAfterOutageAsync();
+        }
+    }
+
+    /// <summary>Any entry may have been meant for the connections that opened during the outage, so only an unused log has no gap.</summary>
+    async Task FollowAfterOutageAsync()
+    {
+        if (await ReadAsync(position: null, hasFailed: true) is not { End: var end }) return;
+        if (end.Index > 0) onGap();
+        await FollowAsync(end);
     }
 
     async Task FollowAsync(HubLogPosition position)
     {
+        SetExecuted(position.Index);
         while (await ReadAsync(position) is { } page)
         {
             if (page.HasGap)
@@ -62,9 +73,9 @@ sealed class HubLogReader(
     }
 
     /// <summary>Retries until it has the next page, or returns null when the server stops.</summary>
-    async Task<HubLogPage?> ReadAsync(HubLogPosition position)
+    async Task<HubLogPage?> ReadAsync(HubLogPosition? position, bool hasFailed = false)
     {
-        for (var hasFailed = false; !stopping.IsCancellationRequested; hasFailed = true)
+        while (!stopping.IsCancellationRequested)
         {
             try
             {
@@ -75,8 +86,9 @@ sealed class HubLogReader(
             catch (Exception e)
             {
                 SetExecuted(ulong.MaxValue);
-                await Task.Delay(RetryDelay, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await HubLog.DelayRetryAsync(stopping);
                 if (!stopping.IsCancellationRequested) diagnostics.ReadFailed(e, isFirst: !hasFailed);
+                hasFailed = true;
             }
         }
 

@@ -1,3 +1,6 @@
+using ActorCluster.Client;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.SignalR.Tests;
@@ -6,6 +9,13 @@ namespace ActorCluster.SignalR.Tests;
 sealed class UnreliableLink(IGrainCaller cluster) : IGrainCaller
 {
     volatile TaskCompletionSource? _outage;
+    volatile bool _isDown;
+    int _rejectedAppends;
+
+    /// <summary>Gets or sets whether calls fail without reaching the cluster.</summary>
+    public bool IsDown { get => _isDown; set => _isDown = value; }
+
+    public int RejectedAppends => Volatile.Read(ref _rejectedAppends);
 
     public void AddTo(IServiceCollection services) => services.AddSingleton<IGrainCaller>(this);
 
@@ -15,6 +25,12 @@ sealed class UnreliableLink(IGrainCaller cluster) : IGrainCaller
     public async Task<TReply> CallAsync<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, CancellationToken ct = default)
     {
+        if (IsDown)
+        {
+            if (message is HubLogAppend) Interlocked.Increment(ref _rejectedAppends);
+            throw new NotExecutedException(ErrorCode.NoQuorum, "The cluster is down.");
+        }
+
         var reply = await cluster.CallAsync(method, kind, identity, message, ct);
         if (_outage?.Task is { IsCompleted: false } outage) await outage.WaitAsync(ct);
         return reply;

@@ -17,6 +17,15 @@ public sealed class ChatClient(HubConnection connection) : IAsyncDisposable
         HubServer server, string user = "guest", string group = "lobby", bool messagePack = false, bool stateful = false)
     {
         await server.Groups.RemoveFromGroupAsync("unknown", group, Soon); // The server has then executed the messages of earlier tests.
+        var client = await OpenAsync(server, user, group, messagePack, stateful);
+        await client.Connection.InvokeAsync("Join", group, Soon);
+        return client;
+    }
+
+    /// <summary>Connects without needing the cluster. The client joins its group only when it reconnects.</summary>
+    public static async Task<ChatClient> OpenAsync(
+        HubServer server, string user = "guest", string group = "lobby", bool messagePack = false, bool stateful = false)
+    {
         var builder = new HubConnectionBuilder().WithUrl($"{server.Url}?user={user}").WithAutomaticReconnect().WithServerTimeout(WaitTimeout);
         if (messagePack) builder.AddMessagePackProtocol();
         if (stateful) builder.WithStatefulReconnect();
@@ -29,7 +38,6 @@ public sealed class ChatClient(HubConnection connection) : IAsyncDisposable
             await client._received.Writer.WriteAsync("reconnected");
         };
         await client.Connection.StartAsync(Soon);
-        await client.Connection.InvokeAsync("Join", group, Soon);
         return client;
     }
 

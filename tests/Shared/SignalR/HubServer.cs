@@ -9,6 +9,8 @@ namespace ActorCluster.Testing.SignalR;
 public sealed class ChatHub : Hub
 {
     public Task Join(string group) => Groups.AddToGroupAsync(Context.ConnectionId, group);
+
+    public Task Echo(string text) => Clients.Caller.SendAsync("say", text);
 }
 
 /// <summary>A web server on loopback that serves <see cref="ChatHub"/> through the backplane.</summary>
