@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -47,6 +48,28 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
             "swagger-ui",
             await (await SendAsync(HttpMethod.Get, prefix + "/docs/index.html", "ada")).Content.ReadAsStringAsync(),
             StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/shop", "")]
+    [InlineData("/v1/kv", "")]
+    [InlineData("/cluster", "/cluster")]
+    [InlineData("/eu/shop", "/mounted/guarded")]
+    public async Task The_API_is_served_behind_a_proxy_that_removes_a_prefix(string removed, string kept)
+    {
+        using var proxy = new HttpClient { DefaultRequestHeaders = { { "X-Forwarded-Prefix", removed }, { "X-User", "ada" } } };
+        var origin = _http.BaseAddress!.GetLeftPart(UriPartial.Authority);
+        var verbatim = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
+        foreach (var key in new[] { "v1/kv/proxied", "p%2Fq//r/", "p/q/../r/.", "p//%2e%2E/r" })
+        {
+            using var put = await proxy.PutAsync(new Uri($"{origin}{kept}/v1/kv/{key}", verbatim), new StringContent(removed));
+            Assert.Equal(HttpStatusCode.OK, put.StatusCode);
+            Assert.Equal(removed, await _http.GetStringAsync(new Uri($"{origin}/v1/kv/{key}", verbatim)));
+        }
+
+        Assert.Contains($"\"{origin}{removed}{kept}\"", await proxy.GetStringAsync($"{origin}{kept}/openapi/v1.json"), StringComparison.Ordinal);
+        proxy.DefaultRequestHeaders.Remove("X-User");
+        Assert.Equal(HttpStatusCode.Unauthorized, (await proxy.GetAsync($"{origin}/guarded/v1/kv/proxied")).StatusCode);
     }
 
     [Fact]
@@ -137,6 +160,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
             builder.Services.AddAuthentication("token").AddBearerToken("token");
             builder.Services.AddAuthorization();
             _app = builder.Build();
+            _app.UseForwardedHeaders(new ForwardedHeadersOptions { ForwardedHeaders = ForwardedHeaders.XForwardedPrefix });
             _app.UsePathBase("/mounted");
             _app.UseRouting();
             _app.UseAuthentication();

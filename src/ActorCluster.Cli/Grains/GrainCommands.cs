@@ -11,8 +11,6 @@ namespace ActorCluster.Cli.Grains;
 /// <summary><c>actorctl grain …</c> calls grains of any kind with JSON.</summary>
 sealed class GrainCommands
 {
-    const string Path = "/v1/grains";
-
     readonly ActorCtl _ctl;
     readonly Argument<string> _kind = new("kind") { Description = "kind of the grain, e.g. counter" };
     readonly Argument<string> _identity = new("identity") { Description = "identity of the grain" };
@@ -24,6 +22,11 @@ sealed class GrainCommands
         Description = "idempotency key: a retry with the same key is not executed again and returns the first response",
         HelpName = "KEY",
     };
+    readonly Option<string?> _httpPath = new("--http-path")
+    {
+        Description = "path under which an application or a proxy serves the HTTP API, e.g. /cluster",
+        HelpName = "PATH",
+    };
 
     public GrainCommands(ActorCtl ctl)
     {
@@ -33,10 +36,15 @@ sealed class GrainCommands
             if (result.Tokens is [var key] && key.Value.AsSpan().ContainsAnyExceptInRange(' ', '~'))
                 result.AddError("--idempotency-key must consist of printable ASCII characters");
         });
+        _httpPath.Validators.Add(result =>
+        {
+            if (result.Tokens is [var path] && path.Value.AsSpan().ContainsAny(":?#"))
+                result.AddError("--http-path must be a path such as /cluster, without a host or a query");
+        });
         Root = new Command("grain", "calls grains of any kind")
         {
-            ctl.Command("call", "calls a method and prints its result", CallAsync, _kind, _identity, _method, _message, _key),
-            ctl.Command("kinds", "lists all kinds with their methods and parameters", KindsAsync),
+            ctl.Command("call", "calls a method and prints its result", CallAsync, _kind, _identity, _method, _message, _key, _httpPath),
+            ctl.Command("kinds", "lists all kinds with their methods and parameters", KindsAsync, _httpPath),
             new GrainExportCommand(ctl).Root,
             new GrainImportCommand(ctl).Root,
             new OrleansImportCommand(ctl).Root,
@@ -51,16 +59,23 @@ sealed class GrainCommands
     {
         if (await _ctl.ReadValueAsync(parsed.GetRequiredValue(_message), ct) is not { } message) return ActorCtl.Failed;
         var names = new[] { _kind, _identity, _method }.Select(argument => Uri.EscapeDataString(parsed.GetRequiredValue(argument)));
-        return Show(parsed, await _ctl.HttpOf(client, parsed).SendAsync($"{Path}/{string.Join('/', names)}", message, parsed.GetValue(_key), ct));
+        var path = $"{GrainsPath(parsed)}/{string.Join('/', names)}";
+        return Show(parsed, await _ctl.HttpOf(client, parsed).SendAsync(path, message, parsed.GetValue(_key), ct));
     }
 
     async Task<int> KindsAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
-        var answer = await _ctl.HttpOf(client, parsed).SendAsync(Path, null, null, ct);
+        var answer = await _ctl.HttpOf(client, parsed).SendAsync(GrainsPath(parsed), null, null, ct);
         if (_ctl.IsJson(parsed)) return Show(parsed, answer);
         using var description = JsonDocument.Parse(answer);
         _ctl.Console.Write(TableOf(description.RootElement));
         return ActorCtl.Done;
+    }
+
+    string GrainsPath(ParseResult parsed)
+    {
+        var prefix = parsed.GetValue(_httpPath)?.Split('/', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        return string.Concat(prefix.Select(segment => "/" + Uri.EscapeDataString(segment))) + "/v1/grains";
     }
 
     internal static FittingTable TableOf(JsonElement description)

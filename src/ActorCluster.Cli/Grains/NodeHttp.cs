@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using ActorCluster.Client;
@@ -71,6 +72,9 @@ sealed class NodeHttp(ActorClusterClient client, TlsFiles? tls, string? token, D
         try
         {
             using var answer = await http.SendAsync(request, ct);
+            if (IsFromOtherRoute(answer))
+                throw new NotExecutedException(
+                    ErrorCode.InvalidArgument, $"{address} does not serve {path}; use --http-path to specify the path prefix of the HTTP API");
             var text = await answer.Content.ReadAsStringAsync(ct);
             return answer.IsSuccessStatusCode ? text : throw Refused((int)answer.StatusCode, text);
         }
@@ -81,6 +85,10 @@ sealed class NodeHttp(ActorClusterClient client, TlsFiles? tls, string? token, D
             throw new OutcomeUnknownException(ErrorCode.DeadlineExceeded, $"{address} accepted the request but did not respond: {e.Message}", e);
         }
     }
+
+    /// <summary>Recognizes an application's response to an unknown path: an error that is not JSON, or its fallback page.</summary>
+    static bool IsFromOtherRoute(HttpResponseMessage response) => (response.StatusCode, response.Content.Headers.ContentType?.MediaType)
+        is (HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed, null or "text/plain" or "text/html") or (HttpStatusCode.OK, "text/html");
 
     /// <summary>
     /// Converts an error response to an exception. The body is problem details (docs/reference/http-api.md), or anything from a proxy.

@@ -80,6 +80,6 @@ public sealed class ActorClusterRoutes
             return name is null ? matched is null || !routes._dedicated.ContainsKey(matched) : matched == name;
         }
 
-        int PrefixSegments(HttpContext http) => http.Request.PathBase.Value.AsSpan().Count('/') + GroupSegments;
+        int PrefixSegments(HttpContext http) => RawPathBase.CountSegments(http) + GroupSegments;
     }
 }
