@@ -54,11 +54,12 @@ public static class ActorClusterClientServices
     static IServiceCollection Add(this IServiceCollection services, Func<(IReadOnlyList<string> Seeds, ActorClusterClientOptions Options)> read)
     {
         HostStartLogger.AddTo(services);
+        services.TryAddSingleton<HostClock>();
         services.AddSingleton(provider =>
         {
             var (seeds, options) = StartErrors.Guard(read);
             var loggers = ReferenceEquals(options.Logs, NullLoggerFactory.Instance) ? provider.GetRequiredService<ILoggerFactory>() : options.Logs;
-            var time = options.Time == TimeProvider.System ? provider.GetService<TimeProvider>() ?? options.Time : options.Time;
+            var time = options.Time == TimeProvider.System ? provider.GetRequiredService<HostClock>().Time : options.Time;
             options = options with { Logs = loggers, Time = time, Filters = [.. options.Filters, .. provider.GetServices<IOutgoingGrainFilter>()] };
             return new ClientConnection(seeds, options, loggers.CreateLogger<ActorClusterClient>());
         });

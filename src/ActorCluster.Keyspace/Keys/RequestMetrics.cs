@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using ActorCluster.Keyspace.Statistics;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Keyspace.Actors;
 
@@ -10,9 +11,8 @@ static class RequestMetrics
 {
     static readonly Meter Meter = new("ActorCluster.Keyspace");
 
-    static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
+    static readonly Histogram<double> Duration = Meter.CreateDurationHistogram(
         "actorcluster.keyspace.request.duration",
-        "s",
         "Duration of a partition read or write (`operation`) at the replica that received it, for keys, tables and grains");
 
     static readonly KeyValuePair<string, object?> Read = new("operation", "read");

@@ -44,6 +44,7 @@ public static class ActorClusterServices
             return new HostedKinds(provider, provider.GetServices<GrainClass>(), replicated, plainKinds);
         });
         HostStartLogger.AddTo(services);
+        services.TryAddSingleton<HostClock>();
         EarlyWebServer.AddTo(services);
         services.TryAddSingleton<DevelopmentCluster>();
         services.TryAddSingleton(static provider => StartErrors.Guard(() => MakeNode(provider)));
@@ -77,7 +78,7 @@ public static class ActorClusterServices
     static ClusterNode MakeNode(IServiceProvider provider)
     {
         var options = provider.GetRequiredService<IOptions<ActorClusterOptions>>().Value;
-        var time = provider.GetService<TimeProvider>() ?? TimeProvider.System;
+        var time = NodeApi.TimeOf(provider);
         var loggers = provider.GetRequiredService<ILoggerFactory>();
         var sections = provider.GetServices<IConfigureOptions<ActorClusterOptions>>().OfType<ActorClusterSection>().ToList();
         var section = sections.LastOrDefault();

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Hosting;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
@@ -8,7 +9,7 @@ namespace ActorCluster.Hosting;
 /// (seen on 10.0.12). If its replacement is slow to start, the next full collection blocks the process until it is done
 /// (https://github.com/dotnet/runtime/pull/119383).
 /// </summary>
-sealed class BackgroundCollections(IOptions<ActorClusterOptions> options, TimeProvider? time = null) : BackgroundService
+sealed class BackgroundCollections(IOptions<ActorClusterOptions> options, HostClock clock) : BackgroundService
 {
     /// <summary>The check interval. Two intervals are shorter than the 20 s limit.</summary>
     static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(9);
@@ -23,10 +24,10 @@ sealed class BackgroundCollections(IOptions<ActorClusterOptions> options, TimePr
         while (options.Value.BackgroundCollections)
         {
             var before = Count();
-            await Task.Delay(LookEvery, time ?? TimeProvider.System, stoppingToken).ConfigureAwait(false);
+            await Task.Delay(LookEvery, clock.Time, stoppingToken).ConfigureAwait(false);
             if (!IsDue(before, Count())) continue;
             GC.Collect(2, GCCollectionMode.Forced, blocking: false);
-            await Task.Delay(LookEvery, time ?? TimeProvider.System, stoppingToken).ConfigureAwait(false);
+            await Task.Delay(LookEvery, clock.Time, stoppingToken).ConfigureAwait(false);
         }
     }
 

@@ -25,8 +25,7 @@ sealed class ClusterNodeService(
         if (!start.IsCompleted && !cancellationToken.IsCancellationRequested && services.GetService<IServer>() is EarlyWebServer server)
             server.ListenEarly(() => node.Starting is { Length: > 0 } progress ? progress : "The application is starting");
         await start.ConfigureAwait(false);
-        _ = node.Failed.ContinueWith(
-            _ => lifetime.StopApplication(), CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        _ = node.Failed.ContinueWith(StopAfterFailure, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         _ = node.Left.ContinueWith(
             _ => lifetime.StopApplication(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
     }
@@ -44,4 +43,11 @@ sealed class ClusterNodeService(
     }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Sets the exit code first, because a service manager does not restart a process that exits with 0.</summary>
+    void StopAfterFailure(Task failed)
+    {
+        Environment.ExitCode = NodeFailure.IsStorage(failed.Exception!.GetBaseException()) ? NodeFailure.StorageExitCode : NodeFailure.ExitCode;
+        lifetime.StopApplication();
+    }
 }

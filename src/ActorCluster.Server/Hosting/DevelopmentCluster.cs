@@ -1,3 +1,4 @@
+using ActorCluster.Client.Hosting;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -7,7 +8,7 @@ namespace ActorCluster.Hosting;
 /// Supplies the settings of a one-node cluster on loopback to an application that runs in the Development environment and does not configure its
 /// node. It holds the data directory and the ports that it chose until the application's services are disposed.
 /// </summary>
-sealed partial class DevelopmentCluster(ILoggerFactory logs, IHostEnvironment? environment = null, TimeProvider? time = null) : IDisposable
+sealed partial class DevelopmentCluster(ILoggerFactory logs, HostClock clock, IHostEnvironment? environment = null) : IDisposable
 {
     /// <summary>The port at which actorctl and clients look for a cluster by default.</summary>
     const int ClusterPort = 4050;
@@ -71,7 +72,7 @@ sealed partial class DevelopmentCluster(ILoggerFactory logs, IHostEnvironment? e
                 return;
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(100), time ?? TimeProvider.System).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(100), clock.Time).ConfigureAwait(false);
         }
     }
 

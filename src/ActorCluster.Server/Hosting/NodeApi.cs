@@ -1,4 +1,6 @@
+using ActorCluster.Client.Hosting;
 using ActorCluster.Web;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -19,7 +21,7 @@ sealed class NodeApi(IServiceProvider services, IOptions<ActorClusterOptions> op
         if (_api.IsValueCreated) _api.Value.Dispose();
     }
 
-    public static TimeProvider TimeOf(IServiceProvider services) => (TimeProvider?)services.GetService(typeof(TimeProvider)) ?? TimeProvider.System;
+    public static TimeProvider TimeOf(IServiceProvider services) => services.GetRequiredService<HostClock>().Time;
 
     static HttpApi Make(ClusterNode node, ActorClusterOptions options, TimeProvider time, ILoggerFactory logs)
     {

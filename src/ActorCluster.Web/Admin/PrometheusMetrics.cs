@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Text;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Web.Admin;
 
@@ -17,7 +18,7 @@ public sealed class PrometheusMetrics : IDisposable
     /// </summary>
     public const int MaxSeries = WebLimits.SeriesPerMetric;
 
-    static readonly double[] Buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
+    static readonly double[] Buckets = DurationBuckets.Bounds;
 
     readonly MeterListener _listener = new();
     readonly Lock _gate = new();
