@@ -30,9 +30,14 @@ public class ReferenceTests
     [Fact]
     public Task Limits() => CompareAsync("limits", "Limits", Task.FromResult(LimitsPage.Write()));
 
-    static async Task CompareAsync(string name, string title, Task<string> made)
+    [Fact]
+    public async Task OpenApi() => await CompareAsync("src/ActorCluster.Web/Description/openapi.json", await OpenApiFile.WriteAsync());
+
+    static async Task CompareAsync(string name, string title, Task<string> made) =>
+        await CompareAsync($"docs/reference/{name}.md", $"# {title}\n\n{Origin}\n\n{await made}");
+
+    static async Task CompareAsync(string path, string text)
     {
-        var (path, text) = ($"docs/reference/{name}.md", $"# {title}\n\n{Origin}\n\n{await made}");
         if (Environment.GetEnvironmentVariable("REWRITE") == "1") await File.WriteAllTextAsync(Path.Combine(Repository.Root, path), text);
         else
             Assert.True(

@@ -43,6 +43,34 @@ public class InstalledPackagesTests(Installation installed)
     }
 
     [Fact]
+    public async Task A_project_for_an_older_framework_fails_with_the_supported_framework()
+    {
+        var folder = installed.Folder("Older");
+        await File.WriteAllTextAsync(Path.Combine(folder, "Older.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup><TargetFramework>net8.0</TargetFramework></PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="ActorCluster.Abstractions;ActorCluster.Client;ActorCluster.Server" Version="{Build.Version}" />
+              </ItemGroup>
+            </Project>
+            """);
+
+        // The reference assemblies of .NET 8 would have to be downloaded.
+        var (_, output) = await Command.TryAsync(folder, "dotnet", "restore", "-p:DisableImplicitFrameworkReferences=true");
+
+        Assert.All(["Abstractions", "Client", "Server"], name => Assert.Matches($@"error NU1202.*ActorCluster\.{name}.*net10\.0", output));
+    }
+
+    [Theory]
+    [InlineData("PublishTrimmed")]
+    [InlineData("PublishAot")]
+    public async Task A_trimmed_application_fails_to_build_with_the_cause(string property)
+    {
+        var (_, output) = await Command.TryAsync(installed.Folder("Shop"), "dotnet", "build", "--no-restore", $"-p:{property}=true");
+        Assert.Matches($"error ACTOR060.*{property}", output);
+    }
+
+    [Fact]
     public void The_first_program_gets_the_runtime_settings_of_a_node() =>
         Assert.Equal((false, 0), RuntimeSettingsOf(installed.Folder("Shop/out") + "/Shop.dll"));
 

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Text.Json;
 using System.Xml.Linq;
 
 namespace ActorCluster.Packages.Tests;
@@ -36,6 +37,38 @@ public class PackageContentsTests(Installation installed)
         Assert.Equal(
             ["ActorCluster.DynamoDb", "ActorCluster.RocksDb", "ActorCluster.Server"],
             Dependencies(package, Everything).Where(IsOurs).Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>An application that references a lower version of one of these fails to restore.</summary>
+    [Fact]
+    public void The_server_package_requires_few_packages_at_low_versions()
+    {
+        using var package = Open("ActorCluster.Server", "nupkg");
+        var required = Nuspec(package, "ActorCluster.Server").Descendants().Where(e => e.Name.LocalName == "dependency")
+            .Select(e => $"{e.Attribute("id")!.Value} {e.Attribute("version")!.Value}")
+            .Where(dependency => !IsOurs(dependency));
+        Assert.Equal(
+            [
+                "Cronos 0.13.0", "Google.Protobuf 3.36.2", "Grpc.AspNetCore 2.70.0", "Grpc.Core.Api 2.80.0", "Grpc.HealthCheck 2.70.0",
+                "Grpc.Net.Client 2.70.0", "Grpc.Reflection 2.80.0", "Grpc.Tools 2.70.0", "Microsoft.IdentityModel.JsonWebTokens 8.0.1",
+                "Proto.Actor 1.8.0", "Proto.Cluster 1.8.0", "Proto.Remote 1.8.0",
+            ],
+            required.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void A_tool_has_a_license_notice_for_every_package_that_it_contains()
+    {
+        foreach (var id in Tools)
+        {
+            using var package = Open(id, "nupkg");
+            using var notices = new StreamReader(Assert.Single(package.Entries, e => e.FullName == "THIRD-PARTY-NOTICES.txt").Open());
+            var words = notices.ReadToEnd().Split(' ', ',', '\r', '\n');
+            using var manifest = package.Entries.Single(e => e.Name.EndsWith(".deps.json", StringComparison.Ordinal)).Open();
+            var contained = JsonSerializer.Deserialize<JsonElement>(manifest).GetProperty("libraries").EnumerateObject()
+                .Select(library => library.Name.Split('/')[0]);
+            Assert.Empty(contained.Where(name => !IsOurs(name) && name != id).Except(words, StringComparer.Ordinal));
+        }
     }
 
     [Fact]

@@ -27,9 +27,9 @@ static class PageRoutes
         new HttpResource(Pages, HttpRights.Anonymous, DashboardHandler.Path, DashboardHandler.Path + "/{*file}", "/")
             .Get("GetDashboard", (_, request) => DashboardHandler.WritePageAsync(request.Http, request.Path.ToString()), description: null),
         new HttpResource(Pages, HttpRights.Anonymous, ApiDescription.DocumentPath)
-            .Get("GetOpenApiDocument", DescribeAsync, description: null),
+            .Get("GetOpenApiDocument", (_, request) => new(ApiDescription.WriteDocumentAsync(request.Http)), description: null),
         new HttpResource(Pages, HttpRights.Anonymous, ApiDescription.PagePath, ApiDescription.PagePath + "/{*file}")
-            .Get("GetApiDocs", DescribeAsync, description: null),
+            .Get("GetApiDocs", (_, request) => new(ApiDescription.WritePageAsync(request.Http, request.Path)), description: null),
     ];
 
     /// <summary>A request that names no kind gets the kinds that its token may read.</summary>
@@ -37,6 +37,4 @@ static class PageRoutes
         request.Http.Request.Query["kind"].ToString().Length > 0 ? HttpRights.GrainState(request) : AccessRight.Look;
 
     static RouteHandler Statistics(bool onlyHistory) => (api, request) => api.Statistics.HandleAsync(request.Http, request.Caller, onlyHistory);
-
-    static ValueTask DescribeAsync(HttpHandlers api, RoutedRequest request) => api.Description.HandleAsync(request.Http, request.Path.ToString());
 }

@@ -6,7 +6,6 @@ using ActorCluster.Web.Dashboard;
 using ActorCluster.Web.Dashboard.Statistics;
 using ActorCluster.Web.DeadLetters;
 using ActorCluster.Web.Deployments;
-using ActorCluster.Web.Description;
 using ActorCluster.Web.Grains;
 using ActorCluster.Web.Keys;
 using ActorCluster.Web.OpenId;
@@ -62,7 +61,6 @@ sealed class HttpHandlers : IDisposable
     public DeploymentHandler Deployment { get; }
     public SessionHandler Sessions { get; }
     public SignInHandler SignIn { get; }
-    public ApiDescription Description { get; } = new();
 
     public ValueTask WriteMetricsAsync(HttpContext http, Caller? caller)
     {
@@ -76,6 +74,5 @@ sealed class HttpHandlers : IDisposable
     {
         Dashboard.Dispose();
         _metrics?.Dispose();
-        Description.Dispose();
     }
 }

@@ -9,7 +9,7 @@ delegate ValueTask RouteHandler(HttpHandlers handlers, RoutedRequest request);
 /// <summary>Returns the right that the caller's token must have.</summary>
 delegate AccessRight RequiredRight(RoutedRequest request);
 
-/// <summary>Describes a route for OpenAPI. It runs only when the document is first requested.</summary>
+/// <summary>Describes a route for OpenAPI. It runs only when the tests generate <c>openapi.json</c>.</summary>
 /// <param name="signature">Takes a lambda that has the route's parameters and response type. The lambda is never called.</param>
 delegate RouteHandlerBuilder RouteDescription(Func<Delegate, RouteHandlerBuilder> signature);
 

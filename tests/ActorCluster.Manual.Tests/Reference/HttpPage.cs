@@ -1,6 +1,4 @@
 using System.Text.Json;
-using ActorCluster.Web.Description;
-using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Manual.Tests.Reference;
 
@@ -12,12 +10,7 @@ static class HttpPage
 
     public static async Task<string> WriteAsync()
     {
-        using var description = new ApiDescription();
-        var http = new DefaultHttpContext { Request = { Path = ApiDescription.DocumentPath, Scheme = "http", Host = new("localhost:8080") } };
-        using var body = new MemoryStream();
-        http.Response.Body = body;
-        await description.HandleAsync(http, ApiDescription.DocumentPath);
-        using var document = JsonDocument.Parse(body.ToArray());
+        using var document = JsonDocument.Parse(await OpenApiFile.WriteAsync());
         var routes = (from path in document.RootElement.GetProperty("paths").EnumerateObject()
                       from method in path.Value.EnumerateObject()
                       select new Route(method.Name.ToUpperInvariant(), path.Name, method.Value)).ToList();

@@ -3,7 +3,7 @@ using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 
-namespace ActorCluster.Web.Description;
+namespace ActorCluster.Manual.Tests.Reference;
 
 /// <summary>Builds the schemas of responses that are protobuf messages, as <see cref="ProtobufJson"/> writes them.</summary>
 static class MessageSchemas
