@@ -7,6 +7,5 @@ static class DurationBuckets
 {
     public static readonly double[] Bounds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
-    public static Histogram<double> CreateDurationHistogram(this Meter meter, string name, string description) =>
-        meter.CreateHistogram(name, "s", description, tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = Bounds });
+    public static readonly InstrumentAdvice<double> Advice = new() { HistogramBucketBoundaries = Bounds };
 }

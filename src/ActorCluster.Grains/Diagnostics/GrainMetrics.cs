@@ -19,8 +19,9 @@ static class GrainMetrics
     /// <summary>The nodes of this process. A node that ends without being stopped is not kept alive.</summary>
     static readonly ConditionalWeakTable<object, Func<DeliverySummary>> Nodes = [];
 
-    static readonly Histogram<double> Duration = Meter.CreateDurationHistogram(
-        "actorcluster.grains.call.duration", "Duration of calls on the node that hosts the grain, including queueing and the commit, by `kind`");
+    static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
+        "actorcluster.grains.call.duration", "s", "Duration of calls on the node that hosts the grain, including queueing and the commit, by `kind`",
+        advice: DurationBuckets.Advice);
 
     static readonly Counter<long> Failures = Meter.CreateCounter<long>(
         "actorcluster.grains.call.failures", "{call}", "Calls that failed, by `kind` and error `code`");
@@ -37,8 +38,9 @@ static class GrainMetrics
     static readonly Counter<long> Attempts = Meter.CreateCounter<long>(
         "actorcluster.grains.transactions", "{attempt}", "Attempts of grain transactions, by `outcome`: committed, retried, failed or unknown");
 
-    static readonly Histogram<double> ReminderDelay = Meter.CreateDurationHistogram(
-        "actorcluster.grains.reminder.delay", "Time from a reminder's due time to the end of its turn, by `kind`");
+    static readonly Histogram<double> ReminderDelay = Meter.CreateHistogram<double>(
+        "actorcluster.grains.reminder.delay", "s", "Time from a reminder's due time to the end of its turn, by `kind`",
+        advice: DurationBuckets.Advice);
 
     static GrainMetrics()
     {

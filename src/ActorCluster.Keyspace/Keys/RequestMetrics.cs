@@ -11,9 +11,11 @@ static class RequestMetrics
 {
     static readonly Meter Meter = new("ActorCluster.Keyspace");
 
-    static readonly Histogram<double> Duration = Meter.CreateDurationHistogram(
+    static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
         "actorcluster.keyspace.request.duration",
-        "Duration of a partition read or write (`operation`) at the replica that received it, for keys, tables and grains");
+        "s",
+        "Duration of a partition read or write (`operation`) at the replica that received it, for keys, tables and grains",
+        advice: DurationBuckets.Advice);
 
     static readonly KeyValuePair<string, object?> Read = new("operation", "read");
     static readonly KeyValuePair<string, object?> Write = new("operation", "write");

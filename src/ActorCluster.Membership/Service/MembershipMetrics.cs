@@ -38,8 +38,9 @@ sealed class MembershipMetrics : IDisposable
             "Membership events by kind (`event`): every transition, conflict, refutation, quarantine and decision");
         _transitions = _meter.CreateCounter<long>(
             "actorcluster.membership.transitions", "{transition}", "Changes of a member's state (`from`, `to`), as this node sees it");
-        _convergence = _meter.CreateDurationHistogram(
-            "actorcluster.membership.convergence.duration", "Time until every reachable member had a new view");
+        _convergence = _meter.CreateHistogram<double>(
+            "actorcluster.membership.convergence.duration", "s", "Time until every reachable member had a new view",
+            advice: DurationBuckets.Advice);
         _failures = _meter.CreateCounter<long>(
             "actorcluster.membership.convergence.failures",
             "{failure}",
