@@ -35,6 +35,7 @@ public sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
         string kind, string identity, string method, object? message, Func<Action<GrainCall>?, Task<TReply>> send)
     {
         var covering = _byKind.GetOrAdd(kind, static (kind, all) => [.. all.Where(f => f.Covers(kind))], filters);
+        if (BackplaneCalls.Contains(kind, message)) covering = Array.FindAll(covering, filter => BackplaneCalls.IsSingledOut(filter.Covers));
         if (covering.Length == 0) return await send(null).ConfigureAwait(false);
         var call = new OutgoingGrainCall(kind, identity, method, message);
         TReply? reply = default;

@@ -17,12 +17,12 @@ static class GrainTracing
 
     /// <summary>Starts the caller's span of a call.</summary>
     public static Activity? Call(string kind, string identity, string method) =>
-        Source.HasListeners() ? Tag(Source.StartActivity($"call {kind}", ActivityKind.Client), kind, identity, method) : null;
+        IsTraced(kind, method) ? Tag(Source.StartActivity($"call {kind}", ActivityKind.Client), kind, identity, method) : null;
 
     /// <summary>Starts the span of a grain's turn on the hosting node, without making it the current activity.</summary>
     public static Activity? Turn(string kind, string identity, string method, GrainCall? call)
     {
-        if (!Source.HasListeners()) return null;
+        if (!IsTraced(kind, method)) return null;
         var before = Activity.Current;
         Activity.Current = null;
         var activity = Source.StartActivity($"turn {kind}", ActivityKind.Server, Read(call?.TraceParent, call?.TraceState));
@@ -83,6 +83,8 @@ static class GrainTracing
 
         activity.Stop();
     }
+
+    static bool IsTraced(string kind, string method) => Source.HasListeners() && !BackplaneCalls.IsPoll(kind, method);
 
     static ActivityContext Read(string? parent, string? state) =>
         !string.IsNullOrEmpty(parent) && ActivityContext.TryParse(parent, string.IsNullOrEmpty(state) ? null : state, isRemote: true, out var context)

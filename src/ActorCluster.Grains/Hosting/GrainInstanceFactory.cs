@@ -69,6 +69,7 @@ static class GrainInstanceFactory
         {
             grain = shared.Kinds.Make(kind);
             grain.Filters = shared.Kinds.FiltersOf(kind);
+            if (grain is HubLogGrain) grain.Filters = [.. grain.Filters.Where(filter => Calls.BackplaneCalls.IsSingledOut(filter.Covers))];
             if (grain is IIncomingGrainFilter own && own.Covers(kind)) grain.Filters = [.. grain.Filters, own];
             grain.Client = shared.Grains;
             grain.FaultLog = shared.FaultLog;
