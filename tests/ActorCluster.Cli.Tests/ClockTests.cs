@@ -4,10 +4,8 @@ using ActorCluster.Tables.Values;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Tables;
-using ActorCluster.Tables;
 using ActorCluster.Tables.Tests;
 using Google.Protobuf.WellKnownTypes;
-using Type = System.Type;
 
 namespace ActorCluster.Cli.Tests;
 

@@ -54,7 +54,8 @@ sealed partial class AdminActor(
     /// <summary>Gets the function that returns whether a subscriber may still be notified.</summary>
     public Func<PID, bool> MayNotify { get; init; } = static _ => true;
 
-    public required Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; }
+    /// <summary>Gets the function that sets back the time of the partitions that this node leads.</summary>
+    public Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; } = static _ => Task.FromResult(new PartitionTimeReset());
 
     public Task ReceiveAsync(IContext context) =>
         CallerInfo.Of(context.Headers).Failure is { } refused ? Refuse(context, refused) : AnswerAsync(context);

@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 
 namespace ActorCluster.Simulation.Tests.Load;
 
-/// <summary>A caller whose deadline passes can tell an overloaded grain from a slow handler.</summary>
+/// <summary>A caller whose deadline passes can distinguish an overloaded grain from a slow handler.</summary>
 public sealed class OverloadTests : RuleTest
 {
     [Theory]

@@ -4,7 +4,7 @@ using ActorCluster.Simulation.Tests.Rules;
 
 namespace ActorCluster.Simulation.Tests.Load;
 
-/// <summary>A receiver that is slower than its senders slows them down, and affects nobody else.</summary>
+/// <summary>A receiver that is slower than its senders slows them down, and affects no other grain.</summary>
 public sealed class SlowReceiverTests : RuleTest
 {
     const int Backlog = 10;

@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Membership;
 
 namespace ActorCluster.Simulation.Tests.Rules;
 
@@ -38,5 +39,10 @@ public sealed class BackgroundRecoveryTests : RuleTest
             await Delay(30_000);
             Assert.True(Cluster.Tables().HasEnded(1));
         });
+    }
+
+    sealed class OffLeader : IGrainPlacement
+    {
+        public Member? Choose(PlacementRequest request) => request.Candidates.First(member => member.Uid != request.Leader.Uid);
     }
 }

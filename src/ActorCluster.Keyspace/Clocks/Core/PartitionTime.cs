@@ -13,7 +13,7 @@ interface IDatedPart
 /// <summary>The rule for partitions whose time a wrong clock has advanced.</summary>
 static class PartitionTime
 {
-    /// <summary>A partition that is ahead by less than this catches up by itself. Every replica applies the same value.</summary>
+    /// <summary>A partition that is ahead by less than this needs no repair. Every replica applies the same value.</summary>
     public const ulong SlackMs = 60_000;
 
     public static bool IsAhead(ulong timeMs, ulong nowMs) => timeMs > nowMs + SlackMs;
