@@ -154,6 +154,13 @@ public sealed class AdminClient
         using var timeout = new CancellationTokenSource(_options.RequestTimeout, _options.Time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
         var calls = address is null ? _calls : _calls.Only(address);
+        if (question is ChangePartition or ResetPartitionTime)
+        {
+            // A retry of a slow split would be rejected or split again. So the client finds a node that responds, and then waits for it.
+            await calls.AskAsync<Members>(Actor, new GetMembers(), deadline.Token);
+            calls = calls.WithAttemptTimeout(_options.RequestTimeout);
+        }
+
         return await calls.AskAsync<T>(Actor, question, deadline.Token);
     }
 }

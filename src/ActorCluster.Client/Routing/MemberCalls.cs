@@ -16,6 +16,9 @@ sealed class MemberCalls(IRootContext root, MemberDirectory directory, TimeSpan 
 
     public MemberDirectory Directory => directory;
 
+    /// <summary>Returns an instance whose attempts have another timeout.</summary>
+    public MemberCalls WithAttemptTimeout(TimeSpan timeout) => new(root, directory, timeout, time);
+
     /// <summary>Returns an instance that calls only one node.</summary>
     public MemberCalls Only(string address) =>
         new(root, new MemberDirectory(new SeedList([address], time, NullLogger.Instance)), attemptTimeout, time);
