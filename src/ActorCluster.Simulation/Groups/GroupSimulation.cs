@@ -214,7 +214,8 @@ public class GroupSimulation
     {
         var replicas = needed.Voters.Select(v => NodeOf(v.Value).Replica(needed.Group)).ToList();
         return replicas.All(r => r is { IsIdle: true })
-            && replicas.Any(r => r!.Core.Role == RaftRole.Leader)
+            // After all replicas have restarted, they agree on an old commit index until the new leader has committed an entry.
+            && replicas.Any(r => r!.LeaderReady)
             && replicas.All(r => r!.Core.Voters.SequenceEqual(needed.Voters) && r.Core.Config.OutgoingVoters.Count == 0)
             && replicas.Select(r => r!.Core.CommitIndex).Distinct().Count() == 1
             && replicas.Select(r => r!.Core.LastIndex).Distinct().Count() == 1

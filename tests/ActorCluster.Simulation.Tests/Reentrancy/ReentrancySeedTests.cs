@@ -38,6 +38,11 @@ public sealed class ReentrancySeedTests
         Assert.Superset(new HashSet<ErrorCode> { ErrorCode.None, ErrorCode.GrainFailed, ErrorCode.Interrupted }, _seen);
     }
 
+    /// <summary>With this seed, all replicas restart shortly before the faults end.</summary>
+    [Fact]
+    public void A_healed_cluster_shows_every_acknowledged_change() =>
+        GrainSimulation.Run(626, time => Kinds(time, isPlaced: false), ScenarioAsync, LeadersLost);
+
     [Fact]
     public void A_seed_replays_exactly()
     {
