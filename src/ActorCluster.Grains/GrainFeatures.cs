@@ -56,6 +56,7 @@ sealed class GrainFeatures
         shared.Execution.Transactions = shared.Transactions = transactions;
         shared.Execution.WaitForGraph = new WaitForGraph(environment.Transactions, kind => shared.Hosts.OptionsOf(kind).Workers > 0);
         shared.Execution.Memory = new ActivationMemory(environment.Keyspace.Memory.Activations);
+        client.StreamBytes = environment.Keyspace.Memory.Streams;
         shared.Execution.StatisticsOf = shared.Statistics.Of;
         if (shared.Kinds.HasWorkers) client.UseWorkers(new StatelessWorkers(calls.HasWorkers, calls.CallWorkerAsync));
         _stops.Push(() => calls.DisposeAsync().AsTask());

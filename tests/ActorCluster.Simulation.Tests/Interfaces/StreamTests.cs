@@ -110,7 +110,7 @@ public sealed class StreamTests : IDisposable
         {
             for (var i = 0; i < 300; i++) await _test.Ticker($"{i}").Texts(2, ItemBytes - 2).GetAsyncEnumerator().MoveNextAsync();
         });
-        Assert.Contains("limit of 268435456 bytes", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"limit of {new MemoryBudget(1L << 30).Streams} bytes", error.Message, StringComparison.Ordinal);
         _test.Restart();
         Assert.Equal(2, await _ticker.Texts(2, ItemBytes - 2).CountAsync());
     }

@@ -55,6 +55,9 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider, IObserverHo
     /// <summary>Executes the calls of stateless workers on this node from now on.</summary>
     internal void UseWorkers(StatelessWorkers workers) => _caller.Workers = workers;
 
+    /// <summary>Gets or sets the budget of this node for the arguments, batches and copies of states that its open streams keep.</summary>
+    internal long StreamBytes { get; set; } = long.MaxValue;
+
     /// <inheritdoc cref="GrainCaller.DrainAsync"/>
     internal Task DrainAsync() => _caller.DrainAsync();
 

@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Streams;
 
@@ -14,8 +13,6 @@ sealed class StreamTable(ReplicatedGrain grain)
 
     static readonly UpDownCounter<long> Open = new Meter("ActorCluster.Grains").CreateUpDownCounter<long>(
         "actorcluster.grains.streams", "{stream}", "Open streams of methods that return `IAsyncEnumerable<T>`, by `kind`");
-
-    static readonly long NodeBytes = MemoryBudget.OfProcess().Streams;
 
     readonly Dictionary<string, OpenStream> _streams = new(StringComparer.Ordinal);
     readonly StrongBox<long> _nodeBytes = BytesOfNodes.GetOrCreateValue(grain.Client!);
@@ -41,9 +38,10 @@ sealed class StreamTable(ReplicatedGrain grain)
     /// <exception cref="GrainRefusedException">The stream grows although the budget is exhausted.</exception>
     public void Reserve(OpenStream stream, long bytes)
     {
+        var limit = grain.Client!.StreamBytes;
         var growth = bytes - stream.ReservedBytes;
-        if (growth > 0 && Volatile.Read(ref _nodeBytes.Value) >= NodeBytes)
-            throw new GrainRefusedException($"the open streams of this node have reached the limit of {NodeBytes} bytes; retry later");
+        if (growth > 0 && Volatile.Read(ref _nodeBytes.Value) >= limit)
+            throw new GrainRefusedException($"the open streams of this node have reached the limit of {limit} bytes; retry later");
         Interlocked.Add(ref _nodeBytes.Value, growth);
         stream.ReservedBytes = bytes;
     }
