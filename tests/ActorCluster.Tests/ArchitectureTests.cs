@@ -90,6 +90,8 @@ public partial class ArchitectureTests
         var wrong = layers.SelectMany(layer => Lines($"src/ActorCluster.{layer}"))
             // The scheduler watches real threads, so it cannot use timers that need the thread pool. Simulations replace it as a whole.
             .Where(line => Path.GetFileName(line.File) != "GrainScheduler.cs")
+            // They also replace the real file system, which waits for other programs to close a file.
+            .Where(line => Path.GetFileName(line.File) != "OsFileSystem.cs")
             .Where(line => line.IsCode && HiddenTimeOrChance().IsMatch(line.Text));
 
         Assert.Empty(wrong);

@@ -41,7 +41,8 @@ public partial class PathsToRemovalTests
 
         // Shutdown of the cluster on a node, or of its process.
         ("ActorCluster.Server/ClusterNode.cs", "the node is stopping", OwnDoing),
-        ("ActorCluster.Server/Hosting/ClusterNodeService.cs", "OnlyOnFaulted", "the node has failed, for one of the reasons below"),
+        ("ActorCluster.Server/Hosting/ClusterNodeService.cs", "lifetime.StopApplication();", "the node has failed, for one of the reasons below"),
+        ("ActorCluster.Server/Hosting/ClusterNodeService.cs", "Environment.ExitCode", "it only sets the exit code after that failure"),
         (
             "ActorCluster.Server/Hosting/ClusterNodeService.cs",
             "OnlyOnRanToCompletion",
