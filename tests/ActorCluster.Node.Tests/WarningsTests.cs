@@ -149,7 +149,7 @@ public sealed class WarningsTests
         string[] inactive =
         [
             "awaiting_deployment", "dead_letter_queue_full", "dead_letters", "deliveries_delayed", "disk_full", "disk_slow", "grain_threads",
-            "grains_not_indexed",
+            "grains_not_indexed", "activations_full", "clock_wrong", "clocks_disagree", "nearly_full", "time_ahead",
             "join_rejected", "log_long", "memory_full", "native_library_missing", "open_files", "peer_quarantined", "peer_unreachable",
             "restore_unfinished", "seeds_unreadable", "snapshot_failing", "suspect", "time_zone_missing", "udp_unavailable", "unserved_grains",
         ];

@@ -21,7 +21,7 @@ sealed class NodeApi(IServiceProvider services, IOptions<ActorClusterOptions> op
         if (_api.IsValueCreated) _api.Value.Dispose();
     }
 
-    public static TimeProvider TimeOf(IServiceProvider services) => services.GetRequiredService<HostClock>().Time;
+    public static TimeProvider TimeOf(IServiceProvider services) => (services.GetService<HostClock>() ?? new HostClock(services)).Time;
 
     static HttpApi Make(ClusterNode node, ActorClusterOptions options, TimeProvider time, ILoggerFactory logs)
     {

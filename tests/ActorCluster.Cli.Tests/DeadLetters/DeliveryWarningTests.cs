@@ -52,5 +52,5 @@ public sealed class DeliveryWarningTests : IAsyncLifetime
     }
 
     Task HealthHasAsync(string text) => Task.WhenAll(Enumerable.Range(0, 2).Select(node =>
-        UntilAsync(async () => (await _cluster.HttpAsync("GET", "/health", token: null, node)).Body.Contains(text))));
+        UntilAsync(async () => (await _cluster.HttpAsync("GET", "/health", "reader", node)).Body.Contains(text))));
 }
