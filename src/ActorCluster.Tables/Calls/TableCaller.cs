@@ -309,8 +309,13 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     async Task<(TableReply? Reply, Failure? Failure)> AskAsync(
         Place place, Effect effect, TableRequest request, IReadOnlyList<TableDefinition> tables, CancellationToken ct)
     {
-        if (RequestSize.Check(request.CalculateSize()) is { } tooLarge) return (null, tooLarge);
-        var (answer, failure) = await caller.CallInTimeAsync(RequestOf(place, effect, request, tables), ct);
+        const int bytesPerTimeout = 1024 * 1024;
+        var bytes = request.CalculateSize();
+        if (RequestSize.Check(bytes) is { } tooLarge) return (null, tooLarge);
+        var call = RequestOf(place, effect, request, tables);
+        // Every attempt encodes the request again, so one that is too short for that would never succeed.
+        if (bytes >= bytesPerTimeout) call = call with { AttemptTimeout = caller.AttemptTimeout * (1 + (bytes / bytesPerTimeout)) };
+        var (answer, failure) = await caller.CallInTimeAsync(call, ct);
         return (answer?.TableReply, failure);
     }
 
