@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests;
 
-/// <summary>Three nodes with the heap of a 1 GiB container store several times their memory under a mixed load (guarantee G9).</summary>
+/// <summary>Three nodes with the heap of a 1 GiB container run a mixed load on more grains than they can keep active (guarantee G9).</summary>
 public sealed class SoakTests(ITestOutputHelper output)
 {
     const string Megabytes = "SOAK_MEGABYTES";
