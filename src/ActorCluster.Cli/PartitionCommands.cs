@@ -61,7 +61,7 @@ sealed class PartitionCommands
         return ActorCtl.Done;
     }
 
-    /// <summary>Repeats until a pass finds all partitions correct, because leaders change and transactions carry a wrong time to others.</summary>
+    /// <summary>Retries until a pass finds all partitions correct, because leaders change and transactions carry a wrong time to others.</summary>
     async Task<int> ResetTimeAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
         const int maxPasses = 10;

@@ -14,7 +14,7 @@ public sealed record GrainOptions
         GC.GetGCMemoryInfo() is var memory && memory.MemoryLoadBytes >= memory.HighMemoryLoadThresholdBytes;
 
     /// <summary>
-    /// Gets the maximum number of activations for the partitions that this node leads. Further activations are rejected as <c>Overloaded</c>. The
+    /// Gets the maximum number of activations for the partitions that this node leads. Beyond it, the least recently used are deactivated. The
     /// same limit applies separately to activations that other nodes place here (<see cref="GrainKindOptions.Placement"/>).
     /// </summary>
     public int MaxActivations { get; init; } = 100_000;
@@ -49,6 +49,7 @@ public sealed record GrainOptions
     /// <summary>
     /// Gets how many bytes of messages for one kind may wait in a partition behind deliveries that are being retried. Beyond that, turns that
     /// send to this kind fail as <c>Overloaded</c>. Each message counts 512 bytes in addition to its arguments.
+    /// The limit also applies to all undelivered messages for one grain, and twice the limit to those for one kind. The node's memory can lower it.
     /// </summary>
     public long MaxBacklogBytes { get; init; } = 16 * 1024 * 1024;
 

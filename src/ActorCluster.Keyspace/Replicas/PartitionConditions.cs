@@ -4,7 +4,7 @@ using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Keyspace.Actors;
 
-/// <summary>Warning conditions about a node's partitions, for <see cref="NodeWarnings"/>. Both clear when 5% of the capacity is free again.</summary>
+/// <summary>Warning conditions about a node's partitions, for <see cref="NodeWarnings"/>. Each clears 5% below its threshold.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PartitionConditions
 {

@@ -450,7 +450,7 @@ public sealed class ActorClusterOptions
     }
 
     /// <summary>
-    /// Gets or sets the maximum number of active virtual actors on this node. Further activations are rejected as Overloaded; near the limit, idle
+    /// Gets or sets the maximum number of active virtual actors on this node. Beyond it, the least recently used are unloaded; near the limit, idle
     /// actors are deactivated sooner.
     /// </summary>
     public int MaxActivations

@@ -13,7 +13,7 @@ namespace ActorCluster.Grains.Actors;
 
 /// <summary>
 /// Sets back the time of the partitions that this node leads. Only an operator starts it, because a partition that is ahead looks the same as clocks
-/// that are behind, and following those would expire data early. An interrupted reset can be repeated.
+/// that are behind, and following those would expire data early. An interrupted reset can be retried.
 /// </summary>
 static class TimeReset
 {

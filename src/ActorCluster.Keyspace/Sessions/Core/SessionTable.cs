@@ -211,7 +211,7 @@ public sealed class SessionTable
         }
     }
 
-    /// <summary>Gets the last activity time of the longest idle session, or null if there are no sessions. It never decreases.</summary>
+    /// <summary>Gets the last activity time of the longest idle session, or null if there are no sessions.</summary>
     public ulong? IdleSinceMs => _ring.Next == _ring ? null : _ring.Next.Session.LastActiveMs;
 
     /// <summary>
