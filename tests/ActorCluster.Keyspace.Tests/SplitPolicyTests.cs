@@ -1,5 +1,7 @@
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 
 namespace ActorCluster.Keyspace.Tests;
@@ -56,6 +58,37 @@ public class SplitPolicyTests
         _policy.IsRefused(Large(2), _now);
         for (var second = 3; second <= 10; second++) Assert.Null(Look((1, 5000, 0), (2, 1800, 0)));
         Assert.Equal(Large(1), Look((1, 5000, 0), (2, 1800, 0)));
+    }
+
+    [Theory]
+    [InlineData(70, false)]
+    [InlineData(100, true)]
+    public void Large_files_cause_a_split_only_if_their_rows_are_live(int liveMegabytes, bool isSplit)
+    {
+        var rows = Enumerable.Range(0, liveMegabytes).Select(i => ((ulong)i, 1L << 20));
+        Assert.Equal(isSplit, SplitPoint.OfStored(HashRange.All, rows, minBytes: 96 << 20) is not null);
+    }
+
+    [Fact]
+    public void A_split_occupies_all_nodes_with_its_replicas_and_no_others()
+    {
+        var partition = new Partition { Group = 1000, Generation = 1, Replicas = { 1, 2, 3 } };
+        var before = PartitionMapView.Of(new() { Version = 1, ReplicationFactor = 3, Partitions = { partition } });
+        var after = PartitionMapView.Of(SplitPlan.Apply(before, new() { Generation = 1 }, 1, new GroupId(1001)).Map!);
+        Assert.False(SplitSteps.IsUnderWayOn(new NodeUid(3), before));
+        Assert.True(SplitSteps.IsUnderWayOn(new NodeUid(3), after));
+        Assert.False(SplitSteps.IsUnderWayOn(new NodeUid(4), after));
+    }
+
+    [Fact]
+    public void Large_values_that_have_moved_are_removed_in_small_steps()
+    {
+        var store = new KvStore();
+        var entry = new KvEntry(Google.Protobuf.ByteString.CopyFrom(new byte[1 << 20]), 1);
+        for (var i = 0; i < 10; i++) store.Put($"{i}", entry);
+        var left = new List<int>();
+        while (store.Tidy(new HashRange(0, 0), atMost: 5_000)) left.Add(store.Count);
+        Assert.Equal([6, 2, 0], left.Append(store.Count));
     }
 
     [Fact]

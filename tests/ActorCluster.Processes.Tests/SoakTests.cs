@@ -38,12 +38,19 @@ public sealed class SoakTests(ITestOutputHelper output)
         try
         {
             await Task.WhenAll(ForEachAsync(client, grains, 1, grain => grain.Fill(GrainBytes)), FloodAsync(cluster, client));
-            Report($"{grains} grains are stored");
+            var partitions = (await client.Admin.PartitionsAsync()).Partitions_.Count;
+            Report($"{grains} grains are stored in {partitions} partitions");
+            Assert.InRange(partitions, 16, Math.Max(16, (long)grains * GrainBytes / (48 * MiB)));
             await ForEachAsync(client, grains, 15, async grain => Assert.Equal(GrainBytes, (await grain.Lines().FirstAsync()).Length));
             Report("their streams are read");
             await RemindAsync(client, grains);
             await ReplaceAsync(cluster, client, cluster.Nodes[2]);
             await ForEachAsync(client, grains, 50, async grain => Assert.Equal((GrainBytes, 1), await grain.Describe()));
+        }
+        catch
+        {
+            foreach (var node in cluster.Nodes) output.WriteLine(node.Log());
+            throw;
         }
         finally
         {

@@ -20,6 +20,9 @@ public sealed class SplitPlanner(KeyspaceState state, MapChanges map, KeyspaceOp
     ITimer? _timer;
     int _isLooking;
 
+    /// <summary>The split whose point is known, while it waits for another split to end.</summary>
+    (DueSplit Due, PlanSplit Plan)? _prepared;
+
     /// <summary>Starts the periodic checks.</summary>
     public void Start()
     {
@@ -36,27 +39,28 @@ public sealed class SplitPlanner(KeyspaceState state, MapChanges map, KeyspaceOp
         if (Interlocked.Exchange(ref _isLooking, 1) != 0) return;
         try
         {
-            if (state.Map is not { } now || Next(now) is not { } due || now.ById(due.Partition) is not { } partition
-                || state.Replica(partition.Group) is not { } replica)
-                return;
-            var (at, isKnown) = await FindAsync(replica, now.RangeOf(partition), due.IsForLoad);
-            if (!isKnown) return;
-            if (at is { } first)
-            {
-                var split = new PlanSplit { Partition = partition.Id, Generation = partition.Generation, At = first };
-                if ((await map.AskAsync(new PartitionMapCommand { Split = split }, deadlines.After(options.RequestTimeout))).Failure is not null)
-                {
-                    _policy.IsRefused(due, NowMs);
-                    return;
-                }
-            }
-
-            _policy.IsTried(due);
+            if (state.Map is not { } now) return;
+            if (Next(now) is { } due) _prepared ??= await PrepareAsync(now, due);
+            else _prepared = null;
+            if (_prepared is not var (prepared, plan) || SplitSteps.IsUnderWayOn(state.Self, state.Map)) return;
+            _prepared = null;
+            var response = await map.AskAsync(new PartitionMapCommand { Split = plan }, deadlines.After(options.RequestTimeout));
+            if (response.Failure is null) _policy.IsTried(prepared);
+            else _policy.IsRefused(prepared, NowMs);
         }
         finally
         {
             Volatile.Write(ref _isLooking, 0);
         }
+    }
+
+    async Task<(DueSplit, PlanSplit)?> PrepareAsync(PartitionMapView now, DueSplit due)
+    {
+        if (now.ById(due.Partition) is not { } partition || state.Replica(partition.Group) is not { } replica) return null;
+        var (at, isKnown) = await FindAsync(replica, now.RangeOf(partition), due.IsForLoad);
+        if (at is { } first) return (due, new PlanSplit { Partition = partition.Id, Generation = partition.Generation, At = first });
+        if (isKnown) _policy.IsTried(due);
+        return null;
     }
 
     DueSplit? Next(PartitionMapView now)
@@ -73,14 +77,16 @@ public sealed class SplitPlanner(KeyspaceState state, MapChanges map, KeyspaceOp
     }
 
     /// <summary>
-    /// Finds the first hash of the upper half. <c>At</c> is null if the partition cannot be halved; <c>IsKnown</c> is false if it did not respond.
+    /// Finds the first hash of the upper half. <c>At</c> is null if a split would not help; <c>IsKnown</c> is false if it did not respond.
     /// </summary>
     async Task<(ulong? At, bool IsKnown)> FindAsync(PartitionReplica replica, HashRange range, bool isForLoad)
     {
         if (isForLoad) return (SplitPoint.Of(range, replica.Sample!.Take()), true);
-        var (stored, failure) = await replica.ReadAsync(machine => machine.Weigh(), deadlines.After(options.RequestTimeout));
+        var ((stored, inMemory), failure) = await replica.ReadAsync(m => (m.Weigh(), m.Bytes), deadlines.After(options.RequestTimeout));
         if (failure is not null) return default;
+        // The files of a partition also hold what an earlier split has moved away, until they are compacted.
+        var minBytes = inMemory >= options.Splits.Bytes ? 0 : options.Splits.Bytes * 3 / 4;
         // This reads as much data as a split writes.
-        return (await Task.Run(() => SplitPoint.Of(range, SplitPoint.SampleOf(stored!))), true);
+        return (await Task.Run(() => SplitPoint.OfStored(range, stored, minBytes)), true);
     }
 }

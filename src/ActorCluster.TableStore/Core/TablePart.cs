@@ -291,10 +291,10 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart
     public bool Tidy(int atMost)
     {
         if (ReferenceEquals(_rows, _stored)) return false;
-        var rows = _stored.Read(_tidied, null).Take(atMost).ToArray();
+        var (rows, hasMore) = CleanupBatch.Take(_stored.Read(_tidied, null), atMost, row => row.Value.Length);
         foreach (var row in rows)
             if (!SplitRowFilter.Belongs(row, _range)) _stored.Remove(row.Key);
-        _tidied = rows.Length == atMost ? [.. rows[^1].Key, 0] : [];
+        _tidied = hasMore ? [.. rows[^1].Key, 0] : [];
         if (_tidied.Length > 0) return true;
         See(_stored);
         return false;

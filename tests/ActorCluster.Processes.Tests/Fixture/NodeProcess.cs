@@ -97,8 +97,8 @@ sealed class NodeProcess : IDisposable
             RedirectStandardInput = true,
             WorkingDirectory = Path.GetDirectoryName(Dll),
         };
-        // Test nodes run for only seconds, too briefly for recompiling hot methods to pay off.
-        start.Environment["DOTNET_TC_CallCountingDelayMs"] = "2710"; // hexadecimal: 10 s without new methods
+        // Test nodes run for only seconds, too briefly for recompiling hot methods to pay off. Those with a heap limit get a lasting load.
+        if (s.HeapBytes == 0) start.Environment["DOTNET_TC_CallCountingDelayMs"] = "2710"; // hexadecimal: 10 s without new methods
         start.Environment.Remove("DOTNET_GCgen0size"); // drop the test host's setting, so that the node's memory use is as in production
         if (s.HeapBytes > 0) start.Environment["DOTNET_GCHeapHardLimit"] = s.HeapBytes.ToString("X", CultureInfo.InvariantCulture);
         Keep($"--- {s.Name} starts");

@@ -364,14 +364,13 @@ public sealed class GrainStatePart : IPartitionPart
 
     bool TidyGrains(int atMost)
     {
-        var rows = _store.Rows.Read(_tidied, GrainRows.AllGrains.To).Take(atMost).ToArray();
+        var (rows, hasMore) = CleanupBatch.Take(_store.Rows.Read(_tidied, GrainRows.AllGrains.To), atMost, row => row.Value.Length);
         foreach (var row in rows)
         {
             var key = GrainRows.KeyOf(row.Key);
             if (!_range.Contains(IdentityOf(key))) _store.Delete(key, GrainRows.GrainOf(row.Value));
         }
 
-        var hasMore = rows.Length == atMost;
         _tidied = hasMore ? [.. rows[^1].Key, 0] : CollectionKeys.All.From;
         return hasMore;
     }

@@ -134,10 +134,10 @@ public sealed class KvStore
     /// <returns>Whether more keys may remain.</returns>
     public bool Tidy(HashRange kept, int atMost)
     {
-        var keys = Look().From(_tidied).Take(atMost).Select(e => e.Key).ToArray();
-        foreach (var key in keys)
+        var (entries, hasMore) = CleanupBatch.Take(Look().From(_tidied), atMost, entry => entry.Value.Value.Length);
+        foreach (var (key, _) in entries)
             if (!kept.Contains(key)) Delete(key, out _);
-        _tidied = keys.Length == atMost ? keys[^1] + '\0' : "";
+        _tidied = hasMore ? entries[^1].Key + '\0' : "";
         return _tidied.Length > 0;
     }
 

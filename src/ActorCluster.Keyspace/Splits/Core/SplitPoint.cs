@@ -27,13 +27,24 @@ public static class SplitPoint
         return best;
     }
 
-    /// <summary>Samples the hashes of stored data in proportion to their size.</summary>
-    public static ulong[] SampleOf(IEnumerable<(ulong Hash, long Bytes)> stored)
+    /// <summary>Returns the split point of stored data, or null if there is too little of it or no point helps.</summary>
+    internal static ulong? OfStored(HashRange range, IEnumerable<(ulong Hash, long Bytes)> stored, long minBytes)
     {
+        var sample = SampleOf(stored, out var totalBytes);
+        return totalBytes < minBytes ? null : Of(range, sample);
+    }
+
+    /// <summary>Samples the hashes of stored data in proportion to their size.</summary>
+    public static ulong[] SampleOf(IEnumerable<(ulong Hash, long Bytes)> stored) => SampleOf(stored, out _);
+
+    static ulong[] SampleOf(IEnumerable<(ulong Hash, long Bytes)> stored, out long totalBytes)
+    {
+        totalBytes = 0;
         var sample = new List<ulong>();
         var (step, passed) = (1024L, 0L);
         foreach (var (hash, bytes) in stored)
         {
+            totalBytes += bytes;
             for (passed += bytes; passed >= step; passed -= step)
             {
                 sample.Add(hash);

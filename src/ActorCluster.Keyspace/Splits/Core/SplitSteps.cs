@@ -18,6 +18,13 @@ public static class SplitSteps
     /// </summary>
     public static bool IsDue(PartitionView partition, OwnPlace place) => partition.Generation > place.Generation;
 
+    /// <summary>
+    /// Returns whether a node takes part in a split, whoever leads it. A node copies one state at a time, so the keys of another split would be
+    /// unavailable for the duration of both.
+    /// </summary>
+    internal static bool IsUnderWayOn(NodeUid node, PartitionMapView map) =>
+        map.Partitions.Any(partition => partition.CarriedBy is not null && partition.Founders.Contains(node));
+
     /// <summary>Returns the next command for a partition's leader to propose, or null.</summary>
     /// <param name="map">The latest map known to this node.</param>
     /// <param name="partition">The partition.</param>
