@@ -109,7 +109,7 @@ public sealed class ClusterClock(NodeLinks links, KeyspaceState state, TimeProvi
 
         if (members is [var only] && only.Uid == state.Self) _time.AgreedStartMs = null;
         else if (agreed is not null) _time.AgreedStartMs = agreed;
-        else if (!_isSet) _time.AgreedStartMs = ownStartMs + OffsetOf(OthersIn(readings).Select(read => read.StartMs - ownStartMs));
+        else if (!_isSet) _time.AgreedStartMs = BestGuessOf([ownStartMs, .. OthersIn(readings).Select(read => read.StartMs)]);
         _last = new Comparison(_time.ElapsedMs, ownStartMs, members.Length, agreed is not null, agreed is null ? DisagreementOf(readings) : null);
         if (isFinal || agreed is not null) _isSet = true;
     }
@@ -124,6 +124,15 @@ public sealed class ClusterClock(NodeLinks links, KeyspaceState state, TimeProvi
         var tripMs = _time.ElapsedMs - sentMs;
         if (response.Message?.TimeTold is not { } told || tripMs > ResponseTimeout.TotalMilliseconds) return null;
         return new Reading(member, (long)told.NowMs - sentMs - (tripMs / 2));
+    }
+
+    /// <summary>Chooses among clocks that disagree, the node's own being the first. One that is behind all stored data has lost time.</summary>
+    long BestGuessOf(long[] startsMs)
+    {
+        var storedMs = state.Replicas.Select(replica => (long)replica.TimeMs).Where(ms => ms > 0).DefaultIfEmpty().Min();
+        var plausible = Array.FindAll(startsMs, startMs => startMs + _time.ElapsedMs + ClockAgreement.ToleranceMs >= storedMs);
+        var candidates = plausible.Length > 0 ? plausible : startsMs;
+        return candidates[0] + OffsetOf(candidates.Skip(1).Select(startMs => startMs - candidates[0]));
     }
 
     IEnumerable<Reading> OthersIn(List<Reading> readings) => readings.Where(reading => reading.Member.Uid != state.Self);

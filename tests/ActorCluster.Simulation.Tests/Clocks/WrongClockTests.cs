@@ -102,5 +102,21 @@ public sealed class WrongClockTests : RuleTest
         await Probe("a").Plain(Script(AssertRightTime));
     });
 
+    [Theory]
+    [InlineData(365)]
+    [InlineData(-365)]
+    public void Two_nodes_that_start_without_the_third_do_not_follow_the_wrong_clock(int days) => Run(async () =>
+    {
+        await Probe("a").Add(1);
+        await Probe("a").Add(1);
+        await Delay(1_000);
+        foreach (var node in Cluster.Run.Nodes) node.Stop(powerLoss: false);
+        Errors[0] = TimeSpan.FromDays(days);
+        foreach (var node in Cluster.Run.Nodes.Take(2)) node.Start();
+        await Delay(5_000);
+        await Probe("a").Plain(Script(AssertRightTime));
+        Cluster.Run.Nodes[2].Start();
+    });
+
     void AssertRightTime(ProbeGrain grain) => Assert.Equal(Cluster.Time.GetUtcNow(), grain.Now, TimeSpan.FromSeconds(1));
 }
