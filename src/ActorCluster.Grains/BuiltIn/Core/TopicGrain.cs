@@ -80,7 +80,7 @@ public sealed class TopicGrain : ReplicatedGrain<TopicState>
             throw new ArgumentException($"message has {publish.Message.Length} bytes; the limit for an event is {GrainTopics.MaxEventBytes}");
         var kept = State.Events.Sum(e => e.Message.Length);
         if (kept + publish.Message.Length > MaxBytesBehind)
-            throw new InvalidOperationException($"topic '{Identity}' is still delivering {kept} bytes of events and cannot accept more; retry later");
+            throw new BacklogFullException($"topic '{Identity}' is still delivering {kept} bytes of events; retry later", SubscribedKinds());
 
         if (State.LastPosition < PositionFloor) (State.FirstPosition, State.LastPosition) = (FirstPositionOf(State), PositionFloor);
         State.Events.Add(new TopicEvent
@@ -162,6 +162,15 @@ public sealed class TopicGrain : ReplicatedGrain<TopicState>
         }
 
         return page;
+    }
+
+    List<string> SubscribedKinds()
+    {
+        var kinds = State.Subscribers.Select(subscriber => subscriber.Grain.Kind).Distinct().ToList();
+        // A key has a slash after its kind, and "0" is the next character.
+        for (var from = ""; State.StoredSubscribers > 0 && Stored.From(from).FirstOrDefault().Key is { } key; from = kinds[^1] + "0")
+            kinds.Add(GrainStatePart.KindOf(key));
+        return kinds;
     }
 
     static string KeyOf(GrainRef grain) => GrainStatePart.KeyOf(grain.Kind, grain.Identity);
