@@ -21,6 +21,9 @@ readonly record struct Decoded(object? Value, UnknownProperties? Unknown)
 {
     /// <inheritdoc cref="GraphReader.Renamed"/>
     public string? Renamed { get; init; }
+
+    /// <summary>Gets the plan that can copy the value, or null if the value is not plain.</summary>
+    public Plan? Plan { get; init; }
 }
 
 /// <summary>
@@ -34,6 +37,9 @@ readonly record struct Decoded(object? Value, UnknownProperties? Unknown)
 sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
 {
     CodecCatalog _catalog = new(options, purpose);
+
+    /// <summary>Gets whether plain values use a <see cref="Plan"/>. Table items do not, because a table does not return the same JSON.</summary>
+    public bool UsesPlans { get; init; } = purpose != Purpose.TableItem;
 
     /// <summary>Gets the codecs for the types as they are now. Hot reload replaces the catalog.</summary>
     public CodecCatalog Catalog => _catalog.Generation == HotReload.Generation ? _catalog : _catalog = new(options, purpose);
@@ -56,12 +62,13 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     /// <param name="type">The declared type.</param>
     /// <param name="value">The value.</param>
     /// <param name="unknown">The unknown properties that were read with the value, or with the value that it replaces.</param>
-    /// <param name="plain">Whether the JSON is never read back as this type, so that <c>object</c> members may hold anything.</param>
+    /// <param name="isOutputOnly">Whether the JSON is never read back as this type, so that <c>object</c> members may hold anything.</param>
     /// <exception cref="NotSupportedException">The value cannot be serialized.</exception>
-    public Encoded Encode(Type type, object? value, UnknownProperties? unknown = null, bool plain = false)
+    public Encoded Encode(Type type, object? value, UnknownProperties? unknown = null, bool isOutputOnly = false)
     {
         var catalog = Catalog;
-        var walk = new WalkFindings { IsPlain = plain, TracksAllObjects = unknown is not null };
+        if (UsesPlans && unknown is null && !isOutputOnly && catalog.Plans.TryEncode(type, value) is { } planned) return planned;
+        var walk = new WalkFindings { IsOutputOnly = isOutputOnly, TracksAllObjects = unknown is not null };
         var json = Pass(catalog, type, value, walk, null);
         // Only a complete pass shows which objects occur twice, and which of the objects that were read still exist.
         if (walk.Shared is not null || unknown is not null)
@@ -80,8 +87,9 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     {
         if (IsPrimitive(type) && PrimitiveJson.TryRead(type, json.Span) is { } primitive) return new(primitive, null);
         var catalog = Catalog;
-        using var document = JsonDocument.Parse(json, catalog.DocumentOptions);
         using var trailer = WhitespaceTrailer.Read(json.Span);
+        if (UsesPlans && trailer is null && catalog.Plans.TryDecode(type, json.Span) is { } planned) return planned;
+        using var document = JsonDocument.Parse(json, catalog.DocumentOptions);
         var reader = new GraphReader(catalog, null);
         var value = reader.ReadRoot(type, document.RootElement, trailer?.RootElement);
         if (!reader.FoundUnknown || purpose == Purpose.Message) return new(value, null) { Renamed = reader.Renamed };
@@ -99,6 +107,7 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     /// <exception cref="NotSupportedException">The JSON cannot be read, or the copy differs.</exception>
     public Decoded Verify(Encoded encoded, ReadOnlyMemory<byte> stored, Func<object?>? previous = null)
     {
+        if (encoded.Copy is { } planned) return planned;
         Decoded copy;
         try
         {
@@ -121,7 +130,7 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         using var output = JsonOutput.Rent(catalog.WriterOptions);
         var notes = new GraphWriter(catalog, output.Json, walk, origins).WriteRoot(type, value);
         output.Json.Flush();
-        if (notes is not null && !walk.IsPlain) output.Write(WhitespaceTrailer.Encode(notes));
+        if (notes is not null && !walk.IsOutputOnly) output.Write(WhitespaceTrailer.Encode(notes));
         return output.ToArray();
     }
 }
@@ -129,6 +138,9 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
 /// <summary>A value, its JSON, and what the writer learned about its graph.</summary>
 sealed record Encoded(Type Type, object? Value, byte[] Json, WalkFindings Findings)
 {
+    /// <summary>Gets the value that reading the JSON would return, if a plan has written it.</summary>
+    public Decoded? Copy { get; init; }
+
     /// <summary>Returns the JSON without computed properties, whose values can change without the data. It is only for comparisons.</summary>
     public byte[] StoredMembers()
     {

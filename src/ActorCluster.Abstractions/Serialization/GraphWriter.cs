@@ -7,7 +7,7 @@ namespace ActorCluster.Serialization;
 sealed class WalkFindings
 {
     /// <summary>Gets whether the JSON is never read back as the same type.</summary>
-    public bool IsPlain { get; init; }
+    public bool IsOutputOnly { get; init; }
 
     /// <summary>Gets whether <see cref="Seen"/> also includes immutable objects.</summary>
     public bool TracksAllObjects { get; init; }
@@ -24,7 +24,7 @@ sealed class WalkFindings
     /// <summary>Gets or sets the positions of computed properties in the JSON, in order, or null if it has none.</summary>
     public List<Range>? Computed { get; set; }
 
-    public HashSet<object> Seen { get; } = new(ReferenceEqualityComparer.Instance);
+    public HashSet<object> Seen => field ??= new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Gets or sets the numbers of the objects that occur more than once, or null if there are none.</summary>
     public Dictionary<object, int>? Shared { get; set; }
@@ -52,6 +52,9 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     public int Position => (int)json.BytesCommitted + json.BytesPending;
 
     public Purpose Purpose => catalog.Purpose;
+
+    /// <summary>Gets whether a computed property was evaluated, which may have changed the graph.</summary>
+    public bool HasRunGetters { get; private set; }
 
     /// <summary>Gets the source of unknown properties, or null if there are none.</summary>
     public OriginMatcher? Origins => origins;
@@ -110,6 +113,12 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         else codec.Write(this, value, initial, origin);
     }
 
+    public void WriteComputed(StoredMember member, object owner)
+    {
+        HasRunGetters = true;
+        MemberWriter.WriteComputed(catalog, this, member, owner);
+    }
+
     /// <summary>Records that the JSON since a position belongs to a computed property.</summary>
     public void MarkComputed(int start) => (findings.Computed ??= []).Add(start..Position);
 
@@ -141,7 +150,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     public bool Visit(object value, bool hasIdentity, out int number)
     {
         number = 0;
-        if (findings.IsPlain) return true;
+        if (findings.IsOutputOnly) return true;
         if (findings.IsComplete) number = findings.Shared?.GetValueOrDefault(value) ?? 0;
         else if ((hasIdentity || findings.TracksAllObjects) && !findings.Seen.Add(value) && hasIdentity)
         {

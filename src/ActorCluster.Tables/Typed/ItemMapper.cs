@@ -119,7 +119,7 @@ public sealed class ItemMapper(JsonSerializerOptions options)
         var catalog = _serializer.Catalog;
         try
         {
-            using var json = JsonDocument.Parse(_serializer.Encode(value.GetType(), value, plain: true).Json, catalog.DocumentOptions);
+            using var json = JsonDocument.Parse(_serializer.Encode(value.GetType(), value, isOutputOnly: true).Json, catalog.DocumentOptions);
             return convert(new AttributeConverter(null, isPlain: true), json.RootElement, catalog.For(value.GetType()));
         }
         catch (NotSupportedException e)

@@ -1,3 +1,5 @@
+using ActorCluster.Serialization;
+
 using System.Globalization;
 using System.Text;
 using ActorCluster.Protocol.Tables;
@@ -25,14 +27,29 @@ public class RoundTripPropertyTests
         var compilation = Compiler.Create($"Shapes{level}", source, level);
         Assert.DoesNotContain(Compiler.Diagnose(compilation), diagnostic => diagnostic.Severity >= DiagnosticSeverity.Warning);
         var assembly = Compiler.Load(compilation);
+        var earlier = new Dictionary<Type, Encoded>();
         for (var i = 0; i < Types * ValuesPerType; i++)
         {
             var type = assembly.GetType($"T{i / ValuesPerType}")!;
             var value = type.GetMethod("Make")!.Invoke(null, [random])!;
-            if (Record.Exception(() => Survives(type, value)) is not { } failure) continue;
+            var failure = Record.Exception(() => Survives(type, value)) ?? Record.Exception(() => MatchesCodecs(type, value, earlier));
+            if (failure is null) continue;
             var declaration = source.Split('\n').First(line => line.Contains($" {type.Name} Make", StringComparison.Ordinal));
             Assert.Fail($"Seed {Seed}: {failure.GetBaseException().Message}\n{failure.Message}\n{declaration}\n{GraphDump.Of(value)}");
         }
+
+        Assert.InRange(earlier.Count, Types / 20, Types);
+    }
+
+    /// <summary>Compares a plan with the codecs, and a plain value with the previous one of its type.</summary>
+    static void MatchesCodecs(Type type, object value, Dictionary<Type, Encoded> earlier)
+    {
+        var encoded = Trip.States.Encode(type, value);
+        if (encoded.Copy is not { Plan: { } plan, Value: var copy }) return;
+        PlanTests.AssertMatchesCodecs(encoded);
+        if (earlier.GetValueOrDefault(type) is { } previous)
+            Assert.Equal(previous.StoredMembers().SequenceEqual(encoded.StoredMembers()), plan.SameRoot(previous.Value, copy, new()));
+        earlier[type] = encoded;
     }
 
     static void Survives(Type type, object value)

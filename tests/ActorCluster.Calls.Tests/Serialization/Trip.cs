@@ -9,6 +9,9 @@ static class Trip
 {
     public static GraphSerializer States => GrainJsonAttribute.SerializerOf(null, Purpose.State);
 
+    /// <summary>Gets a serializer that uses only the codecs, which define what a plan must do.</summary>
+    public static GraphSerializer Unplanned { get; } = new(System.Text.Json.JsonSerializerOptions.Default, Purpose.State) { UsesPlans = false };
+
     public static string Json<T>(T value, Type? contract = null) => GrainFormat.Json<T>(contract).Write(value).ToStringUtf8();
 
     public static T Read<T>(string json, Type? contract = null) => GrainFormat.Json<T>(contract).Read(ByteString.CopyFromUtf8(json));

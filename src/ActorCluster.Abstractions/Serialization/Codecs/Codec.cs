@@ -26,6 +26,11 @@ abstract class Codec(Type type)
     /// <summary>Returns whether a copy is the same as its original, and reports the difference to the comparer if not.</summary>
     public abstract bool Same(GraphComparer comparer, object original, object copy);
 
+    /// <summary>Returns the plan of the type's plain values, or null if it has none.</summary>
+    /// <param name="initial">The value that the member has in a new instance, or null.</param>
+    /// <param name="levels">The number of objects and collections that may still be nested.</param>
+    public virtual Plan? CreatePlan(object? initial, int levels) => null;
+
     public virtual void WriteNull(GraphWriter writer) => writer.Json.WriteNullValue();
 
     public virtual object? ReadNull(GraphReader reader, JsonElement json) =>
@@ -52,6 +57,9 @@ sealed class NullableCodec(Type type, Codec underlying) : Codec(type)
     public override object? Read(GraphReader reader, JsonElement json, object? initial) => underlying.Read(reader, json, initial);
 
     public override bool Same(GraphComparer comparer, object original, object copy) => underlying.Same(comparer, original, copy);
+
+    public override Plan? CreatePlan(object? initial, int levels) =>
+        underlying.CreatePlan(initial, levels) is { } plan ? Plan.Create(typeof(NullablePlan<>), [underlying.Type], plan) : null;
 
     public override object? ReadNull(GraphReader reader, JsonElement json) => null;
 

@@ -43,6 +43,8 @@ sealed class CodecCatalog
 
     public int Generation { get; }
 
+    public PlanCatalog Plans => field ??= new(this);
+
     public Purpose Purpose { get; }
 
     public JsonSerializerOptions Options { get; }

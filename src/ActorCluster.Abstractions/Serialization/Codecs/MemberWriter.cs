@@ -14,7 +14,7 @@ static class MemberWriter
         foreach (var member in contract.Members)
         {
             if (member.IsStored) writer.WriteMember(member, value, origin);
-            else if (member.Get is not null) WriteComputed(catalog, writer, member, value);
+            else if (member.Get is not null) writer.WriteComputed(member, value);
             if (!member.IsStored) foreach (var cache in empty) cache.Undo(value);
         }
 
@@ -37,7 +37,7 @@ static class MemberWriter
     /// <summary>
     /// Writes a computed property as <see cref="JsonSerializer"/> does, for readers that do not have the class, such as HTTP callers.
     /// </summary>
-    static void WriteComputed(CodecCatalog catalog, GraphWriter writer, StoredMember member, object owner)
+    public static void WriteComputed(CodecCatalog catalog, GraphWriter writer, StoredMember member, object owner)
     {
         // A property such as "Point Negated" has no end.
         if (!member.Codec.IsData || (member.Type.IsValueType && member.Type == owner.GetType())) return;

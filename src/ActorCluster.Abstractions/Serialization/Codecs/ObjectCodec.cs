@@ -16,6 +16,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
     readonly JsonPolymorphismOptions? _listed = info?.PolymorphismOptions;
     readonly ConcurrentDictionary<Type, ObjectCodec> _derived = new();
     readonly bool _isValueType = type.IsValueType;
+    Plan? _plan;
 
     public override bool IsData => !TypeRules.IsFramework(Type) || Type.IsValueType || Type.IsGenericType;
 
@@ -61,6 +62,12 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
             return comparer.Differs($"it is read back as {TypeNames.Display(copy.GetType())}. Give it a unique discriminator.");
         if (!_isValueType && comparer.Enter(original, copy) is { } before) return before;
         return comparer.Leave(original, SameMembers(comparer, ContractOf(original.GetType()), original, copy));
+    }
+
+    public override Plan? CreatePlan(object? initial, int levels)
+    {
+        var namesType = Type.IsAbstract || _listed is not null || (initial is not null && initial.GetType() != Type);
+        return namesType || levels == 0 ? null : _plan ??= PlainObjects.CreatePlan(Contract, levels);
     }
 
     public override Codec? Child(JsonElement json, string? name)

@@ -37,13 +37,22 @@ abstract class ScalarCodec(Type type) : Codec(type)
     /// <summary>Rejects text that UTF-8 cannot represent, which the JSON writer would replace silently.</summary>
     public static void RequireWellFormed(ReadOnlySpan<char> text)
     {
+        var at = IndexOfUnpairedSurrogate(text);
+        if (at < 0) return;
+        throw new NotSupportedException(
+            $"the text has an unpaired surrogate at index {at}. Do not split surrogate pairs; use byte[] for binary data.");
+    }
+
+    public static int IndexOfUnpairedSurrogate(ReadOnlySpan<char> text)
+    {
         for (var at = text.IndexOfAnyInRange('\uD800', '\uDFFF'); at >= 0 && at < text.Length; at++)
         {
             if (!char.IsSurrogate(text[at])) continue;
-            if (at + 1 < text.Length && char.IsSurrogatePair(text[at], text[at + 1])) at++;
-            else throw new NotSupportedException(
-                $"the text has an unpaired surrogate at index {at}. Do not split surrogate pairs; use byte[] for binary data.");
+            if (at + 1 == text.Length || !char.IsSurrogatePair(text[at], text[at + 1])) return at;
+            at++;
         }
+
+        return -1;
     }
 
     protected static JsonSerializerOptions OptionsFor(JsonNumberHandling numbers) => NumberOptions.GetOrAdd(
@@ -98,6 +107,10 @@ sealed class ScalarCodec<T> : ScalarCodec
         if (_quoted is not null && (_writesNumberAsString || !IsFinite(value))) JsonSerializer.Serialize(writer.Json, (T)value, _quoted);
         else _converter.Write(writer.Json, (T)value, _catalog.Options);
     }
+
+    public override Plan? CreatePlan(object? initial, int levels) => _isBuiltIn && !_writesNumberAsString && ScalarPlan<T>.IsExact
+        ? new ScalarPlan<T>(_converter, _catalog.Options, isNamedEnum: Type.IsEnum && !IsNumericEnum)
+        : null;
 
     public override void WriteNull(GraphWriter writer)
     {

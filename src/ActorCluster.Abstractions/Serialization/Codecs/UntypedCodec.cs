@@ -35,7 +35,7 @@ sealed class UntypedCodec(CodecCatalog catalog, Type type) : Codec(type)
     {
         var actual = value.GetType();
         if (actual == typeof(object)) JsonSerializer.Serialize(writer.Json, value, catalog.Options);
-        else if (writer.Findings.IsPlain || IsJson(value)) catalog.For(actual).Write(writer, value, null, origin);
+        else if (writer.Findings.IsOutputOnly || IsJson(value)) catalog.For(actual).Write(writer, value, null, origin);
         else if (Names.TryGetValue(actual, out var name))
         {
             writer.Note(Metadata.TypeNote, name);

@@ -84,7 +84,7 @@ abstract class CollectionCodec : Codec
         var (kind, comparer) = Describe(value, keepsArrays: shared > 0);
         var (expectedKind, expectedComparer) = Describe(initial);
         var isInitialClass = value.GetType() == initial?.GetType();
-        if (writer.Purpose != Purpose.Message && !writer.Findings.IsPlain && OwnClassOf(value) is { } own
+        if (writer.Purpose != Purpose.Message && !writer.Findings.IsOutputOnly && OwnClassOf(value) is { } own
             && (isInitialClass ? own.Kind is null : own.Overrides))
         {
             throw new NotSupportedException(
@@ -93,7 +93,7 @@ abstract class CollectionCodec : Codec
         }
 
         if (kind != expectedKind || (!isInitialClass && OwnClassOf(initial)?.Kind is not null)) writer.Note(Metadata.CollectionNote, kind.Name);
-        if (!writer.Findings.IsPlain && !ComparerNames.AreSame(comparer, kind == expectedKind ? expectedComparer : null))
+        if (!writer.Findings.IsOutputOnly && !ComparerNames.AreSame(comparer, kind == expectedKind ? expectedComparer : null))
             writer.Note(Metadata.ComparerNote, NamesFor(kind).NameOf(comparer));
         writer.Findings.HasUnstableOrder |= kind.Has(CollectionTraits.UnstableOrder);
         writer.CheckLimits();
@@ -141,6 +141,16 @@ abstract class CollectionCodec : Codec
             : comparer.Differs($"it has {copies.Count} elements instead of {elements.Count} after it is read back. Keys must stay distinct, and "
                 + "constructors and setters must not add or remove elements."));
     }
+
+    public sealed override Plan? CreatePlan(object? initial, int levels)
+    {
+        var (kind, comparer) = Describe(initial);
+        var collection = new PlainCollection(kind, comparer, NamesFor(kind));
+        var isStandard = !IsWrapper && OwnClassOf(initial) is null && Family.Kinds.Contains(kind);
+        return isStandard && collection.IsExact && levels > 0 ? CreatePlanOf(collection, levels - 1) : null;
+    }
+
+    protected abstract Plan? CreatePlanOf(PlainCollection collection, int levels);
 
     protected abstract void WriteElements(GraphWriter writer, IList elements, Origin? origin);
 

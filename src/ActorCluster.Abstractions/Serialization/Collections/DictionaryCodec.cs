@@ -17,6 +17,14 @@ sealed class DictionaryCodec(
 
     public override Codec? Child(JsonElement json, string? name) => Values;
 
+    protected override Plan? CreatePlanOf(PlainCollection collection, int levels)
+    {
+        if (!TypeRules.Is(collection.Kind.Type, typeof(Dictionary<,>)) || catalog.Options.DictionaryKeyPolicy is not null) return null;
+        return keys.CreatePlan(null, levels) is { IsImmutable: true } key && Values.CreatePlan(null, levels) is { } value
+            ? Plan.Create(typeof(DictionaryPlan<,,>), [Type, keys.Type, _family.ValueType], collection, keys, key, value)
+            : null;
+    }
+
     protected override void WriteElements(GraphWriter writer, IList elements, Origin? origin)
     {
         writer.Json.WriteStartObject();

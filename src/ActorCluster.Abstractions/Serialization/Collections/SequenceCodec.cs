@@ -14,6 +14,14 @@ sealed class SequenceCodec(CodecCatalog catalog, Type type, CollectionFamily fam
 
     public override Codec? Child(JsonElement json, string? name) => name is null ? Element : null;
 
+    /// <summary>Only scalars are known to stay distinct in the copy of a set.</summary>
+    protected override Plan? CreatePlanOf(PlainCollection collection, int levels)
+    {
+        if (Family is DictionaryFamily || Element.CreatePlan(null, levels) is not { } element) return null;
+        if (collection.Kind.ComparerOf is not null && !(Element is ScalarCodec && element.IsImmutable)) return null;
+        return Plan.Create(typeof(SequencePlan<,>), [Type, Family.ElementType], collection, element);
+    }
+
     protected override void WriteElements(GraphWriter writer, IList elements, Origin? origin)
     {
         // System.Text.Json can write and read such a dictionary only while it is empty, and expects an object.

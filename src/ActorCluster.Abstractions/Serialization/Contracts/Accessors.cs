@@ -3,6 +3,8 @@ using System.Reflection.Emit;
 
 namespace ActorCluster.Serialization;
 
+delegate ref TValue FieldReference<TOwner, TValue>(ref TOwner owner);
+
 /// <summary>
 /// Compiles accessors for members of any visibility. Unlike expression trees, they can assign read-only fields and fields of boxed structs.
 /// </summary>
@@ -16,6 +18,19 @@ static class Accessors
 
     public static Action<object, object?> Setter(MethodInfo setter) =>
         Setter(setter, setter.GetParameters()[0].ParameterType, il => Call(il, setter));
+
+    public static FieldReference<TOwner, TValue> Reference<TOwner, TValue>(FieldInfo field)
+    {
+        // A delegate is faster with a target, so the method has an unused first parameter.
+        Type[] parameters = [typeof(object), typeof(TOwner).MakeByRefType()];
+        var method = new DynamicMethod(field.Name, typeof(TValue).MakeByRefType(), parameters, typeof(Accessors).Module, skipVisibility: true);
+        var il = method.GetILGenerator();
+        il.Emit(OpCodes.Ldarg_1);
+        if (!typeof(TOwner).IsValueType) il.Emit(OpCodes.Ldind_Ref);
+        il.Emit(OpCodes.Ldflda, field);
+        il.Emit(OpCodes.Ret);
+        return method.CreateDelegate<FieldReference<TOwner, TValue>>(field);
+    }
 
     static Func<object, object?> Getter(MemberInfo member, Type type, Action<ILGenerator> load)
     {

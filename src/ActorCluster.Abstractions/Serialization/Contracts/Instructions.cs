@@ -19,9 +19,17 @@ static class Instructions
             var code = OpCodesByValue[il[at] == 0xFE ? (short)(0xFE00 | il[at + 1]) : il[at]];
             at += code.Size;
             var hasToken = code.OperandType is OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineType;
-            yield return new Instruction(code, method!, hasToken ? BinaryPrimitives.ReadInt32LittleEndian(il.AsSpan(at)) : 0);
+            var token = hasToken ? BinaryPrimitives.ReadInt32LittleEndian(il.AsSpan(at)) : 0;
+            yield return new Instruction(code, method!, token) { Argument = ArgumentOf(code, il.AsSpan(at)) };
             at += OperandBytes(code, il.AsSpan(at));
         }
+    }
+
+    static int? ArgumentOf(OpCode code, ReadOnlySpan<byte> operand)
+    {
+        if (code.Value >= OpCodes.Ldarg_0.Value && code.Value <= OpCodes.Ldarg_3.Value) return code.Value - OpCodes.Ldarg_0.Value;
+        if (code == OpCodes.Ldarg_S || code == OpCodes.Ldarga_S || code == OpCodes.Starg_S) return operand[0];
+        return code == OpCodes.Ldarg || code == OpCodes.Ldarga || code == OpCodes.Starg ? BinaryPrimitives.ReadUInt16LittleEndian(operand) : null;
     }
 
     static int OperandBytes(OpCode code, ReadOnlySpan<byte> operand) => code.OperandType switch
@@ -46,4 +54,7 @@ readonly record struct Instruction(OpCode Code, MethodBase Method, int Token)
         ? null
         : Method.Module.ResolveMember(
             Token, Method.DeclaringType!.GetGenericArguments(), Method.IsGenericMethod ? Method.GetGenericArguments() : null);
+
+    /// <summary>Gets the position of the argument that the instruction uses, or null. In an instance method, 0 is <c>this</c>.</summary>
+    public int? Argument { get; init; }
 }

@@ -200,6 +200,7 @@ sealed class MemberDiscovery
         if (!CanBox(field.FieldType)) return null;
         var member = new StoredMember(_catalog, name, field.FieldType, source, contract)
         {
+            Field = field,
             Get = Accessors.Getter(field),
             Set = Accessors.Setter(field),
             NumberHandling = NumberHandlingOf(source),

@@ -30,6 +30,12 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
 
     public MemberInfo? Source => source;
 
+    /// <summary>Gets the field that holds the value, or null if the member runs an accessor.</summary>
+    public FieldInfo? Field { get; init; }
+
+    /// <summary>Gets whether every value is written and accepted.</summary>
+    public bool IsUnconditional => _ignore == JsonIgnoreCondition.Never && contract?.ShouldSerialize is null && !RejectsNull;
+
     /// <summary>Gets the getter, or null if the member is only read from JSON.</summary>
     public Func<object, object?>? Get { get; init; }
 

@@ -36,6 +36,9 @@ static class GrainLimits
     /// <summary>The size of a state, in bytes, from which it stays deserialized between turns and its changes are logged as deltas.</summary>
     public const int LargeStateBytes = 1024;
 
+    /// <summary>The size up to which each read gets its own copy of a plain state. Reads of a larger one reuse a copy that is unchanged.</summary>
+    public const int CopiedStateBytes = 16 * 1024;
+
     /// <summary>The maximum number of messages that one turn can send.</summary>
     public const int MessagesPerTurn = 1_000;
 

@@ -185,8 +185,12 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     /// <summary>Adds the changed rows to the effects, and returns the collections that the turn leaves, or null if they are unchanged.</summary>
     public CollectionBasis? WriteCollections() => DeletesState ? basis.Collections.AfterDeletion() : _collections?.Write();
 
-    WorkingCopy LoadState() =>
-        isReadOnly && grain.KeepLive(basis.State) is { } live ? live.Borrow(grain.Model, basis.State) : grain.Model.Read(basis.State);
+    WorkingCopy LoadState()
+    {
+        var live = grain.KeepLive(basis.State);
+        if (live is null || !isReadOnly || grain.Model.CopiesCheaply(basis.State)) return grain.Model.Read(basis.State);
+        return live.Borrow(grain.Model, basis.State);
+    }
 
     static InvalidOperationException CannotUndo() =>
         new("A change cannot be rolled back, because it is inside a framework type with a custom converter. Replace that value instead.");

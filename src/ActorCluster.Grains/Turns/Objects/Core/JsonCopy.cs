@@ -14,14 +14,18 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
     /// </summary>
     public byte[]? Normalized { get; set; }
 
+    /// <summary>Gets or sets a plain value that equals the bytes and that no application code has seen, or null.</summary>
+    public Decoded? Original { get; set; }
+
     public override IReadOnlySet<object> Parts => _parts ?? Encode().Findings.Seen;
 
     public override bool LooksLike(ByteString other) => codec.HasPublicMembersOf(Value, other) || codec.HasGeneratedMembers(other);
 
-    protected override bool MatchesBytes() => Matches(Encode());
+    protected override bool MatchesBytes() => EqualsOriginal() || Matches(Encode());
 
     protected override ByteString Write()
     {
+        if (EqualsOriginal()) return Bytes;
         var encoded = Encode();
         var readBack = codec.Serializer.Verify(encoded, encoded.Json, () => codec.Decode(Bytes).Value);
         if (!Matches(encoded)) Bytes = UnsafeByteOperations.UnsafeWrap(encoded.Json);
@@ -37,7 +41,17 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
     protected override void OnRestored()
     {
         Normalized = null;
+        Original = null;
         _parts = null;
+    }
+
+    bool EqualsOriginal()
+    {
+        if (Original is not { Plan: { } plan } original) return false;
+        var walk = new WalkFindings();
+        if (!plan.SameRoot(Value, original.Value, walk)) return false;
+        _parts = walk.Seen;
+        return true;
     }
 
     bool Matches(Encoded encoded) =>

@@ -19,6 +19,8 @@ abstract class WorkingCopy(object? value, ByteString bytes)
     /// <summary>Gets or sets whether application code is known to keep the value beyond its turn.</summary>
     public bool IsKept { get; set; }
 
+    public bool IsCaptured => _snapshot is not null;
+
     /// <summary>Gets the stored properties that the value's type does not declare, or null.</summary>
     public UnknownProperties? Unknown { get; init; }
 

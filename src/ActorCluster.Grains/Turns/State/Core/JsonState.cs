@@ -11,10 +11,10 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
     static readonly ConcurrentDictionary<Type, RootCodec> Codecs = new();
 
     /// <summary>
-    /// The copy that verified the last write, which no application code has seen. The reference is weak, so that an idle grain holds no more than
-    /// its bytes. <see cref="LiveState"/> keeps the copy of a large state alive while the grain is in use.
+    /// The state that was last written or read. The reference is weak, so that an idle grain holds no more than its bytes.
+    /// <see cref="LiveState"/> keeps a large one alive while the grain is in use.
     /// </summary>
-    WeakReference<Copy>? _spare;
+    WeakReference<SpareState>? _spare;
 
     /// <summary>The array of the last bytes that were written, if they equal their normalized form.</summary>
     byte[]? _normalized;
@@ -27,13 +27,30 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
 
     public override WorkingCopy Read(ByteString bytes)
     {
-        if (SpareOf(bytes) is { } spare && spare.TryClaim()) return spare;
-        var read = Codec.Decode(bytes);
-        var normalized = _normalized;
-        return new Copy(this, read.Value, bytes) { Unknown = read.Unknown, Normalized = bytes.Span == normalized ? normalized : null };
+        var spare = SpareOf(bytes);
+        if (spare?.TryTake() is not { } value)
+        {
+            var normalized = _normalized;
+            spare = new SpareState(bytes, Codec.Decode(bytes)) { Normalized = bytes.Span == normalized ? normalized : null };
+            value = spare.TryTake()!;
+            if (spare.IsPlain) SetSpare(bytes, spare);
+        }
+
+        return new Copy(this, value, bytes)
+        {
+            Unknown = spare.State.Unknown,
+            Normalized = spare.Normalized,
+            Original = spare.IsPlain ? spare.State : null,
+        };
     }
 
-    public override object Show(ByteString bytes) => SpareOf(bytes)?.Value ?? base.Show(bytes);
+    public override bool CopiesCheaply(ByteString bytes) => bytes.Length <= GrainLimits.CopiedStateBytes && SpareOf(bytes)?.IsPlain == true;
+
+    public override object Show(ByteString bytes)
+    {
+        var spare = SpareOf(bytes);
+        return (spare?.IsPlain == true ? spare.TryTake() : spare?.State.Value) ?? Codec.Decode(bytes).Value!;
+    }
 
     public override ByteString Store(object value, ByteString? replaced = null) => Codec.Write(new Decoded((TState)value, null));
 
@@ -52,14 +69,16 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
 
     public override bool Open(ByteString bytes) => Codec.HasGeneratedMembers(bytes);
 
-    Copy? SpareOf(ByteString bytes) => _spare is not null && _spare.TryGetTarget(out var spare) && spare.IsUnusedCopyOf(bytes) ? spare : null;
+    SpareState? SpareOf(ByteString bytes) => _spare is not null && _spare.TryGetTarget(out var spare) ? spare.Find(bytes) : null;
 
-    void SetSpare(Copy spare)
+    void SetSpare(ByteString bytes, SpareState spare)
     {
+        spare.Committed = SpareOf(grain.Applied) is { IsPlain: true } committed ? committed : null;
+        spare.Committed?.Committed = null;
         if (_spare is null) _spare = new(spare);
         else _spare.SetTarget(spare);
-        grain.KeepLive(spare.Bytes)?.Spare = spare;
-        if (spare.Bytes.Span == spare.Normalized) _normalized = spare.Normalized;
+        grain.KeepLive(bytes)?.Spare = spare;
+        if (bytes.Span == spare.Normalized) _normalized = spare.Normalized;
     }
 
     sealed class RootCodec(Type grain) : JsonCodec(typeof(TState), grain)
@@ -79,15 +98,10 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
 
     sealed class Copy(JsonState<TState> model, object? value, ByteString bytes) : JsonCopy(model.Codec, value, bytes)
     {
-        readonly int _generation = HotReload.Generation;
-        bool _isClaimed;
-
-        /// <summary>After a hot reload, a copy has the initializers of earlier code.</summary>
-        public bool IsUnusedCopyOf(ByteString other) => !_isClaimed && ReferenceEquals(Bytes, other) && _generation == HotReload.Generation;
-
-        public bool TryClaim() => !Interlocked.Exchange(ref _isClaimed, true);
-
-        protected override void OnVerified(Decoded readBack) =>
-            model.SetSpare(new Copy(model, readBack.Value, Bytes) { Unknown = readBack.Unknown, Normalized = Normalized });
+        protected override void OnVerified(Decoded readBack)
+        {
+            Original = readBack.Plan is null ? null : readBack;
+            model.SetSpare(Bytes, new SpareState(Bytes, readBack) { Normalized = Normalized });
+        }
     }
 }

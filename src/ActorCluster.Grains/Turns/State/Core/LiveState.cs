@@ -21,7 +21,7 @@ sealed class LiveState
     WorkingCopy? _forReads;
 
     /// <summary>The copy that the next writing turn begins from.</summary>
-    public object? Spare { get; set; }
+    public SpareState? Spare { get; set; }
 
     /// <summary>The bytes that the budget has reserved for it.</summary>
     public int ReservedBytes { get; set; }
@@ -41,7 +41,7 @@ sealed class LiveState
 
     public void Return(WorkingCopy copy)
     {
-        if (!copy.IsKept && copy.Bytes.Length <= ReservedBytes) _forReads = copy;
+        if (copy is { IsCaptured: true, IsKept: false } && copy.Bytes.Length <= ReservedBytes) _forReads = copy;
     }
 
     public void Release()

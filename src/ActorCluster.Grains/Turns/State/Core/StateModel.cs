@@ -23,6 +23,9 @@ abstract class StateModel
     /// <exception cref="InvalidDataException">The bytes are not a state of this grain.</exception>
     public abstract WorkingCopy Read(ByteString bytes);
 
+    /// <summary>Returns whether <see cref="Read"/> costs less than verifying that an earlier copy is unchanged.</summary>
+    public virtual bool CopiesCheaply(ByteString bytes) => false;
+
     /// <summary>Returns a state for inspection. The caller must not keep it while the grain runs.</summary>
     public virtual object Show(ByteString bytes) => Read(bytes).Value ?? throw new InvalidDataException("the stored state is null");
 

@@ -1,0 +1,67 @@
+using System.Text.Json;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>The plan of a <see cref="Dictionary{TKey, TValue}"/> with scalar keys, which may be declared as an interface.</summary>
+sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarCodec names, Plan<TKey> keys, Plan<TValue> values) : Plan<T>
+    where T : class
+    where TKey : notnull
+{
+    readonly IEqualityComparer<TKey>? _comparer = (IEqualityComparer<TKey>?)collection.Comparer;
+
+    protected override bool SameValue(T value, T plain, WalkFindings walk)
+    {
+        if (!collection.Describes(value) || !walk.Seen.Add(value)) return false;
+        if (values.IsImmutable && value == plain) return true;
+        if (EntriesOf(value).Count != EntriesOf(plain).Count) return false;
+        var others = EntriesOf(plain).GetEnumerator();
+        foreach (var (key, entry) in EntriesOf(value))
+        {
+            others.MoveNext();
+            if (!keys.Same(key, others.Current.Key, walk) || !values.Same(entry, others.Current.Value, walk)) return false;
+        }
+
+        return true;
+    }
+
+    protected override T CopyValue(T plain)
+    {
+        var entries = EntriesOf(plain);
+        if (values.IsImmutable) return (T)(object)new Dictionary<TKey, TValue?>(entries, _comparer);
+        var copy = new Dictionary<TKey, TValue?>(entries.Count, _comparer);
+        foreach (var (key, entry) in entries) copy.Add(key, values.Copy(entry));
+        return (T)(object)copy;
+    }
+
+    protected override bool TryWriteValue(GraphWriter writer, T value)
+    {
+        writer.CheckLimits();
+        writer.Json.WriteStartObject();
+        foreach (var (key, entry) in EntriesOf(value))
+        {
+            var name = names.KeyToName(key);
+            var isExact = key is string or int or long or Guid || key.Equals(names.NameToKey(name));
+            writer.Json.WritePropertyName(name);
+            if (!isExact || !values.TryWrite(writer, entry)) return false;
+        }
+
+        writer.Json.WriteEndObject();
+        return true;
+    }
+
+    protected override bool TryReadValue(ref Utf8JsonReader json, ref T? value)
+    {
+        if (json.TokenType != JsonTokenType.StartObject) return false;
+        var entries = new Dictionary<TKey, TValue?>(_comparer);
+        while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+        {
+            var key = (TKey)names.NameToKey(json.GetString()!);
+            if (!json.Read() || !values.TryRead(ref json, out var entry) || !entries.TryAdd(key, entry)) return false;
+        }
+
+        value = (T)(object)entries;
+        return true;
+    }
+
+    static Dictionary<TKey, TValue?> EntriesOf(object value) => (Dictionary<TKey, TValue?>)value;
+}

@@ -1,0 +1,60 @@
+using System.Text.Json;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>The part of an <see cref="ObjectPlan{T}"/> for one member. Owners are passed by reference, because they can be structs.</summary>
+abstract class MemberPlan<TOwner>
+    where TOwner : notnull
+{
+    public static MemberPlan<TOwner> Create(StoredMember member, Plan? value) => value is null
+        ? new Computed(member)
+        : (MemberPlan<TOwner>)Activator.CreateInstance(typeof(MemberPlan<>.Stored<>).MakeGenericType(typeof(TOwner), member.Type), member, value)!;
+
+    public abstract bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk);
+
+    public abstract void Copy(ref TOwner from, ref TOwner to);
+
+    public abstract bool TryWrite(GraphWriter writer, ref TOwner owner);
+
+    /// <summary>Reads the property at the current token, and moves to the token after its value.</summary>
+    public abstract bool TryRead(ref Utf8JsonReader json, ref TOwner owner);
+
+    static bool IsAt(ref Utf8JsonReader json, StoredMember member) =>
+        json.TokenType == JsonTokenType.PropertyName && json.ValueTextEquals(member.Utf8Name);
+
+    sealed class Stored<TValue>(StoredMember member, Plan<TValue> value) : MemberPlan<TOwner>
+    {
+        readonly FieldReference<TOwner, TValue?> _field = Accessors.Reference<TOwner, TValue?>(member.Field!);
+
+        public override bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk) => value.Same(_field(ref owner), _field(ref plain), walk);
+
+        public override void Copy(ref TOwner from, ref TOwner to) => _field(ref to) = value.Copy(_field(ref from));
+
+        public override bool TryWrite(GraphWriter writer, ref TOwner owner)
+        {
+            writer.Json.WritePropertyName(member.EncodedName);
+            return value.TryWrite(writer, _field(ref owner));
+        }
+
+        public override bool TryRead(ref Utf8JsonReader json, ref TOwner owner) =>
+            IsAt(ref json, member) && json.Read() && value.TryRead(ref json, out _field(ref owner)) && json.Read();
+    }
+
+    /// <summary>A property without data of its own, which is written only for readers that do not have the class.</summary>
+    sealed class Computed(StoredMember member) : MemberPlan<TOwner>
+    {
+        public override bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk) => true;
+
+        public override void Copy(ref TOwner from, ref TOwner to)
+        {
+        }
+
+        public override bool TryWrite(GraphWriter writer, ref TOwner owner)
+        {
+            writer.WriteComputed(member, owner);
+            return true;
+        }
+
+        public override bool TryRead(ref Utf8JsonReader json, ref TOwner owner) => !IsAt(ref json, member) || (json.TrySkip() && json.Read());
+    }
+}

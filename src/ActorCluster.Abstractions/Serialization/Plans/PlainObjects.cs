@@ -1,0 +1,66 @@
+using System.Reflection;
+using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>Decides whether reading an object does nothing but assign all its fields. Only such a type has a plan.</summary>
+static class PlainObjects
+{
+    public static Plan? CreatePlan(ObjectContract contract, int levels)
+    {
+        if (HasBehavior(contract) || !StoresAllFields(contract) || !OnlyAssignsArguments(contract)) return null;
+        var values = new Plan?[contract.Members.Length];
+        foreach (var (index, member) in contract.Members.Index().Where(entry => entry.Item.IsStored))
+        {
+            values[index] = member.Codec.CreatePlan(member.Template, levels - 1);
+            if (values[index] is null) return null;
+        }
+
+        return Plan.Create(typeof(ObjectPlan<>), [contract.Type], contract, values);
+    }
+
+    static bool HasBehavior(ObjectContract contract) =>
+        contract is not { IsOpaque: false, ExtensionData: null, StaticInstances: [], Subscribed: [], Caches: [], Events: [] }
+        || contract.Info is not { OnSerializing: null, OnSerialized: null, OnDeserializing: null, OnDeserialized: null };
+
+    static bool StoresAllFields(ObjectContract contract)
+    {
+        var type = contract.Type;
+        if (type.IsExplicitLayout || type.IsDefined(typeof(InlineArrayAttribute)) || type.IsDefined(typeof(UnsafeValueTypeAttribute))) return false;
+        var stored = Array.FindAll(contract.Members, member => member is not { Get: not null, Set: null, Field: null });
+        var fields = MemberDiscovery.FieldsOf(type).ToList();
+        return stored.Length == fields.Count
+            && fields.TrueForAll(field => Array.Exists(stored, member => member is { IsStored: true, IsUnconditional: true } && Is(member, field)));
+    }
+
+    /// <summary>
+    /// Returns whether the constructor stores each argument in its member's field, and otherwise only runs initializers. It then neither rejects
+    /// nor changes a value. A constructor without bound parameters sees no value, and the reader overwrites all that it sets.
+    /// </summary>
+    static bool OnlyAssignsArguments(ObjectContract contract)
+    {
+        if (contract.Factory.Parameters.Length == 0) return true;
+        var code = Instructions.Of(contract.Factory.BoundConstructor).Where(instruction => instruction.Code != OpCodes.Nop).ToList();
+        foreach (var (position, index) in contract.Factory.Parameters.Index())
+        {
+            var member = contract.Members[index];
+            var at = code.FindIndex(instruction => instruction.Argument == position + 1);
+            if (at < 1 || code[at - 1].Argument != 0 || !Assigns(code[at + 1], member)) return false;
+            code.RemoveRange(at - 1, 3);
+            if (code.Exists(instruction => Assigns(instruction, member))) return false;
+        }
+
+        // Each remaining use of "this" must be the target of an initializer or of the constructor of object.
+        var targets = code.Count(instruction =>
+            Array.Exists(contract.Members, member => Assigns(instruction, member))
+            || (instruction.Code == OpCodes.Call && instruction.Member is ConstructorInfo called && called.DeclaringType == typeof(object)));
+        return code.Count(instruction => instruction.Argument == 0) == targets
+            && !code.Exists(instruction => instruction.Argument > 0 || instruction.Code.FlowControl is FlowControl.Cond_Branch or FlowControl.Throw);
+    }
+
+    static bool Assigns(Instruction instruction, StoredMember member) =>
+        instruction.Code == OpCodes.Stfld && instruction.Member is FieldInfo field && Is(member, field);
+
+    static bool Is(StoredMember member, FieldInfo field) => member.Field?.HasSameMetadataDefinitionAs(field) == true;
+}

@@ -1,0 +1,86 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>
+/// Copies, compares, writes and reads the plain values of one type without boxing. A value is plain if it is a tree of objects that have their
+/// declared types and need no metadata. It always round-trips, so a copy replaces reading it back. The codecs handle all other values.
+/// Invariant: a plan writes the bytes that the codecs write, and both its copy and what it reads equal what the codecs read.
+/// </summary>
+abstract class Plan
+{
+    /// <summary>Gets whether nothing in a value can change, so that a copy may share it.</summary>
+    public bool IsImmutable { get; protected init; }
+
+    public static Plan Create(Type definition, Type[] types, params object?[] arguments) =>
+        (Plan)Activator.CreateInstance(definition.MakeGenericType(types), arguments)!;
+
+    /// <inheritdoc cref="Plan{T}.Same"/>
+    public abstract bool SameRoot(object? value, object? plain, WalkFindings walk);
+
+    /// <inheritdoc cref="Plan{T}.Copy"/>
+    public abstract object? CopyRoot(object? plain);
+
+    /// <inheritdoc cref="Plan{T}.TryWrite"/>
+    public abstract bool TryWriteRoot(GraphWriter writer, object? value);
+
+    /// <inheritdoc cref="Plan{T}.TryRead"/>
+    public abstract bool TryReadRoot(ref Utf8JsonReader json, out object? value);
+}
+
+/// <inheritdoc cref="Plan"/>
+abstract class Plan<T> : Plan
+{
+    /// <summary>
+    /// Returns whether a value equals a plain one, and adds its mutable objects to the walk. The result is false if one of those objects occurs
+    /// twice or has another class, so comparing a value with itself shows whether it can be copied.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool Same(T? value, T? plain, WalkFindings walk)
+    {
+        if (value is null || plain is null) return value is null && plain is null;
+        var isShared = !typeof(T).IsValueType && IsImmutable && ReferenceEquals(value, plain);
+        return isShared || SameValue(value, plain, walk);
+    }
+
+    /// <summary>Returns a value that shares no mutable object with a plain one.</summary>
+    public T? Copy(T? plain) => IsImmutable || plain is null ? plain : CopyValue(plain);
+
+    /// <summary>Writes a copy, and returns false if one of its immutable parts is not plain. The output is then incomplete.</summary>
+    public bool TryWrite(GraphWriter writer, T? value)
+    {
+        if (value is not null) return TryWriteValue(writer, value);
+        writer.Json.WriteNullValue();
+        return true;
+    }
+
+    /// <summary>Reads the value that starts at the current token, and returns false unless the JSON has the form that the plan writes.</summary>
+    public bool TryRead(ref Utf8JsonReader json, out T? value)
+    {
+        value = default;
+        return json.TokenType == JsonTokenType.Null ? value is null : TryReadValue(ref json, ref value);
+    }
+
+    public sealed override bool SameRoot(object? value, object? plain, WalkFindings walk) => value is T typed && Same(typed, (T?)plain, walk);
+
+    public sealed override object? CopyRoot(object? plain) => Copy((T?)plain);
+
+    public sealed override bool TryWriteRoot(GraphWriter writer, object? value) => TryWrite(writer, (T?)value);
+
+    public sealed override bool TryReadRoot(ref Utf8JsonReader json, out object? value)
+    {
+        var isRead = TryRead(ref json, out var typed);
+        value = typed;
+        return isRead;
+    }
+
+    protected abstract bool SameValue([DisallowNull] T value, [DisallowNull] T plain, WalkFindings walk);
+
+    protected abstract T CopyValue([DisallowNull] T plain);
+
+    protected abstract bool TryWriteValue(GraphWriter writer, [DisallowNull] T value);
+
+    protected abstract bool TryReadValue(ref Utf8JsonReader json, ref T? value);
+}

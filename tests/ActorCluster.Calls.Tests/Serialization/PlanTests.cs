@@ -1,0 +1,211 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ActorCluster.Serialization;
+
+namespace ActorCluster.Calls.Tests.Serialization;
+
+/// <summary>Ordinary values have a plan, and a plan gives the results of the codecs.</summary>
+public sealed class PlanTests
+{
+    static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
+
+    /// <summary>Most of these changes leave a value that <c>Equals</c> cannot distinguish from the original.</summary>
+    static readonly Dictionary<string, (Action<Customer> Apply, bool StaysPlain)> Changes = new()
+    {
+        ["scale"] = (customer => customer.Purchases[0] = customer.Purchases[0] with { Price = 1.50m }, true),
+        ["offset"] = (customer => customer.Purchases[0] = customer.Purchases[0] with { At = Noon.ToOffset(TimeSpan.FromHours(1)) }, true),
+        ["kind"] = (customer => customer.Seen = Noon.DateTime, true),
+        ["sign"] = (customer => customer.Score = -0.0, true),
+        ["byte"] = (customer => customer.Photo[0]++, true),
+        ["nested"] = (customer => customer.Sites[DayOfWeek.Monday].City = "Bern", true),
+        ["order"] = (customer => customer.Tags = new(["b", "a"], StringComparer.OrdinalIgnoreCase), true),
+        ["key case"] = (customer => customer.Settings = new(StringComparer.OrdinalIgnoreCase) { ["THEME"] = "dark" }, true),
+        ["null"] = (customer => customer.Billing = null, true),
+        ["array"] = (customer => customer.Ranks = Enumerable.Range(3, 2).ToArray(), true),
+        ["shared object"] = (customer => customer.Billing = customer.Home, false),
+        ["shared list"] = (customer => customer.Returns = customer.Purchases, false),
+        ["derived class"] = (customer => customer.Home = new Office(), false),
+        ["derived record"] = (customer => customer.Purchases[0] = new Gift(), false),
+        ["comparer"] = (customer => customer.Settings = new(customer.Settings), false),
+        ["collection expression"] = (customer => customer.Ranks = [.. customer.Ranks, 3], true),
+        ["immutable list"] = (customer => customer.Ranks = customer.Ranks.ToImmutableList(), false),
+        ["local time"] = (customer => customer.Seen = Noon.LocalDateTime, false),
+        ["not a number"] = (customer => customer.Score = double.NaN, false),
+    };
+
+    public static TheoryData<string> ChangeNames => [.. Changes.Keys];
+
+    [Theory]
+    [MemberData(nameof(ChangeNames))]
+    public void Every_change_of_a_copy_is_detected_and_stored(string name)
+    {
+        var before = Trip.States.Encode(typeof(Customer), new Customer());
+        var (plan, original) = (before.Copy!.Value.Plan!, before.Copy.Value.Value);
+        var customer = (Customer)plan.CopyRoot(original)!;
+        Changes[name].Apply(customer);
+        Assert.False(plan.SameRoot(customer, original, new()));
+        AssertMatchesCodecs(before);
+
+        var after = Trip.States.Encode(typeof(Customer), customer);
+        Assert.NotEqual(before.Json, after.Json);
+        Assert.Equal(Trip.Unplanned.Write(typeof(Customer), customer), after.Json);
+        Assert.Equal(Changes[name].StaysPlain, after.Copy is not null);
+        Assert.Equal(Changes[name].StaysPlain, Trip.States.Decode(typeof(Customer), after.Json).Plan is not null);
+    }
+
+    [Theory]
+    [InlineData(typeof(Initialized), true)]
+    [InlineData(typeof(Trimmed), false)]
+    [InlineData(typeof(Validated), false)]
+    [InlineData(typeof(SelfChecked), false)]
+    [InlineData(typeof(WithIgnored), false)]
+    [InlineData(typeof(Counting), false)]
+    [InlineData(typeof(Recursive), false)]
+    public void A_type_whose_code_affects_its_data_is_read_back(Type type, bool isPlain) =>
+        Assert.Equal(isPlain, Trip.States.Encode(type, Activator.CreateInstance(type, "ann")).Copy is not null);
+
+    [Fact]
+    public void Damaged_JSON_gives_the_result_or_the_error_of_the_codecs()
+    {
+        var random = new Random(1);
+        var valid = Trip.States.Write(typeof(Customer), new Customer());
+        for (var i = 0; i < 1_000; i++)
+        {
+            byte[] json = [.. valid];
+            json[random.Next(json.Length)] = random.GetItems("aA09-.e ,:[]{}\"\\"u8, 1)[0];
+            Assert.Equal(ResultOf(Trip.Unplanned, json), ResultOf(Trip.States, json));
+        }
+    }
+
+    [Fact]
+    public void A_copy_enumerates_later_additions_like_a_value_that_was_read()
+    {
+        var customer = new Customer { Settings = { ["last"] = "" } };
+        customer.Settings.Remove("theme");
+        customer.Tags.Remove("a");
+        var copy = (Customer)Trip.States.Encode(typeof(Customer), customer).Copy!.Value.Value!;
+        copy.Settings["new"] = "";
+        copy.Tags.Add("new");
+        Assert.Equal(["last", "new", "b", "new"], copy.Settings.Keys.Concat(copy.Tags));
+    }
+
+    internal static void AssertMatchesCodecs(Encoded encoded)
+    {
+        var expected = Trip.Unplanned.Encode(encoded.Type, encoded.Value);
+        var readBack = GraphDump.Of(Trip.Unplanned.Verify(expected, expected.Json).Value);
+        var copy = encoded.Copy!.Value.Value;
+        var read = Trip.States.Decode(encoded.Type, encoded.Json);
+        Assert.Equal(expected.Json, encoded.Json);
+        Assert.Equal((readBack, readBack), (GraphDump.Of(copy), GraphDump.Of(read.Value)));
+        Assert.True(read.Plan?.SameRoot(encoded.Value, read.Value, new()));
+        Assert.True(expected.Findings.Seen.SetEquals(encoded.Findings.Seen));
+        Assert.False(expected.Findings.Seen.Overlaps(Trip.Unplanned.Encode(encoded.Type, copy).Findings.Seen));
+    }
+
+    static string ResultOf(GraphSerializer serializer, byte[] json)
+    {
+        try
+        {
+            var read = serializer.Decode(typeof(Customer), json);
+            return $"{GraphDump.Of(read.Value)} {read.Unknown is null}";
+        }
+        catch (JsonException e)
+        {
+            return e.Message;
+        }
+    }
+
+    public sealed class Customer
+    {
+        public Address Home { get; set; } = new();
+
+        public Address? Billing { get; set; } = new();
+
+        public List<Purchase> Purchases { get; } = [new("tea", 1.5m, Noon)];
+
+        public List<Purchase> Returns { get; set; } = [new("tea", 1.5m, Noon)];
+
+        public decimal Total => Purchases.Sum(purchase => purchase.Price);
+
+        public Dictionary<string, string> Settings { get; set; } = new(StringComparer.OrdinalIgnoreCase) { ["theme"] = "dark" };
+
+        public Dictionary<DayOfWeek, Address> Sites { get; } = new() { [DayOfWeek.Monday] = new() };
+
+        public HashSet<string> Tags { get; set; } = new(["a", "b"], StringComparer.OrdinalIgnoreCase);
+
+        public IReadOnlyList<int> Ranks { get; set; } = [1, 2];
+
+        [JsonConverter(typeof(JsonStringEnumConverter))]
+        public DayOfWeek Delivery { get; set; }
+
+        public DateTime? Seen { get; set; } = Noon.UtcDateTime;
+
+        public decimal Credit { get; set; } = 0.00m;
+
+        public double Score { get; set; }
+
+        public byte[] Photo { get; } = [1];
+    }
+
+    public class Address
+    {
+        public string City { get; set; } = "Oslo";
+    }
+
+    public sealed class Office : Address;
+
+    public record Purchase(string Item, decimal Price, DateTimeOffset At);
+
+    public sealed record Gift() : Purchase("tea", 1.5m, Noon);
+
+    public sealed record Initialized(string Name)
+    {
+        public List<int> Numbers { get; init; } = [];
+    }
+
+    public sealed record Trimmed(string Name)
+    {
+        public string Name { get; } = Name.Trim();
+    }
+
+    public sealed class Validated
+    {
+        public Validated(string name)
+        {
+            Name = name;
+            ArgumentException.ThrowIfNullOrEmpty(name);
+        }
+
+        public string Name { get; }
+    }
+
+    public sealed class SelfChecked
+    {
+        public SelfChecked(string name)
+        {
+            Name = name;
+            ArgumentException.ThrowIfNullOrEmpty(Name);
+        }
+
+        public string Name { get; }
+    }
+
+    public sealed record WithIgnored(string Name)
+    {
+        [JsonIgnore]
+        public int Transient { get; set; } = 1;
+    }
+
+    public sealed record Counting(string Name)
+    {
+        public int Count { get; set; }
+
+        public int Next => ++Count;
+    }
+
+    public sealed record Recursive(string Name)
+    {
+        public List<Recursive> Children { get; } = [];
+    }
+}
