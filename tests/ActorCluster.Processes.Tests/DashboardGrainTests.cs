@@ -9,6 +9,15 @@ namespace ActorCluster.Processes.Tests;
 public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser browser) : IClassFixture<ParcelCluster>, IClassFixture<LocalBrowser>
 {
     [BrowserFact]
+    public async Task A_busy_grain_shows_why_its_calls_are_not_batched()
+    {
+        await using var window = await cluster.OpenAsync(browser, "grains?kind=parcel");
+        var shown = window.ShowsAsync("#hottest", "IParcel.Weigh is not batched, because it can await and lacks [GroupCommit].");
+        while (!shown.IsCompleted) await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => cluster.Client.Parcel(Hostile).Weigh()));
+        await shown;
+    }
+
+    [BrowserFact]
     public async Task An_exception_leads_to_its_grain_and_hostile_text_stays_text()
     {
         await using var window = await cluster.OpenAsync(browser, "grains?kind=parcel");

@@ -29,6 +29,8 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
 
     public HotGrains Hottest { get; } = new(time);
 
+    public UnbatchedGrains Unbatched { get; } = new(time);
+
     /// <summary>Returns whether a call waits for an event by design, so that its duration says nothing about the grain.</summary>
     public static bool IsLongPoll(GrainCall? call) => call is not null && (call.MessageType == LongPoll || StreamCall.IsWait(call.Message));
 

@@ -9,7 +9,7 @@ enum BatchKind
     /// <summary>One turn, which begins from committed data.</summary>
     Single,
 
-    /// <summary>Calls whose handlers cannot await.</summary>
+    /// <summary>Whole calls, up to the first one that suspends.</summary>
     Group,
 
     /// <summary>Segments of reentrant calls.</summary>
@@ -68,6 +68,12 @@ sealed class Batch(BatchKind kind, IReadOnlyList<Invocation> calls, GrainTurns t
     /// <summary>Gets or sets the work of the latest turn.</summary>
     public UnitOfWork? Work { get; set; }
 
+    /// <summary>Gets the call that has ended a group by suspending. Its turn stays open, and is not a part of the group's commit.</summary>
+    public Invocation? Suspended { get; private set; }
+
+    /// <summary>Gets or sets the batch that has taken over that turn. Only the runner uses it.</summary>
+    public Batch? Successor { get; set; }
+
     /// <summary>Gets or sets the number of calls within the open turn whose handlers are running.</summary>
     public int NestedHandlers { get; set; }
 
@@ -102,6 +108,16 @@ sealed class Batch(BatchKind kind, IReadOnlyList<Invocation> calls, GrainTurns t
         if (_combined is null) Changes = turn;
         else _combined.Add(turn);
     }
+
+    public void Suspend()
+    {
+        Suspended = Current;
+        Current = null;
+        Reached--;
+    }
+
+    /// <summary>Returns the batch in which the suspended call continues after the group has ended, or null.</summary>
+    public Batch? SplitOff(GrainTurns grain) => Suspended is null ? null : new(BatchKind.Single, [Suspended], grain) { Work = Work, Reached = 1 };
 
     public bool TryBeginCommit()
     {

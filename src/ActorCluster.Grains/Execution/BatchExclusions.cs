@@ -11,7 +11,7 @@ sealed class BatchExclusions
     readonly ConcurrentDictionary<(string Kind, string Method), bool> _waitingMethods = new();
     readonly ConcurrentDictionary<(string Kind, uint Partition), long> _pausedUntilMs = new();
 
-    /// <summary>Notes that a handler has waited in a batch.</summary>
+    /// <summary>Notes that a handler has blocked in a batch.</summary>
     public void Exclude(string kind, string method) => _waitingMethods[(kind, method)] = true;
 
     public bool IsExcluded(string kind, string method) => _waitingMethods.ContainsKey((kind, method));

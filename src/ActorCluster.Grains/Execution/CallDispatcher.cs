@@ -108,9 +108,7 @@ sealed class CallDispatcher
         if (Scheduler.Writer is { Stack: { } stack } open) StartNested(open, stack);
         if (Scheduler.Writer is not null) return;
 
-        var reads = _unconfirmed;
-        _unconfirmed = null;
-        for (var i = 0; i < reads?.Count && !HasEnded; i++) Conclude(reads[i]);
+        ConcludeUnconfirmed();
         if (Retirement is { } retire && Scheduler.Interleaved is null) Actor.End(retire.Why, retire.Reason);
 
         while (!HasEnded && Scheduler.Writer is null)
@@ -133,11 +131,15 @@ sealed class CallDispatcher
         }
 
         var outcome = Commits.Conclude(batch);
-        batch.Work?.Seal();
+        if (batch.Suspended is null) batch.Work?.Seal();
         if (!batch.IsRead) Scheduler.End(batch);
+        // The suspended call keeps the writer's place. If the earlier turns have not committed, it ends with the activation below.
+        var rest = HasEnded ? null : batch.SplitOff(Turns);
+        if (rest is not null) Begin(rest);
         // A single call that was not reached has the reply of its earlier attempt.
         var reached = batch.Kind == BatchKind.Single ? 1 : batch.Reached;
-        for (var i = batch.Calls.Count - 1; i >= reached; i--) Requeue(batch.Calls[i]);
+        for (var i = batch.Calls.Count - 1; i >= reached; i--)
+            if (batch.Calls[i] != batch.Suspended) Requeue(batch.Calls[i]);
         for (var i = 0; i < reached; i++) ConcludeCall(batch.Calls[i], batch, outcome);
         if (batch.Calls.Count > 1) _batchSize = Math.Clamp(2 * reached, reached == batch.Calls.Count ? _batchSize : 2, GrainLimits.TurnsPerBatch);
 
@@ -146,6 +148,7 @@ sealed class CallDispatcher
         else if (outcome.Ends is { } reason)
             Actor.End(outcome.Why, reason);
         if (batch.Stack is { } stack) Readmit(stack);
+        if (rest is not null && !HasEnded) ContinueAlone(batch, rest);
         if (!batch.IsRead) Continue();
     }
 
@@ -159,6 +162,20 @@ sealed class CallDispatcher
         if (!call.HasChain) return;
         Deadlocks ??= DeadlockDetector.Start(this);
         if (call.Mode != CallMode.JoinsTransaction) Transactions?.Advance();
+    }
+
+    void ContinueAlone(Batch group, Batch rest)
+    {
+        new BatchRules(this).Report(rest.Calls[0], "it suspends at an await");
+        Runner.HandOver(group, rest);
+        ConcludeUnconfirmed();
+    }
+
+    void ConcludeUnconfirmed()
+    {
+        var reads = _unconfirmed;
+        _unconfirmed = null;
+        for (var i = 0; i < reads?.Count && !HasEnded; i++) Conclude(reads[i]);
     }
 
     void Follow(Admission admission, Invocation call)
@@ -201,27 +218,9 @@ sealed class CallDispatcher
         else if (next is Invocation call)
         {
             if (call.HasExpired(Services.NowMs)) Replies.Expire(call);
-            else if (TakeGroup() is { Count: > 1 } group) Start(BatchKind.Group, group);
+            else if (Scheduler.Waiting > 1 && new BatchRules(this).Select(_batchSize) is { Count: > 1 } group) Start(BatchKind.Group, group);
             else StartAlone(call);
         }
-    }
-
-    List<Invocation>? TakeGroup()
-    {
-        if (Scheduler.Waiting < 2 || !Options.GroupCommit || Commits.Log is not LocalGrainLog) return null;
-        var nowMs = Services.NowMs;
-        if (Services.Capability < Capabilities.GroupCommit || Services.BatchExclusions.IsPaused(Activation, nowMs)) return null;
-        return [.. Scheduler.Queue.Take(_batchSize).TakeWhile(waiter => waiter is Invocation call && MayShareCommit(call, nowMs)).Cast<Invocation>()];
-    }
-
-    bool MayShareCommit(Invocation call, long nowMs)
-    {
-        // The runtime cannot hold back a handler's own HTTP or database request, so a handler that may await runs only on committed state.
-        if (call.Mode != CallMode.Turn || call.Handler.MayAwait) return false;
-        // A retry may have been committed already, and would then cause the whole batch to be rejected.
-        if (call.Request.Call is not { Repeated: false } || call.Request.Session?.IdempotencyKey.Length > 0) return false;
-        if (call.Request.Origin is not (CallOrigin.Call or CallOrigin.OneWay or CallOrigin.Message)) return false;
-        return !Services.BatchExclusions.IsExcluded(Activation.Kind, call.Handler.Key) && !call.HasExpired(nowMs);
     }
 
     void StartSegments(InterleavedCalls interleaved)
@@ -248,15 +247,23 @@ sealed class CallDispatcher
         }
 
         var batch = new Batch(kind, calls, Turns) { BlocksReads = calls[0].Request.Origin == CallOrigin.Lifecycle };
-        Scheduler.Begin(batch);
-        Services.Scheduler.Watch?.Invoke(batch.ReportedAsync());
-        if (kind == BatchKind.Single && MayHaveCommitted(calls[0])) _ = StartUnlessCommittedAsync(batch);
+        Begin(batch);
+        if (kind == BatchKind.Single && calls[0].MayHaveCommitted) _ = StartUnlessCommittedAsync(batch);
+        else if (kind == BatchKind.Group && calls.Any(call => call.MayHaveCommitted)) _ = StartNewCallsAsync(batch);
         else Runner.Start(batch);
     }
 
-    /// <summary>What a handler does outside the state must not happen again when an earlier attempt has committed.</summary>
-    static bool MayHaveCommitted(Invocation call) =>
-        call.Request.Call is { Repeated: true, Session: not null } && call.Mode != CallMode.Read && !call.HasStarted;
+    void Begin(Batch batch)
+    {
+        Scheduler.Begin(batch);
+        Services.Scheduler.Watch?.Invoke(batch.ReportedAsync());
+    }
+
+    async Task StartNewCallsAsync(Batch batch)
+    {
+        await Commits.MarkDuplicatesAsync(batch).ConfigureAwait(false);
+        Runner.Start(batch);
+    }
 
     async Task StartUnlessCommittedAsync(Batch batch)
     {

@@ -66,6 +66,15 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         return report.Failure is null && report.Read?.Stored is null ? null : report;
     }
 
+    /// <summary>Marks the calls of a group that the partition would not accept as new, or all of them if it cannot be read.</summary>
+    public async Task MarkDuplicatesAsync(Batch group)
+    {
+        var calls = group.Calls.Where(call => call.Request.Session is not null).ToList();
+        var records = calls.ConvertAll(call => new BatchedCall { Session = call.Request.Session, RequestHash = call.Request.Hash });
+        var areNew = log is LocalGrainLog local ? await local.FindNewAsync(records, Deadline).ConfigureAwait(false) : null;
+        for (var i = 0; i < calls.Count; i++) calls[i].IsDuplicate = areNew?[i] != true;
+    }
+
     /// <summary>Applies a batch's report to the activation, and releases what waited for it. Only the actor calls this method.</summary>
     public BatchOutcome Conclude(Batch batch)
     {
@@ -127,7 +136,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
                 entry.Records = records;
                 Report(batch, ReportOf(await ProposeAsync(entry, session, hash, single?.Trace)));
             }
-            else if (batch.Kind == BatchKind.Group && log is LocalGrainLog local && records is not null)
+            else if (batch is { Kind: BatchKind.Group, Reached: > 0 } && log is LocalGrainLog local && records is not null)
             {
                 Report(batch, ReportOf(await local.ReadVersionAsync(records.Calls, Deadline)));
             }

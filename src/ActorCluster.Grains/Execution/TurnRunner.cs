@@ -16,6 +16,16 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     /// <summary>Runs the turns of a batch, and then passes it to the commit pipeline.</summary>
     public void Start(Batch batch) => Context.Post(_ => Advance(batch), null);
 
+    /// <summary>Continues the turn of a group's suspended call in its own batch. The handler may have returned meanwhile.</summary>
+    public void HandOver(Batch group, Batch rest) => Context.Post(
+        _ =>
+        {
+            group.Successor = rest;
+            rest.Current = group.Suspended;
+            Advance(rest);
+        },
+        null);
+
     /// <summary>Runs a call within the open turn of a batch. If that turn has ended by then, the call does not start.</summary>
     public void StartNested(Batch batch, Invocation call, Action ended) => Context.Post(_ => _ = RunNestedAsync(batch, call, ended), null);
 
@@ -68,7 +78,8 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
 
     Invocation? NextOf(Batch batch, long endsMs)
     {
-        if (batch.IsDiscarded) return null;
+        if (batch.IsDiscarded || batch.Suspended is not null) return null;
+        if (batch.Kind == BatchKind.Group && batch.Calls.ElementAtOrDefault(batch.Reached) is { IsDuplicate: true }) return null;
         if (batch.Reached == 0) return batch.Calls[batch.Reached++];
         if (!batch.HasCapacity || !Grain.Options.GroupCommit || services.NowMs >= endsMs) return null;
         var last = batch.Calls[batch.Reached - 1];
@@ -132,8 +143,9 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         try
         {
             call.Return(await handler);
+            var open = batch.Successor ?? batch;
             // The segment in which a reentrant method returns is followed by Advance in any case.
-            if (call.Segments is null && batch.Current == call) Advance(batch);
+            if (call.Segments is null && open.Current == call) Advance(open);
         }
         catch (Exception e)
         {
@@ -158,14 +170,19 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     {
         if (batch.Current is not { } call || batch.Work is not { } work) return true;
         var canEnd = batch.NestedHandlers == 0 && (call.Outcome is not null || MayYield(batch, call, work));
-        if (!canEnd && batch.Kind != BatchKind.Group)
+        if (!canEnd && batch.Kind == BatchKind.Group)
+        {
+            batch.Suspend();
+            return true;
+        }
+
+        if (!canEnd)
         {
             KeepTurn(batch, call, work);
             return false;
         }
 
-        if (canEnd) batch.Add(call.Segments is { } segments ? EndSegment(call, segments, work) : call.Result = EndCall(call, work));
-        else DiscardBecauseItWaits(batch);
+        batch.Add(call.Segments is { } segments ? EndSegment(call, segments, work) : call.Result = EndCall(call, work));
         // An iterator awaits its calls in a later turn, so they must see what this one has changed.
         if (call.Handler.Shape is { IsStream: true } && batch.Changes.ChangesSomething) HoldRequests(batch, call);
         work.Seal();
@@ -295,11 +312,11 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         void Watch()
         {
             if (batch.Current is null || Interlocked.Exchange(ref isWatched, true)) return;
-            services.Deadlines.After(TimeSpan.FromMilliseconds(GrainLimits.BlockedBatchMs)).UnsafeRegister(_ => DiscardBecauseItWaits(batch), null);
+            services.Deadlines.After(TimeSpan.FromMilliseconds(GrainLimits.BlockedBatchMs)).UnsafeRegister(_ => DiscardBlocked(batch), null);
         }
     }
 
-    void DiscardBecauseItWaits(Batch batch)
+    void DiscardBlocked(Batch batch)
     {
         if (batch.Current is { } call && batch.TryDiscard()) services.BatchExclusions.Exclude(Grain.Kind, call.Handler.Key);
     }

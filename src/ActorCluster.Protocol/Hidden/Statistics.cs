@@ -12,3 +12,4 @@ namespace ActorCluster.Protocol.Figures;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class RequestCounts;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class SurveyReport;
 [EditorBrowsable(EditorBrowsableState.Never)] public static partial class StatisticsReflection;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class UnbatchedGrain;

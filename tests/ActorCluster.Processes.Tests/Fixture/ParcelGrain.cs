@@ -10,6 +10,8 @@ public interface IParcel : IGrain
 
     Task Scan(int times);
 
+    Task Weigh();
+
     Task Deliver();
 
     Task DeliverLater();
@@ -44,6 +46,8 @@ public sealed class ParcelGrain : Grain<ParcelState>, IParcel
         Remind("return", TimeSpan.FromMinutes(50), grains => grains.Parcel(Identity).Label("sender"));
         return Task.CompletedTask;
     }
+
+    public Task Weigh() => Task.Delay(10);
 
     public Task Deliver() => throw new InvalidOperationException($"Cannot deliver to {State.Recipient}", new IOException("The depot is closed."));
 

@@ -158,6 +158,8 @@ public sealed class GroupCommitSimulationTests
         await Task.WhenAll(Enumerable.Range(0, Callers).Select(async caller =>
         {
             var journal = cluster.Client(caller % 3).Journal("hot");
+            // The turns of different grains share log entries.
+            for (var i = 0; i < 3; i++) await Record.ExceptionAsync(() => cluster.Client(0).Journal($"other{caller}").Copy(""));
             for (var i = 0; i < 15; i++)
             {
                 var line = $"{caller}.{i}";
@@ -170,7 +172,10 @@ public sealed class GroupCommitSimulationTests
                         < 5 => journal.AppendAndFail(line),
                         < 9 => journal.AppendAndShow(line),
                         < 10 => journal.AppendAndAwait(line),
-                        _ => journal.Append(line),
+                        < 11 => journal.AppendAfterCall(line),
+                            < 14 => journal.AppendAfterAwait(line, suspends: choice == 11),
+                            < 16 => cluster.Client(caller % 3).Once(line).Journal("hot").Append(line),
+                            _ => journal.Append(line),
                     });
                 }
                 catch (RequestFailedException e)

@@ -21,6 +21,16 @@ public interface IJournal : IGrain
     /// <summary>Appends a line, and records the earlier lines outside the cluster before it awaits.</summary>
     Task<int> AppendAndAwait(string line);
 
+    /// <summary>Appends a line after it has shown the earlier lines to the grain <c>witness</c>, which calls back.</summary>
+    [GroupCommit]
+    Task<int> AppendAfterCall(string line);
+
+    /// <summary>Appends a line after an await that suspends only if requested.</summary>
+    [GroupCommit]
+    Task<int> AppendAfterAwait(string line, bool suspends);
+
+    Task<int> WitnessAndCount(string[] lines);
+
     Task<int> AppendAndDelete(string line);
 
     /// <summary>Changes nothing, but is not declared read-only.</summary>
@@ -106,6 +116,25 @@ public sealed class JournalGrain(List<string[]> shown, JournalFault fault = Jour
         shown.Add([.. State.Lines]);
         await Task.Yield();
         return await Append(line);
+    }
+
+    public async Task<int> AppendAfterCall(string line)
+    {
+        var count = await Grains.Journal("witness").WitnessAndCount([.. State.Lines]);
+        await Append(line);
+        return count + 1;
+    }
+
+    public async Task<int> AppendAfterAwait(string line, bool suspends)
+    {
+        if (suspends) await Task.Yield();
+        return await Append(line);
+    }
+
+    public Task<int> WitnessAndCount(string[] lines)
+    {
+        shown.Add(lines);
+        return Grains.Journal("hot").Count();
     }
 
     public Task<int> AppendAndDelete(string line)

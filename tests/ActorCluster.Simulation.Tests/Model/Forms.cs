@@ -9,6 +9,7 @@ static class Forms
     public static GrainKinds Register(TimeProvider time) => new GrainKinds()
         .Add(Form.Json.Kind(), () => new JsonStepGrain(time))
         .Add(Form.Unbatched.Kind(), () => new JsonStepGrain(time), new() { GroupCommit = false })
+        .Add(Form.Batched.Kind(), () => new BatchedStepGrain(time))
         .Add(Form.Service.Kind(), () => new ServiceStepGrain(time))
         .Add(Form.EventSourced.Kind(), () => new EventSourcedStepGrain(time))
         .Add(Form.InMemory.Kind(), () => new InMemoryStepGrain(time))
@@ -46,7 +47,7 @@ static class Forms
                 : next();
     }
 
-    sealed class OnFollower : IGrainPlacement
+    public sealed class OnFollower : IGrainPlacement
     {
         public Member? Choose(PlacementRequest request) =>
             request.Candidates.FirstOrDefault(member => member.Uid != request.Leader.Uid);

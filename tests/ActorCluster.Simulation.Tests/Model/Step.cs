@@ -64,7 +64,7 @@ enum Method { Plain, Synchronous, ReadOnly, Transaction, Reentrant, Guarded }
 /// <summary>How a call is made. The forms with "Once" make it twice with the same idempotency key.</summary>
 enum Origin { Await, AwaitOnce, Send, SendOnce, Reminder, Event, Timer, OneWay, Discard }
 
-enum Form { Json, Unbatched, Service, EventSourced, InMemory, Reentrant, Worker, Filtered, OwnFilter, Placed }
+enum Form { Json, Unbatched, Batched, Service, EventSourced, InMemory, Reentrant, Worker, Filtered, OwnFilter, Placed }
 
 /// <summary>One of the grains of a program.</summary>
 readonly record struct Target(int Number, Form Form, bool IsLarge)

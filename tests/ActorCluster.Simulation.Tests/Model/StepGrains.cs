@@ -48,6 +48,9 @@ class JsonStepGrain : Grain<JsonMarks>, ISteps, ITransactionSteps, IReentrantSte
 [Reentrant]
 sealed class ReentrantStepGrain(TimeProvider time) : JsonStepGrain(time);
 
+[GroupCommit]
+sealed class BatchedStepGrain(TimeProvider time) : JsonStepGrain(time);
+
 sealed class OwnFilterStepGrain(TimeProvider time) : JsonStepGrain(time), IIncomingGrainFilter
 {
     public Task InvokeAsync(IncomingGrainCall call, Func<Task> next) => new Forms.Guard().InvokeAsync(call, next);

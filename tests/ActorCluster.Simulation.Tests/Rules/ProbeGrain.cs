@@ -16,6 +16,9 @@ public interface IProbe : IGrain
     [Reentrant]
     Task Interleaved(int script);
 
+    [GroupCommit]
+    Task Batched(int script);
+
     [Transaction]
     Task Transactional(int script);
 
@@ -76,6 +79,8 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
     public Task Reading(int script) => scripts[script](this);
 
     public Task Interleaved(int script) => scripts[script](this);
+
+    public Task Batched(int script) => scripts[script](this);
 
     public Task Transactional(int script) => scripts[script](this);
 

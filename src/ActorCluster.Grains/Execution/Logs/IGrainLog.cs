@@ -50,7 +50,8 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
         GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline)
     {
         // The reply to a call with an idempotency key is stored too.
-        if (session?.IdempotencyKey.Length > 0 && replica.Full() is { } full) return new((null, full, 0));
+        var hasKey = session?.IdempotencyKey.Length > 0 || turn.Records?.Calls.Any(IsWholeWithKey) == true;
+        if (hasKey && replica.Full() is { } full) return new((null, full, 0));
         if (turn.Records is not { Calls: var calls })
             return ProposeAsync(turn, Commands.Of(GrainStatePart.PartName, turn.Serialize(), session, hash, replica.NowMs), deadline);
         turn.Records = null;
@@ -62,10 +63,14 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
     {
         var ((version, areNew), failure) = await replica.ReadAsync(
             activation.Identity,
-            machine => (VersionIn(machine), BatchedCalls.AreNew(machine.Sessions, calls)),
+            machine => (VersionIn(machine), machine.Batches.AreNew(calls)),
             deadline);
         return (version, failure ?? (areNew ? null : BatchedCalls.Conflict()));
     }
+
+    /// <summary>Returns for each call whether it is new, or null if the partition cannot be read.</summary>
+    public async ValueTask<bool[]?> FindNewAsync(IReadOnlyList<BatchedCall> calls, CancellationToken deadline) =>
+        (await replica.ReadAsync(activation.Identity, machine => machine.Batches.FindNew(calls), deadline)).Value;
 
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
         replica.ReadSharedAsync(
@@ -100,4 +105,6 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
         if (locked is not null && Epoch.From(locked.Turn.Epoch) != activation.Epoch) return new(ulong.MaxValue, null);
         return new(part.Find(kind, identity).ConfirmedVersion, null) { Locked = locked?.Version ?? 0 };
     }
+
+    static bool IsWholeWithKey(BatchedCall call) => call is { Record: CallRecord.Whole, Session.IdempotencyKey.Length: > 0 };
 }

@@ -30,6 +30,7 @@ sealed class StatisticsReporter(GrainHost.Shared shared, PartitionHistory partit
         report.Kinds.Add(kinds.Select(kind => ReportOf(kind, request)));
         report.Faults.Add(shared.FaultLog.Recent.Newest(Includes, MaxFaults));
         report.Hottest.Add(kinds.SelectMany(HottestOf).OrderByDescending(grain => grain.Value).Take(Survey.Top));
+        report.Unbatched.Add(kinds.SelectMany(kind => shared.Statistics.Of(kind).Unbatched.Report(kind)));
         (report.Sizes, report.Reminders) = (await sizes, await reminders);
         return report;
 

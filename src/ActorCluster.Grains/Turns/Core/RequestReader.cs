@@ -64,7 +64,7 @@ static class RequestReader
         _ when handler.IsReadOnly => MethodForm.ReadOnly,
         // A stream lets other calls run between its pulls in any case.
         _ when !handler.MayAwait || handler.Shape?.IsStream == true => MethodForm.Plain,
-        _ => handler.Traits.IsReentrant || grain.Methods.IsReentrant ? MethodForm.Reentrant : MethodForm.Plain,
+        _ => handler.Traits.IsReentrant || grain.Methods.Traits.IsReentrant ? MethodForm.Reentrant : MethodForm.Plain,
     };
 
     /// <summary>Returns the hash that a retry of a call must match. It covers the request, not the result.</summary>

@@ -16,7 +16,7 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
         {
             Run = null,
             RunAsync = (_, _) => new FilteredCall(request, filters, Turn.Required).RunAsync(),
-            NeverAwaits = false,
+            NeverAwaits = !request.Handler.MayAwait,
         },
     };
 

@@ -15,11 +15,16 @@ static class SynchronousMethods
     const int MaxDepth = 4;
 
     /// <summary>Returns whether a method has no <c>await</c>, and gets tasks only from <c>Task.FromResult</c> or from other such methods.</summary>
-    public static bool NeverAwaits(MethodBase method)
+    public static bool NeverAwaits(MethodBase method) => Examine(method, hasNext: false);
+
+    /// <summary>Returns whether the method of a filter completes synchronously whenever its <c>next</c> delegate does.</summary>
+    public static bool AwaitsOnlyNext(MethodBase filter) => Examine(filter, hasNext: true);
+
+    static bool Examine(MethodBase method, bool hasNext)
     {
         try
         {
-            return NeverAwaits(method, MaxDepth);
+            return NeverAwaits(method, MaxDepth, hasNext);
         }
         catch (Exception e) when (e is IOException or TypeLoadException or MissingMemberException or ArgumentException or BadImageFormatException)
         {
@@ -27,29 +32,44 @@ static class SynchronousMethods
         }
     }
 
-    static bool NeverAwaits(MethodBase method, int depth)
+    static bool NeverAwaits(MethodBase method, int depth, bool hasNext)
     {
         var stateMachine = method.GetCustomAttribute<AsyncStateMachineAttribute>()?.StateMachineType;
         var body = stateMachine?.GetMethod(nameof(IAsyncStateMachine.MoveNext), BindingFlags.Instance | BindingFlags.NonPublic) ?? method;
-        return depth > 0 && body.GetMethodBody() is not null && !method.GetParameters().Any(parameter => IsTask(parameter.ParameterType))
-            && Instructions.Of(body).All(instruction => instruction.Member switch
-            {
-                FieldInfo field => !IsTask(field.FieldType),
-                Type type => instruction.Code == OpCodes.Initobj || !IsTask(type),
-                MethodBase called => IsSynchronousCall(instruction.Code, called, depth),
-                _ => instruction.Code != OpCodes.Calli,
-            });
+        if (depth == 0 || body.GetMethodBody() is null || method.GetParameters().Any(parameter => IsTask(parameter.ParameterType))) return false;
+        return Instructions.Of(body).All(instruction => instruction.Member switch
+        {
+            { } member when hasNext && SuppliesOtherWork(member, stateMachine) => false,
+            FieldInfo field => !IsTask(field.FieldType),
+            Type type => instruction.Code == OpCodes.Initobj || !IsTask(type),
+            MethodBase called => IsSynchronousCall(instruction.Code, called, depth, hasNext),
+            _ => instruction.Code != OpCodes.Calli,
+        });
     }
 
-    static bool IsSynchronousCall(OpCode code, MethodBase called, int depth)
+    /// <summary>Returns whether a member gives a filter a delegate that could be mistaken for <c>next</c>, or something else to await.</summary>
+    static bool SuppliesOtherWork(MemberInfo member, Type? stateMachine) => member switch
     {
-        if (called.Name is "AwaitOnCompleted" or "AwaitUnsafeOnCompleted") return false;
+        FieldInfo field => IsWork(field.FieldType) && stateMachine?.HasSameMetadataDefinitionAs(field.DeclaringType!) != true,
+        MethodInfo { DeclaringType: { } owner } when IsTask(owner) || owner == typeof(ConfiguredTaskAwaitable) => false,
+        MethodInfo method => method.Name == nameof(Task.GetAwaiter) || IsWork(method.ReturnType),
+        _ => IsWork(member as Type ?? member.DeclaringType!),
+    };
+
+    static bool IsWork(Type type) =>
+        type == typeof(Func<Task>) || type == typeof(ConfiguredTaskAwaitable)
+        || type.GenericTypeArguments.Any(IsWork) || (type.GetElementType() is { } element && IsWork(element));
+
+    static bool IsSynchronousCall(OpCode code, MethodBase called, int depth, bool hasNext)
+    {
+        if (called.Name is "AwaitOnCompleted" or "AwaitUnsafeOnCompleted") return hasNext;
+        if (hasNext && called.DeclaringType == typeof(Func<Task>)) return true;
         if (called is ConstructorInfo) return !IsTask(called.DeclaringType!) || WrapsResult(called);
         var method = (MethodInfo)called;
         if (!IsTask(method.ReturnType)) return !method.IsDefined(typeof(AsyncStateMachineAttribute));
         if (IsTask(method.DeclaringType!)) return method.Name is "FromResult" or "get_CompletedTask" or "FromException" or "FromCanceled" or "AsTask";
         var mayBeOverridden = code != OpCodes.Call && method is { IsVirtual: true, IsFinal: false };
-        return !mayBeOverridden && !TypeRules.IsFramework(method.DeclaringType!) && NeverAwaits(method, depth - 1);
+        return !mayBeOverridden && !TypeRules.IsFramework(method.DeclaringType!) && NeverAwaits(method, depth - 1, hasNext);
     }
 
     /// <summary>Returns whether a constructor is that of a <see cref="ValueTask{TResult}"/> with a result, or with a task that was checked.</summary>

@@ -317,15 +317,13 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         return _answered.FindMessage(session, requestHash);
     }
 
+    /// <summary>Gets the deduplication of calls that share a command.</summary>
+    internal BatchedCalls Batches => new(_sessions, _answered);
+
     /// <summary>Applies a command that several calls share.</summary>
-    CommandReply ApplyBatch(PartitionCommand command)
-    {
-        if (command.Calls[0].Record != CallRecord.Whole) return new ReentrantRecords(_sessions, _answered, TimeMs).Apply(command, Execute);
-        if (!BatchedCalls.Begin(_sessions, command.Calls, TimeMs)) return new CommandReply { Failure = BatchedCalls.Conflict() };
-        var reply = Execute(command);
-        if (reply.Failure is null) BatchedCalls.Store(_sessions, command.Calls, reply);
-        return reply;
-    }
+    CommandReply ApplyBatch(PartitionCommand command) => command.Calls[0].Record == CallRecord.Whole
+        ? Batches.Apply(command, TimeMs, Execute)
+        : new ReentrantRecords(_sessions, _answered, TimeMs).Apply(command, Execute);
 
     /// <summary>Applies a command with an idempotency key.</summary>
     CommandReply ApplyOnce(PartitionCommand command, string id)

@@ -7,35 +7,53 @@ namespace ActorCluster.Keyspace;
 /// Deduplicates the calls that share one command. Each call built on the changes of the calls before it, so the command is executed only if all of
 /// them are new.
 /// </summary>
-static class BatchedCalls
+readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered)
 {
     /// <summary>Returns the failure of a command that has a call that is not new. Its calls are then retried one by one.</summary>
     public static Failure Conflict() =>
         Failures.NotExecuted(ErrorCode.Conflict, "the batch contains a retry, or a call that its session cannot accept");
 
-    /// <summary>Drops the replies that the calls acknowledge, and returns whether all the calls are new.</summary>
-    public static bool Begin(SessionTable sessions, IReadOnlyList<BatchedCall> calls, ulong timeMs)
+    /// <summary>Executes a command if all its calls are new, and stores the reply of each call that changed something.</summary>
+    public CommandReply Apply(PartitionCommand command, ulong timeMs, Func<PartitionCommand, CommandReply> execute)
     {
         // One call can acknowledge the sequence number of another, so the verdicts are taken only afterward.
-        foreach (var call in calls) sessions.Begin(call.Session, call.RequestHash, timeMs, out _);
-        return AreNew(sessions, calls);
-    }
-
-    /// <summary>Returns whether all the calls are new and distinct. It does not modify the sessions.</summary>
-    public static bool AreNew(SessionTable sessions, IReadOnlyList<BatchedCall> calls)
-    {
-        var numbers = new HashSet<(ulong Session, ulong Sequence)>(calls.Count);
-        return calls.All(call => numbers.Add((call.Session.SessionId, call.Session.Sequence))
-            && sessions.Look(call.Session, call.RequestHash, out _) == SessionVerdict.Execute);
-    }
-
-    /// <summary>Stores the reply of each call that changed something.</summary>
-    public static void Store(SessionTable sessions, IReadOnlyList<BatchedCall> calls, CommandReply executed)
-    {
-        foreach (var call in calls.Where(call => call.HasPartReply))
+        foreach (var call in command.Calls.Where(IsNumbered)) sessions.Begin(call.Session, call.RequestHash, timeMs, out _);
+        if (!AreNew(command.Calls)) return new CommandReply { Failure = Conflict() };
+        var executed = execute(command);
+        if (executed.Failure is not null) return executed;
+        foreach (var call in command.Calls.Where(call => call.HasPartReply))
         {
             var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
-            sessions.Store(call.Session, reply, call.RequestHash);
+            if (IsNumbered(call)) sessions.Store(call.Session, reply, call.RequestHash);
+            if (KeyOf(call) is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
         }
+
+        return executed;
     }
+
+    public bool AreNew(IReadOnlyList<BatchedCall> calls) => !FindNew(calls).Contains(false);
+
+    /// <summary>Returns for each call whether it is new and differs from those before it. It does not modify the state.</summary>
+    public bool[] FindNew(IReadOnlyList<BatchedCall> calls)
+    {
+        var numbers = new HashSet<(ulong Session, ulong Sequence)>(calls.Count);
+        var keys = new HashSet<string>(StringComparer.Ordinal);
+        var areNew = new bool[calls.Count];
+        foreach (var (index, call) in calls.Index())
+        {
+            var session = call.Session;
+            var key = KeyOf(call);
+            var hasNewNumber = !IsNumbered(call)
+                || (numbers.Add((session.SessionId, session.Sequence)) && sessions.Look(session, call.RequestHash, out _) == SessionVerdict.Execute);
+            var hasNewKey = key.Length == 0 || (keys.Add(key) && answered.Find(key, call.RequestHash, session.Principal) is null);
+            areNew[index] = hasNewNumber && hasNewKey;
+        }
+
+        return areNew;
+    }
+
+    static bool IsNumbered(BatchedCall call) => call.Session.IdempotencyKey.Length == 0;
+
+    /// <summary>A sent message has a sequence number in addition to its key.</summary>
+    static string KeyOf(BatchedCall call) => IsNumbered(call) ? call.Session.MessageKey : call.Session.IdempotencyKey;
 }

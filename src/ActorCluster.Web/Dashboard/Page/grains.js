@@ -18,8 +18,10 @@ const callColumns = [
   { name: '99th percentile', class: 'number', cell: row => latency(row.calls?.p99) },
 ];
 
+const noteOf = ({ reminder, unbatched }) => unbatched ? `${methodName(unbatched.method)} is not batched, because ${unbatched.reason}.` : reminder;
+
 const ranking = (id, value) => new LiveTable($(`${id} table`), row => JSON.stringify([row.kind, row.identity, row.reminder]), [
-  { name: 'Grain', cell: row => [row.kind, row.identity, row.reminder], make: ([kind, identity, name]) => [grainLink(kind, identity), ' ', h('span', { class: 'soft' }, name)] },
+  { name: 'Grain', cell: row => [row.kind, row.identity, noteOf(row)], make: ([kind, identity, note]) => [grainLink(kind, identity), ' ', h('span', { class: 'soft' }, note)] },
   { class: 'number', ...value },
 ]);
 

@@ -39,9 +39,15 @@ sealed class ClusterStatistics(GetStatistics request, IReadOnlyList<NodeStatisti
             PointsOf(r => r.Calls),
             [.. names.Select(name => KindOf(name, [.. running[name]], [.. stored[name]]))],
             [.. faults.Select(cause => FaultOf([.. cause], showsExceptions)).OrderByDescending(fault => fault.LastMs).Take(MaxFaults)],
-            [.. hottest.Select(g => new RankedView(g.Key.Kind, g.Key.Identity, g.Sum(), "")).OrderByDescending(g => g.Value).Take(Top)],
+            [.. hottest.Select(g => HotGrainOf(g.Key.Kind, g.Key.Identity, g.Sum())).OrderByDescending(g => g.Value).Take(Top)],
             SurveyOf(r => r.Sizes, partitions, rank: grain => -grain.Value),
             SurveyOf(r => r.Reminders, partitions, rank: reminder => reminder.Value));
+    }
+
+    RankedView HotGrainOf(string kind, string identity, double rate)
+    {
+        var unbatched = reports.SelectMany(r => r.Unbatched).FirstOrDefault(grain => grain.Kind == kind && grain.Identity == identity);
+        return new RankedView(kind, identity, rate, "", unbatched is null ? null : new UnbatchedView(unbatched.Method, unbatched.Reason));
     }
 
     KindView KindOf(string name, KindReport[] running, KindTotals[] stored)

@@ -22,7 +22,10 @@ sealed record FaultView(
 
 sealed record ThrownView(string Type, string Message, string StackTrace, ThrownView[] Inner);
 
-sealed record RankedView(string Kind, string Identity, double Value, string Reminder);
+sealed record RankedView(string Kind, string Identity, double Value, string Reminder, UnbatchedView? Unbatched = null);
+
+/// <summary>Why the calls of a hot grain commit one by one.</summary>
+sealed record UnbatchedView(string Method, string Reason);
 
 /// <summary>The stored grains or the reminders. It is complete if every partition was read exactly once.</summary>
 sealed record SurveyView(bool IsComplete, ulong? Time, long Count, long Due, long Overdue, RankedView[] Top);

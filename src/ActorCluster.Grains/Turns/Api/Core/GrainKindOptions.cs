@@ -29,8 +29,8 @@ public sealed record GrainKindOptions
     public int? MaxCalls { get; init; }
 
     /// <summary>
-    /// Gets a value that indicates whether waiting calls whose handlers do not await run as a batch and share one commit. The default is true. Set it
-    /// to false if such a handler writes to an external system, and must see only committed state.
+    /// Gets a value that indicates whether waiting calls run as a batch and share one commit, if their code does not await or has
+    /// <see cref="GroupCommitAttribute"/>. The default is true. Set it to false if blocking I/O must see only committed state.
     /// </summary>
     public bool GroupCommit { get; init; } = true;
 

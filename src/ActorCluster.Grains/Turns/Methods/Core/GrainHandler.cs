@@ -18,7 +18,7 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     /// <summary>The asynchronous handler.</summary>
     public Func<object, CancellationToken, ValueTask<object?>>? RunAsync { get; init; }
 
-    /// <summary>Whether <see cref="RunAsync"/> is known to return only completed tasks.</summary>
+    /// <summary>Whether <see cref="RunAsync"/> is known to return only completed tasks, unless a filter awaits.</summary>
     public bool NeverAwaits { get; init; }
 
     /// <summary>Whether the handler changes nothing, so that it may run while another turn waits.</summary>

@@ -24,13 +24,13 @@ public sealed class GrainMethods
     internal GrainMethods(Type @class)
     {
         _class = @class;
-        IsReentrant = MethodTraits.Read(@class).IsReentrant;
+        Traits = MethodTraits.Read(@class);
         Activate = TraitsOfHook("OnActivateAsync");
         Deactivate = TraitsOfHook("OnDeactivateAsync");
     }
 
-    /// <summary>Whether the class makes all its handlers reentrant.</summary>
-    internal bool IsReentrant { get; }
+    /// <summary>What the class declares for all its handlers.</summary>
+    internal MethodTraits Traits { get; }
 
     /// <summary>The attributes of the lifecycle method, or null if the class does not override it.</summary>
     internal MethodTraits? Activate { get; }

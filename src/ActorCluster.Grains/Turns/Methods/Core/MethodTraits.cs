@@ -10,6 +10,8 @@ sealed record MethodTraits(bool IsReadOnly, bool IsReentrant, TransactionOption?
 
     static readonly ConcurrentDictionary<MethodInfo, MethodTraits> OfDelegates = new();
 
+    public bool HasGroupCommit { get; init; }
+
     public static MethodTraits Of(Delegate handler) =>
         handler.Method.DeclaringType is null ? None : OfDelegates.GetOrAdd(handler.Method, static method => Read(method));
 
@@ -22,7 +24,10 @@ sealed record MethodTraits(bool IsReadOnly, bool IsReentrant, TransactionOption?
         var longest = transaction is null ? GrainLimits.LongestDeclaredTimeout : GrainLimits.LongestCall;
         if (timeout <= TimeSpan.Zero || timeout > longest)
             throw new InvalidOperationException($"[GrainTimeout] of {places[0]?.Name} is {timeout}; it must be above 0 and at most {longest}.");
-        return new MethodTraits(Find<ReadOnlyAttribute>() is not null, Find<ReentrantAttribute>() is not null, transaction, timeout);
+        return new MethodTraits(Find<ReadOnlyAttribute>() is not null, Find<ReentrantAttribute>() is not null, transaction, timeout)
+        {
+            HasGroupCommit = Find<GroupCommitAttribute>() is not null,
+        };
 
         T? Find<T>()
             where T : Attribute =>
