@@ -48,7 +48,9 @@ sealed class Evictor : IDisposable
         foreach (var activation in EvictionPolicy.Choose(activations.Where(MayEnd), count, bytes, nowMs))
         {
             activation.AskedToEndMs = nowMs;
-            passivate(activation, new Passivate(nowMs - activation.LastUsedMs, "it was least recently used, and other grains need room"));
+            // A grain on another node has seen its last call later than its leader.
+            var idleMs = (nowMs - activation.LastUsedMs) / (activation.PlacedOn is null ? 1 : 2);
+            passivate(activation, new Passivate(idleMs, "it was least recently used, and other grains need room"));
         }
 
         // More activations take longer to sort and to stop.

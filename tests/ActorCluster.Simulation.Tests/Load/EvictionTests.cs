@@ -30,6 +30,18 @@ public sealed class EvictionTests : RuleTest
         });
     }
 
+    [Fact]
+    public void Grains_that_run_on_another_node_make_room_too()
+    {
+        Options = Options with { Nodes = 3, Partitions = 1, Grains = new() { MaxActivations = 20 } };
+        ProbeOptions = new() { Placement = new Model.Forms.OnFollower() };
+        Run(async () =>
+        {
+            for (var i = 0; i < 100; i++) await Write($"g{i % 50}", 1);
+            Assert.Equal(2, await Probe("g0").Balance());
+        });
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
