@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using ActorCluster.Benchmarks;
+using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Dashboards;
 using ActorCluster.Benchmarks.Doors;
 using ActorCluster.Benchmarks.Etcd;
@@ -49,6 +50,7 @@ command.Add(GroupsCommand.Make(place));
 command.Add(GroupsCommand.MakeServer());
 command.Add(GrainsCommand.Make(place));
 command.Add(ShapesCommand.Make(place));
+command.Add(CustomersCommand.Make(place));
 command.Add(TransactionsCommand.Make(place));
 command.Add(ReentrancyCommand.Make(place));
 command.Add(GrainHost.Make());

@@ -1,8 +1,9 @@
 using System.Diagnostics;
+using ActorCluster.Benchmarks.Groups;
 
 namespace ActorCluster.Benchmarks.Calls;
 
-/// <summary>A closed-loop load: each caller starts its next call when the previous one returns. A failed call ends the benchmark.</summary>
+/// <summary>A load. By default, each caller starts its next call when the previous one returns. A failed call ends the benchmark.</summary>
 /// <param name="name">The name in progress messages.</param>
 /// <param name="callers">The number of concurrent callers.</param>
 /// <param name="call">Performs one call. The argument is the caller's number, and increases by the number of callers with each call.</param>
@@ -13,11 +14,32 @@ sealed class CallLoad(string name, int callers, Func<long, Task> call, Func<long
 
     public string Name => name;
 
+    /// <summary>Gets the fixed number of calls per second, or null for a closed loop.</summary>
+    public int? Rate { get; init; }
+
+    /// <summary>Gets the latencies of the last run, if the load has a fixed rate.</summary>
+    public LatencyHistogram? Latencies { get; private set; }
+
     /// <summary>Starts calls for the given time, and then waits for those that are in flight.</summary>
     /// <returns>The number of calls, and the time until the last one returned.</returns>
     public async Task<(long Calls, TimeSpan Elapsed)> RunAsync(TimeSpan duration, CancellationToken ct)
     {
         var clock = Stopwatch.StartNew();
+        if (Rate is { } rate) Latencies = await FixedRate.RunAsync(rate, callers, call, duration, ct);
+        var calls = Latencies?.Total ?? await RunClosedLoopAsync(clock, duration, ct);
+        _completed += calls;
+        return (calls, clock.Elapsed);
+    }
+
+    /// <summary>Checks that every call so far took effect exactly once.</summary>
+    public Task VerifyAsync() => verify?.Invoke(_completed) ?? Task.CompletedTask;
+
+    /// <summary>Performs the calls with the numbers from 0 to <paramref name="count"/> - 1, at most 16 at a time.</summary>
+    public static Task ForEachAsync(int count, Func<int, Task> action, CancellationToken ct) => Parallel.ForAsync(
+        0, count, new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = ct }, (i, _) => new ValueTask(action(i)));
+
+    async Task<long> RunClosedLoopAsync(Stopwatch clock, TimeSpan duration, CancellationToken ct)
+    {
         var counts = await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => Task.Run(async () =>
         {
             var count = 0L;
@@ -30,14 +52,6 @@ sealed class CallLoad(string name, int callers, Func<long, Task> call, Func<long
 
             return count;
         }, ct)));
-        _completed += counts.Sum();
-        return (counts.Sum(), clock.Elapsed);
+        return counts.Sum();
     }
-
-    /// <summary>Checks that every call so far took effect exactly once.</summary>
-    public Task VerifyAsync() => verify?.Invoke(_completed) ?? Task.CompletedTask;
-
-    /// <summary>Performs the calls with the numbers from 0 to <paramref name="count"/> - 1, at most 16 at a time.</summary>
-    public static Task ForEachAsync(int count, Func<int, Task> action, CancellationToken ct) => Parallel.ForAsync(
-        0, count, new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = ct }, (i, _) => new ValueTask(action(i)));
 }

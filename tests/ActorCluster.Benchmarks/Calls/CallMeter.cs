@@ -14,25 +14,13 @@ sealed class CallMeter(string system, Func<CancellationToken, Task<Usage>> serve
     /// <summary>The warm-up cycles through the loads, because the first calls of one load delay the JIT compiler's work on the others.</summary>
     const int WarmUpRounds = 3;
 
+    public string SystemName => system;
+
     /// <summary>Warms up, measures each load once per run, verifies the stored data, and returns the medians in the order of the loads.</summary>
     public async Task<CallCost[]> MeasureAsync(IReadOnlyList<CallLoad> loads, CancellationToken ct)
     {
-        await WarmUpAsync(loads, ct);
-        List<CallCost>[] runs = [.. loads.Select(_ => new List<CallCost>())];
-        for (var run = 1; run <= schedule.Runs; run++)
-        {
-            for (var i = 0; i < loads.Count; i++)
-            {
-                var cost = await RunAsync(loads[i], ct);
-                runs[i].Add(cost);
-                progress(string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{system}, {loads[i].Name}, run {run}: {cost.PerSecond:N0} calls/s, {cost.Servers.CpuMicros:N1} µs of server CPU per call"));
-            }
-        }
-
-        foreach (var load in loads) await load.VerifyAsync();
-        return [.. runs.Select(CallCost.Median)];
+        var rows = await AlternatingRuns.MeasureAsync([(this, loads)], schedule.Runs, ct);
+        return [.. rows.Select(row => row.Median(system)!)];
     }
 
     /// <summary>Returns the mean CPU time of a process without load, in milliseconds per second.</summary>
@@ -49,7 +37,7 @@ sealed class CallMeter(string system, Func<CancellationToken, Task<Usage>> serve
 
     public static Usage CpuOf(IReadOnlyList<ServerProcess> processes) => new(processes.Sum(p => p.ProcessorTime().TotalMicroseconds));
 
-    async Task WarmUpAsync(IReadOnlyList<CallLoad> loads, CancellationToken ct)
+    public async Task WarmUpAsync(IReadOnlyList<CallLoad> loads, CancellationToken ct)
     {
         progress($"{system}: warming up");
         var clock = Stopwatch.StartNew();
@@ -59,11 +47,20 @@ sealed class CallMeter(string system, Func<CancellationToken, Task<Usage>> serve
         progress($"{system}: measuring");
     }
 
-    async Task<CallCost> RunAsync(CallLoad load, CancellationToken ct)
+    /// <summary>Measures one run of a load.</summary>
+    public async Task<CallCost> RunAsync(CallLoad load, int run, CancellationToken ct)
     {
         var (serversBefore, clientBefore) = (await servers(ct), Usage.OfThisProcess());
         var (calls, elapsed) = await load.RunAsync(schedule.Duration, ct);
         var (client, all) = (Usage.OfThisProcess() - clientBefore, await servers(ct) - serversBefore);
-        return new CallCost(calls / elapsed.TotalSeconds, all / calls, client / calls);
+        var cost = new CallCost(calls / elapsed.TotalSeconds, all / calls, client / calls)
+        {
+            P50 = load.Latencies?.Percentile(0.5),
+            P99 = load.Latencies?.Percentile(0.99),
+        };
+        progress(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{system}, {load.Name}, run {run}: {cost.PerSecond:N0} calls/s, {cost.Servers.CpuMicros:N1} µs of server CPU per call"));
+        return cost;
     }
 }

@@ -1,30 +1,36 @@
 using System.Net;
 using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Client;
 
 namespace ActorCluster.Benchmarks.Shapes;
 
-/// <summary>Processes of <see cref="GrainHost"/> with default node settings, and the .NET client.</summary>
+/// <summary>Processes of <see cref="GrainHost"/>, and the .NET client.</summary>
 sealed class ActorClusterShapes : IShapeSystem
 {
     readonly ActorClusterSystem _system;
     readonly IPEndPoint[] _usage;
     ActorClusterClient? _client;
 
-    public ActorClusterShapes(string directory, int nodes = 3, int partitions = 16)
+    public ActorClusterShapes(string directory, int nodes = 3, int partitions = 16, GrainHostSettings? host = null)
     {
-        var free = ServerProcess.FreeEndpoints(3 * nodes);
-        _usage = free[(2 * nodes)..];
+        host ??= new GrainHostSettings();
+        Name = host.Name;
+        var free = ServerProcess.FreeEndpoints(4 * nodes);
+        _usage = free[(2 * nodes)..(3 * nodes)];
+        WebEndpoints = free[(3 * nodes)..];
         _system = new ActorClusterSystem(
-            node => [typeof(GrainHost).Assembly.Location, GrainHost.Verb, "--usage", _usage[node].ToString()],
+            node => host.Arguments(_usage[node], WebEndpoints[node]),
             free[..(2 * nodes)], directory, partitions)
         {
             AcceptsWarnings = true,
         };
     }
 
-    public string Name => "ActorCluster";
+    public string Name { get; }
+
+    public IReadOnlyList<IPEndPoint> WebEndpoints { get; }
 
     public IReadOnlyList<ServerProcess> Servers => _system.Servers;
 
@@ -63,6 +69,8 @@ sealed class ActorClusterShapes : IShapeSystem
             (identity, sku) => Client.Catalog(identity).Restock(sku),
             (identity, sku) => Client.Catalog(identity).Find(sku),
             (identity, first, count) => Client.Catalog(identity).Stock(first, count));
+
+    public GrainCustomers Customers(StateStyle style) => new ActorClusterCustomers(Client, style);
 
     public async ValueTask DisposeAsync()
     {

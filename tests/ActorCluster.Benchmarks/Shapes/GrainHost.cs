@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Indexes;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Raft.Storage;
@@ -24,12 +25,17 @@ static class GrainHost
         var data = new Option<string>("--data") { Required = true };
         var partitions = new Option<int>("--partitions") { Required = true };
         var usage = new Option<string>("--usage") { Required = true };
-        var command = new Command(Verb) { name, listen, http, seeds, expect, data, partitions, usage };
+        var leaseReads = new Option<bool>("--lease-reads");
+        var command = new Command(Verb) { name, listen, http, seeds, expect, data, partitions, usage, leaseReads };
+        var customers = new CustomerHostOptions();
+        customers.AddTo(command);
         command.Hidden = true;
         command.SetAction(async (parsed, ct) =>
         {
             var files = new LogCountingFiles();
             var builder = ServerHost.CreateBuilder();
+            customers.AddServices(
+                parsed, builder.Services, (provider, style) => new ActorClusterCustomers(provider.GetRequiredService<IGrainCaller>(), style));
             builder.Services
                 .AddSingleton<IFileSystem>(files)
                 .AddHostedService(_ => new UsageEndpoint(IPEndPoint.Parse(parsed.GetValue(usage)!), () => files.LogBytes))
@@ -42,6 +48,7 @@ static class GrainHost
                     node.Expect = parsed.GetValue(expect);
                     node.DataDirectory = parsed.GetValue(data)!;
                     node.Partitions = parsed.GetValue(partitions);
+                    if (parsed.GetValue(leaseReads)) node.LeaseReads = true;
                 })
                 .AddGrain<VisitsGrain>()
                 .AddGrain<UncheckedVisitsGrain>()
@@ -52,6 +59,7 @@ static class GrainHost
                 .AddGrain<Reentrancy.GatewayGrain>()
                 .AddGrain<CatalogGrain>()
                 .AddGrain<InventoryGrain>();
+            if (customers.IsEnabled(parsed)) ActorClusterCustomers.AddGrains(builder.Services);
             await builder.Build().RunAsync(ct);
             return 0;
         });

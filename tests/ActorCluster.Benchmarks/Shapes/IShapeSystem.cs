@@ -1,4 +1,6 @@
+using System.Net;
 using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Customers;
 
 namespace ActorCluster.Benchmarks.Shapes;
 
@@ -9,6 +11,9 @@ interface IShapeSystem : IAsyncDisposable
 
     /// <summary>Gets the names and IDs of the server processes, for attaching a profiler.</summary>
     string Processes { get; }
+
+    /// <summary>Gets the addresses of the <see cref="CustomerEndpoints"/>, which listen only if the settings enable them.</summary>
+    IReadOnlyList<IPEndPoint> WebEndpoints { get; }
 
     Task StartAsync(CancellationToken ct);
 
@@ -24,6 +29,9 @@ interface IShapeSystem : IAsyncDisposable
 
     /// <summary>Returns the operations of the catalog grains that a row uses.</summary>
     CatalogCalls Catalog(Shape shape);
+
+    /// <summary>Returns the operations of the customer grains, through the system's client.</summary>
+    GrainCustomers Customers(StateStyle style);
 }
 
 /// <summary>The methods of <see cref="ICatalog"/>, each with the grain's identity as its first argument.</summary>

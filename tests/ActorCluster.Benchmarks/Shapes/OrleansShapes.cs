@@ -1,4 +1,6 @@
+using System.Net;
 using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Benchmarks.VirtualActors;
 using ActorCluster.Benchmarks.VirtualActors.Orleans;
@@ -6,11 +8,13 @@ using ActorCluster.Benchmarks.VirtualActors.Orleans;
 namespace ActorCluster.Benchmarks.Shapes;
 
 /// <summary>Three Orleans silos with PostgreSQL, and the Orleans client.</summary>
-sealed class OrleansShapes(string directory) : IShapeSystem
+sealed class OrleansShapes(string directory, CustomerSettings? customers) : IShapeSystem
 {
-    readonly OrleansGrains _system = new(directory);
+    readonly OrleansGrains _system = new(directory, customers);
 
-    public string Name => _system.Name;
+    public string Name => Comparison.Peer;
+
+    public IReadOnlyList<IPEndPoint> WebEndpoints => _system.WebEndpoints;
 
     public string Processes => ServerProcess.Describe(_system.Servers);
 
@@ -30,6 +34,8 @@ sealed class OrleansShapes(string directory) : IShapeSystem
         (identity, sku) => Reference(identity).Restock(sku),
         (identity, sku) => Reference(identity).Find(sku),
         (identity, first, count) => Reference(identity).Stock(first, count));
+
+    public GrainCustomers Customers(StateStyle style) => new OrleansCustomers(_system.Grains, style);
 
     public ValueTask DisposeAsync() => _system.DisposeAsync();
 

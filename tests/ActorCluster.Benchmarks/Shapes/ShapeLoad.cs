@@ -15,11 +15,15 @@ sealed class ShapeLoad(IShapeSystem system, Shape shape)
     readonly CatalogCalls _catalog = system.Catalog(shape);
 
     /// <summary>Prepares and measures rows on a running system, and returns their medians in the same order.</summary>
-    public static async Task<CallCost[]> MeasureAsync(IShapeSystem system, IEnumerable<Shape> shapes, CallMeter meter, CancellationToken ct)
+    public static async Task<CallCost[]> MeasureAsync(IShapeSystem system, IEnumerable<Shape> shapes, CallMeter meter, CancellationToken ct) =>
+        await meter.MeasureAsync(await PrepareAsync(system, shapes, ct), ct);
+
+    /// <summary>Creates the grains of rows on a running system, and returns their loads in the same order.</summary>
+    public static async Task<IReadOnlyList<CallLoad>> PrepareAsync(IShapeSystem system, IEnumerable<Shape> shapes, CancellationToken ct)
     {
         var loads = new List<CallLoad>();
         foreach (var shape in shapes) loads.Add(await new ShapeLoad(system, shape).PrepareAsync(ct));
-        return await meter.MeasureAsync(loads, ct);
+        return loads;
     }
 
     async Task<CallLoad> PrepareAsync(CancellationToken ct)

@@ -1,5 +1,6 @@
 using System.Net;
 using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Benchmarks.VirtualActors.Orleans;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,20 +23,25 @@ sealed class OrleansGrains : GrainSystem
     readonly IPEndPoint[] _silos;
     readonly IPEndPoint[] _gateways;
     readonly IPEndPoint[] _usage;
+    readonly CustomerSettings? _customers;
     ServerProcess[] _servers = [];
     PostgresServer? _postgres;
     IHost? _client;
 
-    public OrleansGrains(string directory)
+    public OrleansGrains(string directory, CustomerSettings? customers = null)
     {
         _directory = directory;
-        var free = ServerProcess.FreeEndpoints(9);
-        (_silos, _gateways, _usage) = (free[..3], free[3..6], free[6..]);
+        _customers = customers;
+        var free = ServerProcess.FreeEndpoints(12);
+        (_silos, _gateways, _usage) = (free[..3], free[3..6], free[6..9]);
+        WebEndpoints = free[9..];
     }
 
     public override string Name => "Orleans";
 
     public override IReadOnlyList<ServerProcess> Servers => _servers;
+
+    public IReadOnlyList<IPEndPoint> WebEndpoints { get; }
 
     public IGrainFactory Grains => field ??= _client!.Services.GetRequiredService<IGrainFactory>();
 
@@ -47,6 +53,7 @@ sealed class OrleansGrains : GrainSystem
         [
             typeof(OrleansGrains).Assembly.Location, OrleansSilo.Verb, "--silo", silo.ToString(), "--gateway", _gateways[i].ToString(), "--primary",
             _silos[0].ToString(), "--database", _postgres.Connection, "--usage", _usage[i].ToString(),
+            .. _customers is null ? [] : CustomerHostOptions.Arguments(_customers, WebEndpoints[i]),
         ]))];
         foreach (var server in _servers)
         {

@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Net;
 using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Systems;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
+using Orleans;
 using Orleans.Configuration;
 using Orleans.Hosting;
 using Orleans.Runtime.Hosting;
@@ -26,6 +28,8 @@ static class OrleansSilo
         var database = new Option<string>("--database") { Required = true };
         var usage = new Option<string>("--usage") { Required = true };
         var command = new Command(Verb) { silo, gateway, primary, database, usage };
+        var customers = new CustomerHostOptions();
+        customers.AddTo(command);
         command.Hidden = true;
         command.SetAction((parsed, ct) => RunAsync(
             IPEndPoint.Parse(parsed.GetValue(silo)!),
@@ -33,16 +37,21 @@ static class OrleansSilo
             IPEndPoint.Parse(parsed.GetValue(primary)!),
             IPEndPoint.Parse(parsed.GetValue(usage)!),
             parsed.GetValue(database)!,
+            services => customers.AddServices(
+                parsed, services, (provider, style) => new OrleansCustomers(provider.GetRequiredService<IGrainFactory>(), style)),
             ct));
         return command;
     }
 
-    static async Task<int> RunAsync(IPEndPoint silo, IPEndPoint gateway, IPEndPoint primary, IPEndPoint usage, string database, CancellationToken ct)
+    static async Task<int> RunAsync(
+        IPEndPoint silo, IPEndPoint gateway, IPEndPoint primary, IPEndPoint usage, string database,
+        Action<IServiceCollection> addServices, CancellationToken ct)
     {
         await using var source = NpgsqlDataSource.Create(database);
         await PostgresStorage.CreateTableAsync(source, ct);
         var builder = ServerHost.CreateBuilder();
         builder.Services.AddHostedService(_ => new UsageEndpoint(usage, () => 0));
+        addServices(builder.Services);
         builder.UseOrleans(orleans =>
         {
             orleans.UseDevelopmentClustering(primary);

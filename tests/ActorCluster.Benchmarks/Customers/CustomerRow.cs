@@ -1,0 +1,28 @@
+namespace ActorCluster.Benchmarks.Customers;
+
+/// <summary>One row of the <c>customers</c> command.</summary>
+/// <param name="Name">The name that <c>--rows</c> selects.</param>
+/// <param name="Text">The description in the report.</param>
+/// <param name="Required">The minimum ratio of our throughput to that of Orleans, if there is one.</param>
+/// <param name="Call">Performs one call.</param>
+sealed record CustomerRow(string Name, string Text, double? Required, Func<CustomerCaller, Task> Call)
+{
+    public static CustomerRow Cold { get; } = new("cold", "The mix, once, right after the start", null, caller => caller.MixAsync());
+
+    public static CustomerRow Latency { get; } = new("latency", "The mix at a fixed rate", null, caller => caller.MixAsync());
+
+    public static IReadOnlyList<CustomerRow> All { get; } =
+    [
+        new("mix", "90% profiles, 10% purchases; skewed keys", 0.8, caller => caller.MixAsync()),
+        new("purchase", "Add a purchase", 2, caller => caller.AddPurchaseAsync(CustomerData.NextUniform())),
+        new("profile", "Return the profile, [ReadOnly]", 0.5, caller => caller.ReadProfileAsync(CustomerData.NextUniform())),
+        new("number", "Return one number, without [ReadOnly]", 0.3, caller => caller.CountPurchasesAsync(CustomerData.NextUniform())),
+        new("checkout", "Read five grains, write one, write itself", 1.5, caller => caller.CheckoutAsync()),
+        new("hot-filter", "One grain behind an empty async filter", 8, caller => caller.AddPurchaseAsync(CustomerData.Filtered)),
+        new("hot-async", "One grain with an async handler", 8, caller => caller.AddPurchaseAsync(CustomerData.Hot)),
+        Cold,
+        Latency,
+    ];
+
+    public static CustomerRow Named(string name) => All.Single(row => row.Name == name);
+}

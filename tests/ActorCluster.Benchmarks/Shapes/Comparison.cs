@@ -1,0 +1,70 @@
+using System.CommandLine;
+using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Customers;
+using ActorCluster.Benchmarks.VirtualActors;
+
+namespace ActorCluster.Benchmarks.Shapes;
+
+/// <summary>Starts the systems that a command compares, and keeps them all running until it is disposed.</summary>
+sealed class Comparison(string directory, Schedule schedule, Action<string> progress) : IAsyncDisposable
+{
+    public const string Ours = "ActorCluster";
+    public const string LeaseReads = "LeaseReads";
+    public const string Baseline = "Baseline";
+    public const string Peer = "Orleans";
+
+    readonly Stack<IShapeSystem> _running = [];
+
+    /// <summary>Gets the path of another build of this program, whose nodes are measured as one more system.</summary>
+    public string? BaselineProgram { get; init; }
+
+    /// <summary>Gets how the servers host the customer workload, if they do.</summary>
+    public CustomerSettings? Customers { get; init; }
+
+    public static Option<string> SystemsOption() => new Option<string>("--systems")
+    {
+        Description = "systems to measure: actorcluster, orleans, and lease-reads, which is ActorCluster with LeaseReads",
+        DefaultValueFactory = _ => "actorcluster,orleans",
+    }.ListOf(["actorcluster", "orleans", "lease-reads"]);
+
+    /// <summary>Starts each selected system and immediately prepares its loads, and then measures the systems in alternating runs.</summary>
+    public async Task<RowRuns[]> MeasureAsync(
+        string[] selected, Func<IShapeSystem, CallMeter, Task<IReadOnlyList<CallLoad>>> prepare, CancellationToken ct)
+    {
+        var prepared = new List<(CallMeter, IReadOnlyList<CallLoad>)>();
+        foreach (var system in Create(selected))
+        {
+            _running.Push(system);
+            await system.StartAsync(ct);
+            progress($"{system.Name}: {system.Processes}");
+            var meter = new CallMeter(system.Name, system.UsageAsync, schedule, progress);
+            prepared.Add((meter, await prepare(system, meter)));
+        }
+
+        return await AlternatingRuns.MeasureAsync(prepared, schedule.Runs, ct);
+    }
+
+    /// <summary>Stops every system, even if stopping another one fails.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (!_running.TryPop(out var system)) return;
+        await using (system) await DisposeAsync();
+    }
+
+    /// <summary>Creates the systems lazily, so that each chooses its ports after the previous one has bound its own.</summary>
+    IEnumerable<IShapeSystem> Create(string[] selected)
+    {
+        var host = new GrainHostSettings { Customers = Customers };
+        if (BaselineProgram is { } program) yield return Nodes("baseline", host with { Name = Baseline, Program = program });
+        if (selected.Contains("actorcluster")) yield return Nodes("actorcluster", host);
+        if (selected.Contains("orleans"))
+        {
+            if (PostgresServer.Programs is null) progress("Skipping Orleans: PostgreSQL is not installed");
+            else yield return new OrleansShapes(Path.Combine(directory, "orleans"), Customers);
+        }
+
+        if (selected.Contains("lease-reads")) yield return Nodes("lease-reads", host with { Name = LeaseReads, LeaseReads = true });
+    }
+
+    ActorClusterShapes Nodes(string folder, GrainHostSettings host) => new(Path.Combine(directory, folder), host: host);
+}

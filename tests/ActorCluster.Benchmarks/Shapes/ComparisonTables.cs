@@ -1,0 +1,54 @@
+using ActorCluster.Benchmarks.Calls;
+using ActorCluster.Benchmarks.Reports;
+using ActorCluster.Benchmarks.Systems;
+
+namespace ActorCluster.Benchmarks.Shapes;
+
+/// <summary>Builds the parts that the reports of every <see cref="Comparison"/> share.</summary>
+static class ComparisonTables
+{
+    public static string[] Preface(string conditions, Schedule schedule) =>
+    [
+        conditions,
+        $"Calls per second with three processes each; {schedule.Text}",
+        "The systems take turns, and a ratio is the median of the ratios of paired runs.",
+        $"Runtime settings of this build's nodes and silos: {ServerHost.RuntimeSettings}",
+    ];
+
+    /// <summary>Returns a throughput table for each optional system that was measured.</summary>
+    public static IEnumerable<Report> OtherSystems(IReadOnlyList<RowRuns> rows)
+    {
+        var systems = SystemsOf(rows);
+        if (systems.Contains(Comparison.Baseline)) yield return Throughput(rows, Comparison.Ours, Comparison.Baseline);
+        if (systems.Contains(Comparison.LeaseReads))
+            yield return Throughput(rows, Comparison.LeaseReads, systems.Contains(Comparison.Peer) ? Comparison.Peer : Comparison.Ours);
+    }
+
+    public static Report Costs(IReadOnlyList<RowRuns> rows) => new(
+        [$"Cost per call ({string.Join("; ", SystemsOf(rows))}). Server figures are sums over three nodes, or over three silos and PostgreSQL."],
+        ["Row", "Server CPU, µs", "Client CPU, µs", "Server allocations, bytes", "Client allocations, bytes", "Log, bytes"],
+        [.. rows.Select(Costs)]);
+
+    /// <summary>Returns the cells for the rates of two systems and for the range of their ratios.</summary>
+    public static string[] Rates(RowRuns row, string system, string peer) =>
+        [Cells.Number(row.Median(system)?.PerSecond), Cells.Number(row.Median(peer)?.PerSecond), row.RatioRange(system, peer)];
+
+    static Report Throughput(IReadOnlyList<RowRuns> rows, string system, string peer) => new(
+        [$"Calls per second of {system} and {peer}"],
+        ["Row", system, peer, "Range of ratios", "Ratio"],
+        [.. rows.Select(string[] (row) => [row.Name, .. Rates(row, system, peer), Cells.Ratio(row.Ratio(system, peer))])]);
+
+    static string[] SystemsOf(IReadOnlyList<RowRuns> rows) => [.. rows.SelectMany(row => row.Systems).Distinct()];
+
+    static string[] Costs(RowRuns row)
+    {
+        return
+        [
+            row.Name, Each(cost => cost.Servers.CpuMicros), Each(cost => cost.Client.CpuMicros),
+            Each(cost => Math.Round(cost.Servers.AllocatedBytes)), Each(cost => Math.Round(cost.Client.AllocatedBytes)),
+            Each(cost => Math.Round(cost.Servers.LogBytes)),
+        ];
+
+        string Each(Func<CallCost, double> figure) => string.Join("; ", row.Systems.Select(system => Cells.Number(figure(row.Median(system)!))));
+    }
+}

@@ -1,0 +1,26 @@
+using System.Net;
+using ActorCluster.Benchmarks.Customers;
+
+namespace ActorCluster.Benchmarks.Shapes;
+
+/// <summary>Describes how the processes of <see cref="GrainHost"/> are started.</summary>
+sealed record GrainHostSettings
+{
+    /// <summary>Gets the system's name in reports.</summary>
+    public string Name { get; init; } = Comparison.Ours;
+
+    public string Program { get; init; } = typeof(GrainHost).Assembly.Location;
+
+    public bool LeaseReads { get; init; }
+
+    public CustomerSettings? Customers { get; init; }
+
+    /// <summary>Returns a node's first arguments. Defaults add no flag, because an older build would reject it.</summary>
+    public string[] Arguments(IPEndPoint usage, IPEndPoint web)
+    {
+        List<string> arguments = [Program, GrainHost.Verb, "--usage", usage.ToString()];
+        if (LeaseReads) arguments.Add("--lease-reads");
+        if (Customers is { } customers) arguments.AddRange(CustomerHostOptions.Arguments(customers, web));
+        return [.. arguments];
+    }
+}
