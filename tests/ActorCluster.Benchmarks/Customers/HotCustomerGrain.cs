@@ -11,6 +11,7 @@ public sealed class HotCustomerGrain(IPrices prices) : Grain<CustomerState>, IHo
         return Task.CompletedTask;
     }
 
+    [GroupCommit]
     public async Task<long> AddPurchase(Order order)
     {
         var price = await prices.GetAsync(order.Sku);
@@ -29,6 +30,7 @@ public sealed class HotMutableCustomerGrain(IPrices prices) : Grain<MutableCusto
         return Task.CompletedTask;
     }
 
+    [GroupCommit]
     public async Task<long> AddPurchase(Order order)
     {
         var price = await prices.GetAsync(order.Sku);

@@ -13,7 +13,7 @@ public interface IOrleansPayer : global::Orleans.IGrainWithStringKey
     Task Pay(string to);
 }
 
-[Reentrant]
+[global::Orleans.Concurrency.Reentrant]
 public sealed class OrleansPayerGrain([TransactionalState("balance", OrleansPayerGrain.Store)] ITransactionalState<CounterState> balance)
     : Grain, IOrleansPayer
 {
