@@ -14,7 +14,7 @@ static partial class TimeLiterals
 
     public static DateTimeOffset? Time(string text)
     {
-        var isUnambiguous = YearFirst().IsMatch(text) || (MonthName().IsMatch(text) && Year().IsMatch(text));
+        var isUnambiguous = YearFirst().IsMatch(text) || (MonthName().IsMatch(text) && Year().IsMatch(text) && Day().IsMatch(text));
         return isUnambiguous && DateTimeOffset.TryParse(text, Invariant, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
     }
 
@@ -34,7 +34,7 @@ static partial class TimeLiterals
         return TimeSpan.TryParse(text, Invariant, out var span) ? span : null;
     }
 
-    [GeneratedRegex(@"^\s*[0-9]{4}[-/.][0-9]")]
+    [GeneratedRegex(@"^\s*[0-9]{4}[-/.][0-9]+[-/.][0-9]")]
     private static partial Regex YearFirst();
 
     [GeneratedRegex("jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
@@ -44,6 +44,9 @@ static partial class TimeLiterals
     [GeneratedRegex("^[^:]*[0-9]{4}")]
     private static partial Regex Year();
 
-    [GeneratedRegex("^(?<sign>-?)(?<hours>[0-9]+)(?<rest>:[^:]*:[^:]*)$")]
+    [GeneratedRegex("^[^:]*(?<![0-9])[0-9]{1,2}(?![0-9:])")]
+    private static partial Regex Day();
+
+    [GeneratedRegex("^(?<sign>-?)(?<hours>[0-9]+)(?<rest>(:[^:]*){1,2})$")]
     private static partial Regex HoursFirst();
 }

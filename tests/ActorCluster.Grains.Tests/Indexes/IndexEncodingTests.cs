@@ -36,6 +36,7 @@ public sealed class IndexEncodingTests
         [
             ("0", -0.0), ("0.1", 0.1f), ("1.5", 1.500m), ("monday", DayOfWeek.Monday), ("18446744073709551615", ulong.MaxValue),
             ("2027-01-01T12:00:00", Noon), ("2027-01-01T14:00:00+02:00", Noon.LocalDateTime), ("1.00:00:00", TimeSpan.FromDays(1)),
+            ("24:00", TimeSpan.FromDays(1)),
             ("24:00:00", TimeSpan.FromDays(1)), ("-100:30:00.5", -new TimeSpan(0, 100, 30, 0, 500)), ("90s", TimeSpan.FromSeconds(90)),
             ("0", TimeSpan.Zero), ("12:30", new TimeOnly(12, 30)), ("1:02:03:04", new TimeSpan(1, 2, 3, 4)),
             ($"{TimeSpan.MinValue}", TimeSpan.MinValue), ("2027/02/03", new DateOnly(2027, 2, 3)), ("3 Feb 2027", new DateOnly(2027, 2, 3)),
@@ -55,6 +56,8 @@ public sealed class IndexEncodingTests
     [InlineData(GrainIndexType.Date, "03.02.2027")]
     [InlineData(GrainIndexType.Date, "03/02/27")]
     [InlineData(GrainIndexType.Date, "Feb 3")]
+    [InlineData(GrainIndexType.Date, "Feb 2027")]
+    [InlineData(GrainIndexType.Date, "2027-02")]
     [InlineData(GrainIndexType.Date, "2027-02-03T12:00:00")]
     [InlineData(GrainIndexType.Time, "03-02-2027 12:00 GMT")]
     [InlineData(GrainIndexType.Time, "Feb 3 12:00 +0100")]
