@@ -126,10 +126,10 @@ public sealed class ClusterClock(NodeLinks links, KeyspaceState state, TimeProvi
         return new Reading(member, (long)told.NowMs - sentMs - (tripMs / 2));
     }
 
-    /// <summary>Chooses among clocks that disagree, the node's own being the first. One that is behind all stored data has lost time.</summary>
+    /// <summary>Chooses among clocks that disagree, the node's own being the first. One that is behind the stored data has lost time.</summary>
     long BestGuessOf(long[] startsMs)
     {
-        var storedMs = state.Replicas.Select(replica => (long)replica.TimeMs).Where(ms => ms > 0).DefaultIfEmpty().Min();
+        var storedMs = state.Replicas.Select(replica => (long)replica.TimeMs).DefaultIfEmpty().Max();
         var plausible = Array.FindAll(startsMs, startMs => startMs + _time.ElapsedMs + ClockAgreement.ToleranceMs >= storedMs);
         var candidates = plausible.Length > 0 ? plausible : startsMs;
         return candidates[0] + OffsetOf(candidates.Skip(1).Select(startMs => startMs - candidates[0]));
@@ -159,7 +159,7 @@ public sealed class ClusterClock(NodeLinks links, KeyspaceState state, TimeProvi
         if (_last is not { IsAgreed: true }) return null;
         var nowMs = (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds();
         if (state.Replicas.FirstOrDefault(replica => PartitionTime.IsAhead(replica.TimeMs, nowMs)) is not { } ahead) return null;
-        return $"partition {ahead.Partition.Id} has the time {DateOf((long)ahead.TimeMs)}, so its data does not expire; "
+        return $"partition {ahead.Partition.Id} has the time {DateOf((long)ahead.TimeMs)}, so its data does not expire and reminders wait; "
             + "if the clocks are right now, run 'actorctl partitions reset-time'";
     }
 
