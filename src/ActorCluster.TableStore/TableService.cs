@@ -60,12 +60,18 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
         return request.Resolve is { } resolve ? target with { OtherKeys = resolve.Routes.Select(route => TableKeys.RouteOf(route)) } : target;
     }
 
+    /// <summary>Deletions and the final transaction steps free space or use none, so a full node accepts them.</summary>
+    static bool NeedsMemory(TableRequest request) => request.RequestCase switch
+    {
+        Op.Write => !request.Write.Writes.All(static write => write.Delete),
+        Op.Prepare => !request.Prepare.Writes.All(static one => one.Write is { Delete: true } or { Check: true }),
+        Op.ChangeCatalog => request.ChangeCatalog.Entry is { Status: not TableStatus.Deleting },
+        _ => request.RequestCase is not (Op.Drop or Op.Decide or Op.Resolve or Op.Finish),
+    };
+
     async ValueTask<TableReply> WriteAsync(PartitionReplica replica, TableRequest request, CancellationToken deadline)
     {
-        // Deletions and the final transaction steps free space or use none, so they are allowed when full.
-        var onlyDeletes = request.Write?.Writes.All(static write => write.Delete) == true;
-        var needsMemory = !onlyDeletes && request.RequestCase is not (Op.Drop or Op.Decide or Op.Resolve or Op.Finish);
-        if (_dispatcher.CheckCapacity(replica, Capabilities.Tables, needsMemory, "tables") is { } rejected) return Fail(rejected);
+        if (_dispatcher.CheckCapacity(replica, Capabilities.Tables, NeedsMemory(request), "tables") is { } rejected) return Fail(rejected);
         var command = new TableCommand { Table = request.Table };
         switch (request.RequestCase)
         {

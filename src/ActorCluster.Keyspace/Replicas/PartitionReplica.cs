@@ -417,6 +417,10 @@ public sealed partial class PartitionReplica(
     /// <summary>Gets whether the log entries fill their share of the memory, so that even a write that stores no more has to wait.</summary>
     internal bool IsLogFull => options.Memory.Logs.Full() is not null;
 
+    /// <summary>Gets whether the stored state is less than an eighth above its limits. Only work that frees memory later may use that.</summary>
+    internal bool HasReserve =>
+        machine.Bytes < options.MaxPartitionBytes * 1.125 && options.Memory.State.Used < options.Memory.State.Limit * 1.125;
+
     Failure TooMany() => Failures.NotExecuted(
         ErrorCode.Overloaded, $"partition {partition.Id} has reached its limit of {options.MaxInFlightPerPartition} in-flight requests; retry later");
 

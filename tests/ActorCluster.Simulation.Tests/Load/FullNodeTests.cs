@@ -1,4 +1,7 @@
+using ActorCluster.Protocol.Tables;
 using ActorCluster.Simulation.Tests.Rules;
+using ActorCluster.Tables.Calls;
+using ActorCluster.Tables.Values;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Simulation.Tests.Load;
@@ -13,7 +16,7 @@ public sealed class FullNodeTests : RuleTest
         ["remove"] = me =>
         {
             me.Rows.Remove("first");
-            me.State.Cents++;
+            me.State.Cents = 1_000_000;
         },
         ["shrink"] = me => me.State.Note = me.State.Note[100..],
         ["grow"] = me => me.State.Note += new string('y', 100),
@@ -51,6 +54,55 @@ public sealed class FullNodeTests : RuleTest
         var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => Probe("a").Plain(Script(Changes[change])));
         Assert.Equal(ErrorCode.Overloaded, rejected.Cause);
         Assert.Contains("stored state", rejected.Message, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Pending_messages_are_still_delivered(bool areForwarded) => Run(async () =>
+    {
+        await Probe("b").Add(1);
+        var consume = Script(async me =>
+        {
+            await me.Delay(100);
+            if (areForwarded) me.Send(to => to.Probe("b").Add(1));
+            else me.State.Cents++;
+        });
+        await InParallel(20, _ => Probe("a").Plain(Script(me => me.Send(to => to.Probe("b").Plain(consume)))));
+        _memory.State.Measured(_memory.State.Limit * (areForwarded ? 1 : 2));
+        await Delay(10_000);
+        Assert.Equal(21, await Probe("b").Balance());
+    });
+
+    [Fact]
+    public void A_backlog_leaves_most_of_the_free_memory_to_other_grains() => Run(async () =>
+    {
+        _memory.State.Measured(_memory.State.Limit - 500_000);
+        var wait = 60_000;
+        var consume = Script(me => me.Delay(wait));
+        var send = Script(me => me.Send(to => to.Probe("slow").Plain(consume)));
+        var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => InParallel(500, _ => Probe("a").Plain(send)));
+        Assert.Contains("subject/slow", rejected.Message, StringComparison.Ordinal);
+        wait = 0;
+        await Delay(60_000);
+    });
+
+    [Fact]
+    public void Items_and_tables_can_be_deleted() => Run(async () =>
+    {
+        var tables = Cluster.Tables();
+        var table = new TableDefinition { Id = 1, Version = 1, Key = new() { Partition = { new KeyAttribute { Name = "name" } } } };
+        Item[] items = [.. Enumerable.Range(0, 8).Select(i => Items.Of([new("name", AttributeValues.Text($"{i}"))]))];
+        await tables.ChangeCatalogAsync(new() { Name = "items", Entry = new() { Name = "items", Definition = table } }, default);
+        foreach (var item in items) await tables.WriteAsync(table, [new() { Put = item }], default);
+        await Fill();
+
+        await Assert.ThrowsAsync<TableCallException>(() => tables.WriteAsync(table, [new() { Put = items[0] }], default));
+        Assert.True((await tables.WriteAsync(table, [new() { Key = items[0], Delete = true }], default)).Items[0].Existed);
+        TransactionWrite[] deletions = [.. items.Select(item => new TransactionWrite(table, new() { Key = item, Delete = true }))];
+        Assert.Equal(TransactionEnd.Committed, (await tables.Transactions.WriteAsync(deletions, "", default)).End);
+        await new TableAdmin(tables, Cluster.Time).DeleteAsync("items", _ => { }, default);
+        Assert.Empty(await tables.ListCatalogAsync("", 10, default));
     });
 
     async Task Fill()

@@ -51,11 +51,17 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
     {
         // The reply to a call with an idempotency key is stored too.
         var hasKey = session?.IdempotencyKey.Length > 0 || turn.Records?.Calls.Any(IsWholeWithKey) == true;
-        if (hasKey && replica.Full() is { } full) return new((null, full, 0));
-        if (turn.Records is not { Calls: var calls })
-            return ProposeAsync(turn, Commands.Of(GrainStatePart.PartName, turn.Serialize(), session, hash, replica.NowMs), deadline);
+        var full = replica.Full();
+        if (hasKey && full is not null) return new((null, full, 0));
+        var calls = turn.Records?.Calls;
         turn.Records = null;
-        return ProposeAsync(turn, Commands.OfBatch(GrainStatePart.PartName, turn.Serialize(), calls, replica.NowMs), deadline);
+        var command = calls is null
+            ? Commands.Of(GrainStatePart.PartName, turn.Serialize(), session, hash, replica.NowMs)
+            : Commands.OfBatch(GrainStatePart.PartName, turn.Serialize(), calls, replica.NowMs);
+        if (replica.Part<GrainStatePart>().Delays.Reject(turn) is { } delayed) return new((null, delayed, 0));
+        replica.Asked(activation.Identity);
+        if (full is null || TurnGrowth.OnlyRemoves(turn)) return replica.ProposeSharedAsync(command, deadline, continuesInline: true);
+        return ProposeIfItFitsAsync(turn, command, calls is null ? [session] : [.. calls.Select(call => call.Session)], full, deadline);
     }
 
     /// <summary>Performs a linearizable read for a batch that changed nothing. It fails as a commit would if a call is not new.</summary>
@@ -79,22 +85,20 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
             continuesInline: true,
             deadline);
 
-    ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> ProposeAsync(
-        GrainCommand turn, ByteString command, CancellationToken deadline)
-    {
-        if (replica.Part<GrainStatePart>().Delays.Reject(turn) is { } delayed) return new((null, delayed, 0));
-        replica.Asked(activation.Identity);
-        if (replica.Full() is { } full && !TurnGrowth.OnlyRemoves(turn)) return ProposeIfItFitsAsync(turn, command, full, deadline);
-        return replica.ProposeSharedAsync(command, deadline, continuesInline: true);
-    }
-
+    /// <summary>Pending messages are stored state too, so rejecting their turns could keep a node full forever.</summary>
     async ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> ProposeIfItFitsAsync(
-        GrainCommand turn, ByteString command, Failure full, CancellationToken deadline)
+        GrainCommand turn, ByteString command, SessionRef?[] sessions, Failure full, CancellationToken deadline)
     {
-        if (replica.IsLogFull || turn.BaseVersion == 0) return (null, full, 0);
-        var (fits, _) = await replica.ReadAsync(
-            activation.Identity, machine => TurnGrowth.Fits(turn, machine.Part<GrainStatePart>().Find(turn.Kind, turn.Identity)), deadline);
+        if (replica.IsLogFull) return (null, full, 0);
+        var (fits, _) = await replica.ReadAsync(activation.Identity, Fits, deadline);
         return fits ? await replica.ProposeSharedAsync(command, deadline, continuesInline: true) : (null, full, 0);
+
+        bool Fits(PartitionStateMachine machine)
+        {
+            var consumesMessage = sessions.Any(session => session is not null && IsOfOutbox(session.SessionId, machine.Sessions));
+            if (consumesMessage && replica.HasReserve) return true;
+            return TurnGrowth.Fits(turn, machine.Part<GrainStatePart>().Find(turn.Kind, turn.Identity), consumesMessage);
+        }
     }
 
     /// <summary>A lock of another activation may belong to a commit, so it counts as a version that this one does not have.</summary>
@@ -107,4 +111,6 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
     }
 
     static bool IsWholeWithKey(BatchedCall call) => call is { Record: CallRecord.Whole, Session.IdempotencyKey.Length: > 0 };
+
+    static bool IsOfOutbox(ulong session, SessionTable sessions) => SessionTable.IsChannel(session) || sessions.Find(session)?.Channel > 0;
 }

@@ -26,6 +26,8 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
     /// <summary>The shortest time between two reports of a partition's delays. A report takes time in proportion to their number.</summary>
     const long ReportEveryMs = 100;
 
+    const long MinBacklogBytes = 128 * 1024;
+
     readonly Dictionary<uint, LedPartition> _led = [];
     readonly EffectsCalls _calls = new(services);
     readonly EffectsLog _log = new();
@@ -126,20 +128,20 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
     void Lead(IContext context, PartitionLeadership leadership, PartitionReplica replica)
     {
         var led = _led[leadership.Partition.Id] = new LedPartition(leadership, replica, services.Limits, services.HandlesUndelivered);
-        // Followers store the messages too, so the share is divided among all replicas of the node.
-        var replicas = services.State.Map?.Partitions.Count(partition => partition.HasReplica(services.State.Self)) ?? 0;
-        var share = Math.Max(Limits.MaxValueBytes, services.Memory.Backlogs / 2 / Math.Max(1, replicas));
-        led.Outbox.Backlogs.Limit = Math.Min(services.Limits.MaxBacklogBytes, share);
+        led.NodeReplicas = Math.Max(1, services.State.Map?.Partitions.Count(partition => partition.HasReplica(services.State.Self)) ?? 0);
         Begin(context, led);
     }
 
-    /// <summary>Gives the pure parts the current capability level, queue capacity, wall clock and version floor.</summary>
+    /// <summary>Gives the pure parts the current capability level, capacities, wall clock and version floor.</summary>
     void Refresh(LedPartition led)
     {
         var isSupported = services.State.Members.Capability >= Capabilities.DeadLetters;
         var capacity = new DeadLetterCapacity(isSupported, services.Limits.MaxDeadLetterBytes - led.Part.DeadLetters.Totals.Bytes);
         (led.Outbox.DeadLetters, led.Reminders.DeadLetters, led.Outbox.WallOffsetMs) = (capacity, capacity, (long)WallMs - NowMs);
         led.Outbox.Floor = led.Replica.VersionFloor;
+        // Messages are stored state, and followers store them too, so the free memory is divided among all replicas of the node.
+        var free = Math.Min(services.Memory.Backlogs, services.Memory.State.Limit - services.Memory.State.Used);
+        led.Outbox.Backlogs.Limit = Math.Min(services.Limits.MaxBacklogBytes, Math.Max(MinBacklogBytes, free / 2 / led.NodeReplicas));
     }
 
     /// <summary>Reads the pending effects and subscribes to later ones in a single step of the state machine, so that none is missed.</summary>

@@ -6,8 +6,8 @@ namespace ActorCluster.Grains;
 /// <summary>Decides which turns a full partition or node still accepts.</summary>
 static class TurnGrowth
 {
-    /// <summary>A turn that removes rows can also count that in its state.</summary>
-    const int CounterBytes = 16;
+    /// <summary>A turn that removes rows or consumes a message can also count that in its state. Each of them frees about this much.</summary>
+    const int CounterBytes = 128;
 
     /// <summary>Returns whether a turn adds no message, reminder or row. A deletion may send its last messages.</summary>
     public static bool AddsNoEffects(GrainCommand turn)
@@ -23,10 +23,10 @@ static class TurnGrowth
         turn.Effects is { DeleteState: true } || (turn.BaseVersion > 0 && !turn.HasState && AddsNoEffects(turn));
 
     /// <summary>Returns whether a turn leaves a stored grain no larger than it is.</summary>
-    public static bool Fits(GrainCommand turn, in StoredGrain grain)
+    public static bool Fits(GrainCommand turn, in StoredGrain grain, bool consumesMessage)
     {
         if (turn.BaseVersion == 0 || turn.BaseVersion != grain.Version || !AddsNoEffects(turn)) return false;
-        var freed = turn.Effects?.Rows.Count > 0 ? CounterBytes : 0;
+        var freed = consumesMessage || turn.Effects?.Rows.Count > 0 ? CounterBytes : 0;
         return GrainStatePart.StateAfter(turn, grain).Length <= grain.State.Length + freed;
     }
 }

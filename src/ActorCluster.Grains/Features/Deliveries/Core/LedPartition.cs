@@ -15,6 +15,9 @@ sealed class LedPartition(PartitionLeadership leadership, PartitionReplica repli
     /// <summary>Gets the replicated state, for the members that any thread may use.</summary>
     public GrainStatePart Part { get; } = replica.Part<GrainStatePart>();
 
+    /// <summary>Gets or sets the number of replicas that the node had when this term began.</summary>
+    public int NodeReplicas { get; set; } = 1;
+
     public OutboxSender Outbox { get; } = new(leadership.Partition.Root, limits, handlesUndelivered);
 
     public ReminderClock Reminders { get; } = new(limits);
