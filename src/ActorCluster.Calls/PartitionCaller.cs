@@ -89,6 +89,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     {
         var scope = CallScope.Leave();
         var hold = scope?.Hold;
+        request = request with { Turn = scope?.Owner as ICallingTurn };
         if (request is not { Effect: not Effect.None, OnlyReads: false }) scope = null;
         scope?.BeginRequest();
         var mayHaveWritten = true;
@@ -252,8 +253,10 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             }
 
             mayHaveHappened |= request.Effect is not (Effect.None or Effect.Harmless) && failure.Outcome == OutcomeKind.Unknown;
-            // An attempt that the deadline interrupted is less informative than the previous one.
-            if (last is null || answer is not null || !ct.IsCancellationRequested) last = failure;
+            if (IsOverload(failure)) request.Turn?.NoteOverload();
+            // An attempt that the deadline interrupted is less informative than the previous one, and so is a timeout after overload.
+            var isInterrupted = answer is null && ct.IsCancellationRequested;
+            if (last is null || !(isInterrupted || (IsOverload(last) && failure.Code == ErrorCode.DeadlineExceeded))) last = failure;
             if (!mayHaveHappened && request.AcceptedBy.IsCancellationRequested) break;
             // A split has moved the key to another partition. The callers' sessions were copied, so the sequence number is valid there too.
             if (request.Partition is null && failure.HasPartition) partition = failure.Partition;
@@ -334,6 +337,8 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         ? new Failure(failure) { Outcome = OutcomeKind.Unknown, Message = $"{failure.Message}; an earlier attempt may have been executed" }
         : failure;
 
+    static bool IsOverload(Failure? failure) => failure is { Code: ErrorCode.Overloaded } or { Cause: ErrorCode.Overloaded };
+
     static Failure DeadlineFailure(Failure? last, bool mayHaveHappened)
     {
         var why = last is null ? "" : $": {last.Message}";
@@ -342,7 +347,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             : Failures.NotExecuted(
                 last?.Code is ErrorCode.NoQuorum or ErrorCode.NotLeader ? ErrorCode.NoQuorum : ErrorCode.DeadlineExceeded,
                 $"not executed before the deadline{why}");
-        if (last is { Code: ErrorCode.Overloaded } or { Cause: ErrorCode.Overloaded }) failure.Cause = ErrorCode.Overloaded;
+        if (IsOverload(last)) failure.Cause = ErrorCode.Overloaded;
         return failure;
     }
 

@@ -28,6 +28,9 @@ interface ICallingTurn
     /// <summary>Waits until the code that runs now has awaited, returned or blocked.</summary>
     Task SliceEndedAsync();
 
+    /// <summary>Notes that one of its requests is retried because of overload. This is safe from any thread.</summary>
+    void NoteOverload();
+
     /// <summary>Begins to track the changes that one attempt of a transaction block makes to the turn's own grain.</summary>
     IBlockChanges BeginBlock();
 }

@@ -21,7 +21,7 @@ sealed class CallDispatcher
 
     public CallDispatcher(Activation activation, GrainTurns turns, IGrainLog log, IActivationActor actor, ExecutionServices services)
     {
-        Activation = activation;
+        Activation = turns.Activation = activation;
         Turns = turns;
         Actor = actor;
         Services = services;

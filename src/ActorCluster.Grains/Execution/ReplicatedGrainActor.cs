@@ -104,6 +104,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
 
         CountMemory();
         Activation.HasLongQueue = _calls.Scheduler.Waiting >= LongQueue;
+        if (_calls.Scheduler.IsIdle) Activation.AwaitsOverloaded = false;
 
         // Proto.Actor keeps an actor's last message until the next one arrives, which for an idle grain takes long.
         context.Apply(new CapturedContext(Nothing, context));

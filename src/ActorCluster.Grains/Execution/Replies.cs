@@ -43,8 +43,12 @@ readonly struct Replies(CallDispatcher calls)
         Reject(call, call.Segments is not null && call.HasStarted ? new Failure(failure) { Outcome = OutcomeKind.Unknown } : failure);
     }
 
-    public void Expire(Invocation call) =>
-        Reject(call, Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"{Activation.Address} was busy until the deadline"));
+    public void Expire(Invocation call)
+    {
+        var failure = Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"{Activation.Address} was busy until the deadline");
+        failure.Cause = ErrorCode.Overloaded;
+        Reject(call, failure);
+    }
 
     /// <summary>The code is not <c>Overloaded</c>, because clients would retry the call and displace a newer one.</summary>
     public void Displace(Invocation call) => Reject(

@@ -109,6 +109,8 @@ public sealed class Turn : ICallingTurn
 
     Task ICallingTurn.SliceEndedAsync() => GrainContext.SliceEndedAsync();
 
+    void ICallingTurn.NoteOverload() => _turns.Activation?.AwaitsOverloaded = true;
+
     IBlockChanges ICallingTurn.BeginBlock() => new BlockContext(this);
 
     internal void CountBlocks(int change) => Interlocked.Add(ref _blocks, change);

@@ -16,4 +16,13 @@ public sealed class OverloadTests : RuleTest
         var failures = results.OfType<RequestFailedException>().Select(failure => (failure.Error, failure.Cause));
         Assert.Equal([(ErrorCode.DeadlineExceeded, cause)], failures.Distinct());
     });
+
+    [Fact]
+    public void The_overload_of_a_grain_reaches_the_callers_of_the_grains_that_wait_for_it() => Run(async () =>
+    {
+        var work = Script(me => me.Delay(200));
+        var relay = Script(me => me.Probe("hot").Plain(work));
+        var results = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => Record.ExceptionAsync(() => Probe($"g{i}").Plain(relay))));
+        Assert.Equal([ErrorCode.Overloaded], results.OfType<RequestFailedException>().Select(failure => failure.Cause).Distinct());
+    });
 }

@@ -103,13 +103,15 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     bool IsRetryUnderOverload(CallGrain request) =>
         request.Call is { Repeated: true, UsesNumber: false, Transaction: null, Session: not null }
         && !request.Call.IsCancellation()
-        && (shared.Execution.Scheduler.IsBehind() || shared.Active.Find(request.Kind, request.Identity) is { HasLongQueue: true });
+        && (shared.Execution.Scheduler.IsBehind()
+            || shared.Active.Find(request.Kind, request.Identity) is { HasLongQueue: true } or { AwaitsOverloaded: true });
 
     /// <summary>Ends an attempt before its caller does, so that the caller learns the cause. The call keeps its place for the next attempt.</summary>
     async ValueTask<GrainReply> ExecuteOverloadedAsync(LinkMessage question, LinkPeer from)
     {
         var request = question.GrainRequest;
-        var shorter = new LinkMessage { GrainRequest = request, TimeLeftMs = question.TimeLeftMs - (question.TimeLeftMs / 4) };
+        var leftMs = request.Call.PatienceMs > 0 ? Math.Min(question.TimeLeftMs, request.Call.PatienceMs) : question.TimeLeftMs;
+        var shorter = new LinkMessage { GrainRequest = request, TimeLeftMs = leftMs - (leftMs / 4) };
         var reply = await ExecuteAsync(shorter, from, CallsOf(request.Kind), CancellationToken.None);
         if (reply.Failure is not { Code: ErrorCode.DeadlineExceeded } late) return reply;
         return new GrainReply(reply) { Failure = new Failure(late) { Cause = ErrorCode.Overloaded, Message = $"{late.Message}; it is overloaded" } };

@@ -62,6 +62,9 @@ public sealed class Activation(string kind, string identity, uint partition, Epo
     /// <summary>Whether many calls wait for it. Its actor writes this, and any thread may read it.</summary>
     internal bool HasLongQueue { get; set; }
 
+    /// <summary>Whether a request of one of its calls has met overload since it was last idle. Any thread may use this.</summary>
+    internal bool AwaitsOverloaded { get; set; }
+
     /// <summary>When its host last asked it to make room.</summary>
     internal long AskedToEndMs { get; set; }
 

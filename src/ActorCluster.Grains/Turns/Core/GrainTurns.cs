@@ -63,6 +63,9 @@ public sealed class GrainTurns
     /// <summary>The grain's partition, which is part of its turn ids.</summary>
     internal uint Partition { get; init; }
 
+    /// <summary>The activation, once its actor has started.</summary>
+    internal Activation? Activation { get; set; }
+
     /// <summary>Parses and validates a message or an envelope that was sent to the grain.</summary>
     /// <returns>The request, or the reason for rejecting it as <c>NotExecuted</c>.</returns>
     public (GrainRequest? Request, Failure? Failure) Read(IMessage received)
