@@ -1,6 +1,5 @@
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 

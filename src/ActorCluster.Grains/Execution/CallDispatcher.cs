@@ -1,4 +1,3 @@
-using ActorCluster.Membership;
 
 namespace ActorCluster.Grains.Actors;
 

@@ -173,9 +173,9 @@ public sealed class GroupCommitSimulationTests
                         < 9 => journal.AppendAndShow(line),
                         < 10 => journal.AppendAndAwait(line),
                         < 11 => journal.AppendAfterCall(line),
-                            < 14 => journal.AppendAfterAwait(line, suspends: choice == 11),
-                            < 16 => cluster.Client(caller % 3).Once(line).Journal("hot").Append(line),
-                            _ => journal.Append(line),
+                        < 14 => journal.AppendAfterAwait(line, suspends: choice == 11),
+                        < 16 => cluster.Client(caller % 3).Once(line).Journal("hot").Append(line),
+                        _ => journal.Append(line),
                     });
                 }
                 catch (RequestFailedException e)

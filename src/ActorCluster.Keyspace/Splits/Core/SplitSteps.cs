@@ -19,7 +19,7 @@ public static class SplitSteps
     public static bool IsDue(PartitionView partition, OwnPlace place) => partition.Generation > place.Generation;
 
     /// <summary>
-    /// Returns whether a node takes part in a split, whoever leads it. A node copies one state at a time, so the keys of another split would be
+    /// Returns whether a node takes part in a split, as leader or follower. A node copies one state at a time, so the keys of another split would be
     /// unavailable for the duration of both.
     /// </summary>
     internal static bool IsUnderWayOn(NodeUid node, PartitionMapView map) =>
