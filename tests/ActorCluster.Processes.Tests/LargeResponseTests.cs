@@ -184,7 +184,8 @@ public sealed class LargeResponseTests : IAsyncLifetime
         async Task StallAsync(int callsPerChannel, Func<GrpcChannel, Task> call)
         {
             var channels = Enumerable.Range(0, Clients).Select(_ => GrpcChannel.ForAddress("http://" + Node.Settings.Address)).ToArray();
-            await Task.WhenAll(channels.SelectMany(channel => Enumerable.Range(0, callsPerChannel).Select(_ => call(channel))));
+            var calls = Task.WhenAll(channels.SelectMany(channel => Enumerable.Range(0, callsPerChannel).Select(_ => call(channel))));
+            if (await Record.ExceptionAsync(() => calls) is { } error) Assert.Fail($"{error.Message}\n{Node.Log()}");
             await ServesSmallRequestsAsync();
             foreach (var channel in channels) channel.Dispose();
             using var again = await RetryAsync(() => new(HttpMethod.Get, Api + "/kv/?prefix=large"));
