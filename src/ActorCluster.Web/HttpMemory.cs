@@ -1,5 +1,6 @@
 using ActorCluster.Links.Http;
 using ActorCluster.Protocol;
+using Microsoft.AspNetCore.Builder;
 
 namespace ActorCluster.Web;
 
@@ -38,6 +39,21 @@ static class HttpMemory
             return JsonResponse.WriteAsync(http, FailureOf(http, refusal));
         http.Response.ContentLength = body.Length;
         return ResponseBuffer.SendAsync(http.Response.BodyWriter, body);
+    }
+
+    /// <summary>
+    /// Keeps the requests of an endpoint, and with them their reservations, until the client has taken a large response. A unary gRPC call does
+    /// not flush, so it would end while the server still holds its response.
+    /// </summary>
+    public static void HoldUntilSent(EndpointBuilder endpoint)
+    {
+        if (endpoint.RequestDelegate is not { } next) return;
+        endpoint.RequestDelegate = async http =>
+        {
+            await next(http).ConfigureAwait(false);
+            if (http.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > MemoryReservation.DefaultAllowance } body)
+                await body.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        };
     }
 
     /// <summary>The legacy table API reads with POST.</summary>

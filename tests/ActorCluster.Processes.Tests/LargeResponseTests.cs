@@ -167,7 +167,15 @@ public sealed class LargeResponseTests : IAsyncLifetime
         var get = new Method<V1.GetKeyRequest, byte[]>(
             MethodType.ServerStreaming, "actorcluster.v1.Keys", "Get",
             Marshallers.Create(request => request.ToByteArray(), V1.GetKeyRequest.Parser.ParseFrom), Marshallers.Create(b => b, b => b));
-        await StallAsync(30, channel => channel.CreateCallInvoker().AsyncServerStreamingCall(get, null, default, key).ResponseHeadersAsync);
+        using var reader = GrpcChannel.ForAddress("http://" + Node.Settings.Address);
+        await StallAsync(
+            30,
+            channel => channel.CreateCallInvoker().AsyncServerStreamingCall(get, null, default, key).ResponseHeadersAsync,
+            meanwhile: async () =>
+            {
+                var rejected = await Assert.ThrowsAsync<RpcException>(() => new V1.Keys.KeysClient(reader).GetAsync(key).ResponseAsync);
+                Assert.Contains("responses in flight", rejected.Message, StringComparison.Ordinal);
+            });
         await StallAsync(20, channel => new V1.Tables.TablesClient(channel).Scan(new V1.ScanRequest { Table = "large" }).ResponseHeadersAsync);
         await StallAsync(1, async channel =>
         {
@@ -181,11 +189,12 @@ public sealed class LargeResponseTests : IAsyncLifetime
             await link.RequestStream.WriteAsync(new LinkFrame { Messages = { reads } });
         });
 
-        async Task StallAsync(int callsPerChannel, Func<GrpcChannel, Task> call)
+        async Task StallAsync(int callsPerChannel, Func<GrpcChannel, Task> call, Func<Task>? meanwhile = null)
         {
             var channels = Enumerable.Range(0, Clients).Select(_ => GrpcChannel.ForAddress("http://" + Node.Settings.Address)).ToArray();
             var calls = Task.WhenAll(channels.SelectMany(channel => Enumerable.Range(0, callsPerChannel).Select(_ => call(channel))));
             if (await Record.ExceptionAsync(() => calls) is { } error) Assert.Fail($"{error.Message}\n{Node.Log()}");
+            if (meanwhile is not null) await meanwhile();
             await ServesSmallRequestsAsync();
             foreach (var channel in channels) channel.Dispose();
             using var again = await RetryAsync(() => new(HttpMethod.Get, Api + "/kv/?prefix=large"));

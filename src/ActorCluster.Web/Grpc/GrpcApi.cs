@@ -97,13 +97,13 @@ public sealed partial class GrpcApi
     /// <param name="healthAndReflection">Whether to also map the standard services. A server can have only one of each.</param>
     public static void Map(IEndpointRouteBuilder routes, bool healthAndReflection)
     {
-        routes.MapGrpcService<KeysService>();
-        routes.MapGrpcService<TablesService>();
-        routes.MapGrpcService<GrainsService>();
-        routes.MapGrpcService<GrainQueriesService>();
-        routes.MapGrpcService<ClusterService>();
-        routes.MapGrpcService<GrainRepairService>();
-        routes.MapGrpcService<DeadLettersService>();
+        routes.MapGrpcService<KeysService>().Add(HttpMemory.HoldUntilSent);
+        routes.MapGrpcService<TablesService>().Add(HttpMemory.HoldUntilSent);
+        routes.MapGrpcService<GrainsService>().Add(HttpMemory.HoldUntilSent);
+        routes.MapGrpcService<GrainQueriesService>().Add(HttpMemory.HoldUntilSent);
+        routes.MapGrpcService<ClusterService>().Add(HttpMemory.HoldUntilSent);
+        routes.MapGrpcService<GrainRepairService>().Add(HttpMemory.HoldUntilSent);
+        routes.MapGrpcService<DeadLettersService>().Add(HttpMemory.HoldUntilSent);
         if (!healthAndReflection) return;
         routes.MapGrpcService<HealthService>();
         routes.MapGrpcService<ReflectionService>();
