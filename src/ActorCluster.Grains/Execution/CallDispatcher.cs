@@ -1,4 +1,3 @@
-
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
