@@ -65,6 +65,9 @@ public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixtu
         Assert.Equal(HttpStatusCode.Forbidden, rejected.StatusCode);
 
         await using var window = await browser.OpenAsync(new Uri(node.Dashboard, "#/dead-letters"));
+        // The summary and the cluster's state arrive separately from the list, and can move a button during a click.
+        await window.ShowsAsync("#live", "Live");
+        await window.ShowsAsync("#letters-summary", "1 dead letter");
         await window.Page.GetByText("Discard", new() { Exact = true }).ClickAsync();
         await window.Page.ClickAsync("dialog button");
         await window.ShowsAsync("#letters-summary", "0 dead letters");
