@@ -99,7 +99,7 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         return new(new GraphReader(catalog, unknown).ReadRoot(type, document.RootElement, trailer?.RootElement), unknown);
     }
 
-    /// <summary>Reads a serialized value back and compares the two object graphs.</summary>
+    /// <summary>Reads a serialized value back and compares the two object graphs, unless a plan has already copied it.</summary>
     /// <param name="encoded">The result of <see cref="Encode"/>.</param>
     /// <param name="stored">The JSON that a later reader will get.</param>
     /// <param name="previous">Returns a new copy of the value that this one replaces, against which stale caches are recognized.</param>

@@ -58,7 +58,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     public CallKey? Key => CallKey.Of(request.Call);
 
-    /// <summary>Gets whether it must be looked up before it starts, so that its handler does not repeat what it did outside the state.</summary>
+    /// <summary>Gets whether it must be looked up before it starts, so that a retry has no second effect outside the state.</summary>
     public bool MayHaveCommitted => request.Call is { Repeated: true, Session: not null } && Mode != CallMode.Read && !HasStarted;
 
     /// <summary>Gets or sets whether that lookup did not show it to be new. It would cause a whole batch to be rejected.</summary>

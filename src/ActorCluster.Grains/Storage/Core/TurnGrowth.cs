@@ -22,7 +22,7 @@ static class TurnGrowth
     public static bool OnlyRemoves(GrainCommand turn) =>
         turn.Effects is { DeleteState: true } || (turn.BaseVersion > 0 && !turn.HasState && AddsNoEffects(turn));
 
-    /// <summary>Returns whether a turn leaves a stored grain no larger than it is.</summary>
+    /// <summary>Returns whether a turn grows a stored grain by no more than it frees.</summary>
     public static bool Fits(GrainCommand turn, in StoredGrain grain, bool consumesMessage)
     {
         if (turn.BaseVersion == 0 || turn.BaseVersion != grain.Version || !AddsNoEffects(turn)) return false;

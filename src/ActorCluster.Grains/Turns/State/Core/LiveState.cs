@@ -20,7 +20,7 @@ sealed class LiveState
     /// <summary>The copy that the last read-only turn has left unchanged. No writing turn begins from it.</summary>
     WorkingCopy? _forReads;
 
-    /// <summary>The copy that the next writing turn begins from.</summary>
+    /// <summary>The deserialized state that later turns take or copy.</summary>
     public SpareState? Spare { get; set; }
 
     /// <summary>The bytes that the budget has reserved for it.</summary>
