@@ -53,9 +53,24 @@ public sealed partial class PartitionReplica
         Asked(key);
         if (Cluster is null || group.Status is not { Role: RaftRole.Leader } status) return ReadAsync(key, lastHash: null, read, ct);
         if (!TryAdmit()) return new((default, TooMany()));
+        if (group.TryBeginLeaseRead() is { } lease) return new(ReadUnder(lease, key, read));
         var request = new ReadRounds.Read<T>(this, key, read, RequestMetrics.Begin(time), continuesInline || IsSingleThreaded);
         var result = request.WaitAsync(ct);
         (_reads ?? LazyInitializer.EnsureInitialized(ref _reads, () => new(this, machine))).Add(request, status.Term);
         return result;
+    }
+
+    (T? Value, Failure? Failure) ReadUnder<T>(IDisposable lease, string key, Func<PartitionStateMachine, T> read)
+    {
+        var began = RequestMetrics.Begin(time);
+        try
+        {
+            return Serves(key, hash: null) ? (read(machine), null) : (default, NotServed());
+        }
+        finally
+        {
+            lease.Dispose();
+            EndRead(began);
+        }
     }
 }

@@ -68,6 +68,7 @@ sealed class RaftGroupActor : IActor
         _behavior.Become(AsFollower);
         _check.Recover();
         if (core.Suspicion is { } suspicion) RaftLogging.Suspect(logger, core.Group, suspicion);
+        if (host.Options.LeaseReads) handle.Lease = new LeaseGate(() => !divergence.IsOwn && IsCurrentUnderLease());
     }
 
     /// <summary>Gets a value that indicates whether the actor has work that needs ticks even while the core is asleep.</summary>
@@ -76,6 +77,18 @@ sealed class RaftGroupActor : IActor
     bool NeedsFlush => !_handle.IsClosed && (_core.HasReady || _reads.AreOpen || _core.IsAsleep != _handle.Status.IsAsleep);
 
     public Task ReceiveAsync(IContext context)
+    {
+        if (_handle.Lease is not { } lease) return HandleAsync(context);
+        lock (lease.Owner) return HandleAsync(context);
+    }
+
+    bool IsCurrentUnderLease()
+    {
+        ReadClock();
+        return !_handle.IsClosed && _core.HasLease && _core.AppliedIndex == _core.CommitIndex && !_snapshots.IsRestoring;
+    }
+
+    Task HandleAsync(IContext context)
     {
         if (_handle.IsClosed)
         {

@@ -34,6 +34,9 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Gr
 
     public PID? Pid { get; set; }
 
+    /// <summary>Gets or sets the gate of a replica that uses leases.</summary>
+    public LeaseGate? Lease { get; set; }
+
     /// <summary>The configuration that the replica was created with.</summary>
     public required GroupConfig FirstConfig { get; init; }
 
@@ -77,6 +80,8 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Gr
         Submit(pending);
         return pending.Outcome;
     }
+
+    public IDisposable? TryBeginLeaseRead() => Lease?.TryBeginRead();
 
     public Task<MembershipChange> ChangeMembersAsync(IReadOnlyCollection<NodeUid> voters, IReadOnlyCollection<NodeUid> learners, ulong plan)
     {
