@@ -36,6 +36,8 @@ readonly struct BatchRules(CallDispatcher calls)
         return group;
     }
 
+    public bool Allows(Invocation call) => (ObstacleOfGrain(Services.NowMs) ?? ObstacleOf(call)) is null;
+
     /// <summary>Records why a call of a busy grain commits alone. An in-memory grain or a worker has no commits to share.</summary>
     public void Report(Invocation call, string obstacle)
     {

@@ -216,6 +216,7 @@ sealed class CallDispatcher
         else if (next is Invocation call)
         {
             if (call.HasExpired(Services.NowMs)) Replies.Expire(call);
+            else if (!call.IsInOrder(previous: null)) Replies.Reject(call, Replies.NotStarted("the message before it has not committed"));
             else if (Scheduler.Waiting > 1 && new BatchRules(this).Select(_batchSize) is { Count: > 1 } group) Start(BatchKind.Group, group);
             else StartAlone(call);
         }
@@ -297,6 +298,7 @@ sealed class CallDispatcher
         // A retry of a committed call has run on a later state. The stored reply replaces the result of that run.
         if (batch.Report.Read?.Stored is not null) call.Result = null;
         var replacement = outcome.Replacement?.Reply.Failure is { } failure ? CallResponse.Of(failure.Clone()) : outcome.Replacement;
+        call.HasCommitted = replacement is null && call.Result is { Failure: null };
         if (call.Segments is { } segments) Interleaving.Conclude(call, segments, replacement);
         else Replies.Send(call, replacement);
     }

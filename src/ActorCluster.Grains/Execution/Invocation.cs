@@ -89,6 +89,12 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     public GrainTimer? Timer { get; init; }
 
+    /// <summary>Gets or sets the message before it in a <see cref="MessageBatch"/>.</summary>
+    public Invocation? Predecessor { get; set; }
+
+    /// <summary>Gets or sets whether its own turn has committed, as opposed to that of an earlier attempt.</summary>
+    public bool HasCommitted { get; set; }
+
     /// <summary>Gets the token of a caller in this process.</summary>
     public CancellationToken Cancellation { get; init; }
 
@@ -124,6 +130,14 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     /// <summary>Returns whether its caller's deadline has passed. Background work does not expire in a queue.</summary>
     public bool HasExpired(long nowMs) => IsAwaited && !request.Origin.IsBackground() && _expiresMs <= nowMs;
+
+    /// <summary>Returns whether it keeps the order of its sender's messages if it runs now.</summary>
+    /// <param name="previous">The call that has run before it in the same batch, or null.</param>
+    public bool IsInOrder(Invocation? previous)
+    {
+        if (Predecessor is null || Predecessor.HasCommitted) return true;
+        return Predecessor == previous && Predecessor.Result is { Failure: null };
+    }
 
     /// <summary>Starts its deadline and creates its turn, because its handler is about to run.</summary>
     public void Prepare(GrainTurns turns, ExecutionServices services, Action<Invocation, Lateness> onLate)

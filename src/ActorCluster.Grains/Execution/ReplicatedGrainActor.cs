@@ -154,7 +154,8 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
         }
 
         if (!_hasBegun && !_calls.HasEnded && !TopicSubscriptions.IsOrphaned(_calls.Turns, message as GrainCall)) Begin();
-        var (request, rejection) = _calls.HasEnded ? (null, RejectAfterEnd()) : RequestReader.Read(_calls.Turns, message);
+        if (message is GrainCall { Caller: not null, UsesNumber: true, Followers.Count: > 0 } first && TryAdmitBatch(first, caller)) return;
+        var (request, rejection) = _calls.HasEnded ? (null, RejectAfterEnd()) : Read(message);
         if (rejection is not null)
         {
             if (!caller.IsAwaited) Services.FaultLog.FailedUnobserved(Grain.Kind, Grain.Identity, message.Descriptor.FullName, rejection);
@@ -162,12 +163,23 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor
         }
         else if (request is not null)
         {
-            // Reminders and timers bypass filters.
-            if (Grain.Filters.Count > 0 && request.Call?.Tick is null) request = FilteredCall.Wrap(request, Grain.Filters);
             var known = _calls.Commits.Log.FindReply(request) ?? _calls.UnloggedReplies?.Find(request);
             if (known is not null) caller.Answer(new CallResponse(known, null));
             else _calls.Admit(NewCall(request, caller, local));
         }
+    }
+
+    bool TryAdmitBatch(GrainCall first, ReplyTarget sender) =>
+        !_calls.HasEnded
+        && new MessageBatch(_calls).TryAdmit(first, sender, (call, to) => Read(call).Request is { } request ? NewCall(request, to, null) : null);
+
+    (GrainRequest? Request, Failure? Rejection) Read(IMessage message)
+    {
+        var (request, rejection) = RequestReader.Read(_calls.Turns, message);
+
+        // Reminders and timers bypass filters.
+        if (request is null || Grain.Filters.Count == 0 || request.Call?.Tick is not null) return (request, rejection);
+        return (FilteredCall.Wrap(request, Grain.Filters), null);
     }
 
     /// <summary>Executes a request of the runtime itself, or returns null for a call of the application.</summary>

@@ -62,6 +62,8 @@ readonly record struct ReplyTarget(ActorSystem System, PID Activation, PID? Send
         Direct = (context.Message as CheckedCall)?.Reply,
     };
 
+    public static ReplyTarget Of(TaskCompletionSource<GrainReply> reply) => new() { HasEnvelope = true, Direct = reply };
+
     public void Answer(in CallResponse answer)
     {
         Direct?.CompleteWithoutContext(answer.Reply);

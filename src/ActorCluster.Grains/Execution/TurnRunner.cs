@@ -84,7 +84,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         if (!batch.HasCapacity || !Grain.Options.GroupCommit || services.NowMs >= endsMs) return null;
         var last = batch.Calls[batch.Reached - 1];
         if (last.Result is null && last.Segments?.Continuations.HasWork == true && !last.Turn.RunsBlock) return last;
-        return batch.Reached < batch.Calls.Count ? batch.Calls[batch.Reached++] : null;
+        return batch.Reached < batch.Calls.Count && batch.Calls[batch.Reached].IsInOrder(last) ? batch.Calls[batch.Reached++] : null;
     }
 
     void BeginTurn(Batch batch, Invocation call)

@@ -37,6 +37,7 @@ sealed class DeliveryOracle(Coverage coverage)
         var message = ByteString.CopyFrom([.. call.Message.Span, .. call.Signature.Span]);
         _numbered[(StableHash.Of(request.Identity), session.SessionId, session.Sequence)] =
             new Content(from.Kind, from.Identity, request.Kind, request.Identity, call.MessageType, message);
+        foreach (var follower in call.Followers) Requested(new CallGrain { Kind = request.Kind, Identity = request.Identity, Call = follower });
     }
 
     /// <summary>Records a command of the grain part, when it is applied for the first time.</summary>

@@ -94,6 +94,24 @@ public sealed class BatchRuleTests : RuleTest
         });
     }
 
+    [Fact]
+    public void Traced_calls_with_cancellation_tokens_are_batched() => Run(async () =>
+    {
+        using var root = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
+        var turns = 0;
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name.StartsWith("ActorCluster", StringComparison.Ordinal),
+            Sample = (ref options) => options.TraceId == root.TraceId ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+            ActivityStopped = span => turns += span.TraceId == root.TraceId && span.Kind == ActivityKind.Server ? 1 : 0,
+        };
+        ActivitySource.AddActivityListener(listener);
+        using var cancellation = new CancellationTokenSource();
+        var add = Script(me => me.State.Cents++);
+        await InParallel(Calls, _ => Probe("hot").Batched(add, cancellation.Token));
+        Assert.Equal((Calls, true), (turns, _largestBatch > 1));
+    });
+
     ByteString Measure(ByteString command)
     {
         _largestBatch = Math.Max(_largestBatch, PartitionCommand.Parser.ParseFrom(command).Calls.Count);

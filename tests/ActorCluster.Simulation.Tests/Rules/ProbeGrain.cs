@@ -17,7 +17,7 @@ public interface IProbe : IGrain
     Task Interleaved(int script);
 
     [GroupCommit]
-    Task Batched(int script);
+    Task Batched(int script, CancellationToken ct = default);
 
     [Transaction]
     Task Transactional(int script);
@@ -80,7 +80,7 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
 
     public Task Interleaved(int script) => scripts[script](this);
 
-    public Task Batched(int script) => scripts[script](this);
+    public Task Batched(int script, CancellationToken ct = default) => scripts[script](this);
 
     public Task Transactional(int script) => scripts[script](this);
 

@@ -11,6 +11,8 @@ public abstract class RuleTest
 
     protected GrainSimulationOptions Options { get; set; } = new() { Nodes = 1, Faults = [], IsNetworkReliable = true };
 
+    protected ulong Seed { get; set; } = 1;
+
     protected GrainKindOptions ProbeOptions { get; set; } = new();
 
     protected GrainCluster Cluster => _cluster ?? throw new InvalidOperationException("The scenario has not started.");
@@ -49,7 +51,7 @@ public abstract class RuleTest
 
     protected void Run(Func<GrainKinds, GrainKinds> register, Func<Task> scenario)
     {
-        GrainSimulation.Run(1, time => register(Probes(time)), Start, Options);
+        GrainSimulation.Run(Seed, time => register(Probes(time)), Start, Options);
 
         GrainKinds Probes(TimeProvider time) => new GrainKinds().Add(ProbeGrain.KindName, () => new ProbeGrain(_scripts, time), ProbeOptions);
 

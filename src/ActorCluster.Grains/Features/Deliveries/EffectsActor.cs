@@ -246,8 +246,8 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
                     new ChannelRequest { From = From(led, close), Key = key, Close = close.Session });
                 return l => l.Outbox.Closed(close, notClosed, closed?.Taken ?? false, NowMs);
             case OutboxCommand.Deliver deliver:
-                var failure = await _calls.DeliverAsync(deliver);
-                return l => l.Outbox.Delivered(deliver, failure, NowMs);
+                var (failure, followers) = await _calls.DeliverAsync(deliver);
+                return l => l.Outbox.Delivered(deliver, failure, NowMs, followers);
             default:
                 throw new InvalidOperationException($"unknown outbox command {order}");
         }

@@ -25,37 +25,22 @@ sealed class EffectsCalls(EffectsActor.Services services)
         return (response?.ChannelReply, failure);
     }
 
-    /// <returns>The failure, or null if the message has taken effect.</returns>
-    public Task<Failure?> DeliverAsync(OutboxCommand.Deliver order) => ContainAsync(async () =>
+    /// <returns>The failure, or null if the first message has taken effect, and the outcome of the others.</returns>
+    public async Task<(Failure? Failure, FollowerOutcome Followers)> DeliverAsync(OutboxCommand.Deliver order)
     {
-        var message = order.Message.Message;
-        using var activity = GrainTracing.Later("deliver", message.Kind, message.Identity, message.MessageType, message.TraceParent);
-        var trace = activity is null ? null : GrainTracing.Inject(null);
-        // The number comes from the state that all leaders of the partition share.
-        var request = new PartitionRequest(message.Identity, Effect.Numbered, _ =>
+        var delivery = new DeliveryRequest(order, order.OutwaitsHandler ? HandlerMs : 0);
+        var request = new PartitionRequest(order.Message.Message.Identity, Effect.Numbered, _ => delivery.NextAttempt());
+        LinkMessage? response = null;
+        var failure = await ContainAsync(async () =>
         {
-            var call = new GrainCall
-            {
-                Session = order.Session,
-                MessageType = message.MessageType,
-                Message = message.Message,
-                Caller = order.Message.Sender,
-                UsesNumber = true,
-                Repeated = order.IsRepeat,
-                PatienceMs = order.OutwaitsHandler ? HandlerMs : 0,
-            };
-            if (message.IdempotencyKey.Length > 0) AddKey(call, message);
-            trace?.Invoke(call);
-            return new LinkMessage { GrainRequest = new CallGrain { Kind = message.Kind, Identity = message.Identity, Call = call } };
+            (response, var rejection) = order.OutwaitsHandler
+                ? await services.Caller.CallAsync(
+                    request with { AttemptTimeout = HandlerOutcomeTimeout }, services.Deadlines.After(HandlerOutcomeTimeout))
+                : await services.Caller.CallAsync(request, CancellationToken.None);
+            return rejection;
         });
-        var (_, failure) = order.OutwaitsHandler
-            ? await services.Caller.CallAsync(
-                request with { AttemptTimeout = HandlerOutcomeTimeout },
-                services.Deadlines.After(HandlerOutcomeTimeout))
-            : await services.Caller.CallAsync(request, CancellationToken.None);
-        activity?.End(failure);
-        return failure;
-    });
+        return (failure, delivery.End(response?.GrainReply, failure));
+    }
 
     /// <returns>The failure, or null if the tick has taken effect.</returns>
     public Task<Failure?> TickAsync(TickCommand order) => ContainAsync(async () =>
@@ -74,15 +59,6 @@ sealed class EffectsCalls(EffectsActor.Services services)
             GrainMetrics.Of(due.Kind).Reminded(services.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds((long)order.Tick.DueMs));
         return reply.Failure;
     });
-
-    /// <summary>Makes a message a duplicate of any message or call that had the same idempotency key.</summary>
-    static void AddKey(GrainCall call, OutgoingMessage message)
-    {
-        var key = PartitionRequest.SessionOf(message.IdempotencyKey, message.Kind, message.Identity).IdempotencyKey;
-        call.Session = new SessionRef(call.Session) { MessageKey = key };
-        call.Repeated = true;
-        CallSignature.Detach(call);
-    }
 
     /// <summary>An exception that one message causes is that message's failure. Otherwise it would stop one leader after another.</summary>
     static async Task<Failure?> ContainAsync(Func<Task<Failure?>> call)

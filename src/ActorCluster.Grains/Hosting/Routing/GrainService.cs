@@ -185,7 +185,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         }
         finally
         {
-            calls?.End(request, began, reply.Failure);
+            calls?.End(request, began, reply);
         }
     }
 

@@ -38,10 +38,22 @@ sealed class KindCalls(string kind, int? maxCalls, GrainHost.Shared shared)
         return null;
     }
 
-    public void End(CallGrain request, long began, Failure? failure)
+    public void End(CallGrain request, long began, GrainReply reply)
     {
         Interlocked.Decrement(ref _now);
         var now = shared.Time.GetTimestamp();
+        Record(request, began, now, reply.Failure);
+        var followers = reply.FollowersTaken + (reply.FollowerFailure is null ? 0 : 1);
+        for (var i = 0; i < followers; i++)
+        {
+            var follower = new CallGrain { Kind = request.Kind, Identity = request.Identity, Call = request.Call.Followers[i] };
+            _counts.Begin();
+            Record(follower, began, now, i < reply.FollowersTaken ? null : reply.FollowerFailure);
+        }
+    }
+
+    void Record(CallGrain request, long began, long now, Failure? failure)
+    {
         _counts.End(KindStatistics.IsLongPoll(request.Call) ? null : shared.Time.GetElapsedTime(began, now), failure);
         _statistics.Record(request, began, now, failure);
     }

@@ -9,6 +9,9 @@ sealed record DeliveryLimits
     /// <summary>The approximate memory that a leader needs for a delayed message or reminder, in addition to its arguments.</summary>
     public const int OverheadBytes = 512;
 
+    /// <summary>The maximum number and size of the messages in one request. A larger message travels alone.</summary>
+    public const int BatchMessages = 256, BatchBytes = 128 * 1024;
+
     /// <summary>Delayed deliveries are retried at most once per this many milliseconds on average, however many there are.</summary>
     const int RetrySpacingMs = 2;
 

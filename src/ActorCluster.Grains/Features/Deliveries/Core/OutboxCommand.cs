@@ -24,8 +24,17 @@ abstract record OutboxCommand(uint Partition)
     {
         /// <summary>Gets whether the previous attempt timed out. This one then waits long enough to learn whether the handler hangs.</summary>
         public bool OutwaitsHandler { get; init; }
+
+        /// <summary>Gets the next messages of the same line, which travel in the same request.</summary>
+        public IReadOnlyList<Deliver> Followers { get; init; } = [];
     }
 
     /// <summary>Closes a sequence number, so that the message can no longer take effect under it.</summary>
     public sealed record Close(uint Partition, PendingMessage Message, SessionRef Session) : OutboxCommand(Partition);
 }
+
+/// <summary>What became of the followers of a delivery.</summary>
+/// <param name="Taken">How many of them have taken effect.</param>
+/// <param name="Failure">The failure of the next one, if it counts as an attempt.</param>
+/// <param name="MayBeTaken">Whether the others may have taken effect too.</param>
+readonly record struct FollowerOutcome(int Taken, Protocol.Failure? Failure, bool MayBeTaken);

@@ -39,8 +39,11 @@ sealed class OutboxLine(GrainPair pair)
     /// <summary>Gets or sets whether the first message is known to be closed.</summary>
     public bool IsFirstClosed { get; set; }
 
-    /// <summary>Gets or sets whether an attempt at the first message had an unknown outcome.</summary>
-    public bool MayBeTaken { get; set; }
+    /// <summary>Gets or sets how many of the first messages had an attempt with an unknown outcome.</summary>
+    public int MayBeTaken { get; set; }
+
+    /// <summary>Gets how many messages may travel with the first one.</summary>
+    public int MaxFollowers { get; private set; } = 4;
 
     /// <summary>Gets or sets the failed attempts of the first message; null before its first failure under this leader.</summary>
     public DeliveryRetry? Retry { get; set; }
@@ -64,8 +67,20 @@ sealed class OutboxLine(GrainPair pair)
         Bytes -= BytesOf(message);
     }
 
-    /// <summary>Prepares the line for a first message that has not been attempted under its number.</summary>
-    public void Restart() => (Plan, IsFirstClosed, MayBeTaken) = (LinePlan.Deliver, false, false);
+    /// <summary>Prepares the line for another first message.</summary>
+    public void Restart()
+    {
+        Plan = LinePlan.Deliver;
+        IsFirstClosed = false;
+        MayBeTaken = Math.Max(0, MayBeTaken - 1);
+    }
+
+    /// <summary>Sizes the next batch by what the receiver took of the last one, so that a slow handler does not run into a timeout.</summary>
+    public void Resize(int followersTaken, long nowMs)
+    {
+        var wanted = nowMs - StartedMs > ReceiverWindows.SlowMs ? followersTaken / 2 : followersTaken * 4;
+        MaxFollowers = Math.Clamp(wanted, 1, DeliveryLimits.BatchMessages - 1);
+    }
 
     public static long BytesOf(PendingMessage message) => DeliveryLimits.OverheadBytes + message.Message.Message.Length;
 }

@@ -117,15 +117,35 @@ sealed class OutboxScheduler(DeliveryLimits limits)
 
     static OutboxCommand OrderOf(OutboxChannel channel, OutboxLine line)
     {
-        var message = line.Current;
-        var session = new SessionRef { SessionId = channel.SessionId, Sequence = message.Sequence, LowestPending = channel.Lowest };
-        if (line.Plan != LinePlan.Deliver) return new OutboxCommand.Close(channel.Partition, message, session) { Channel = channel.Number };
-        return new OutboxCommand.Deliver(channel.Partition, message, session, line.MayBeTaken || message.Sequence < channel.NewFrom)
+        if (line.Plan != LinePlan.Deliver)
+            return new OutboxCommand.Close(channel.Partition, line.Current, SessionOf(channel, line.Current)) { Channel = channel.Number };
+        return DeliveryOf(channel, line.First, line.MayBeTaken > 0) with
         {
-            Channel = channel.Number,
             OutwaitsHandler = line.Retry?.Last.Code == Protocol.ErrorCode.DeadlineExceeded,
+            Followers = line.Retry is null && line.Second is not null ? FollowersOf(channel, line) : [],
         };
     }
+
+    static List<OutboxCommand.Deliver> FollowersOf(OutboxChannel channel, OutboxLine line)
+    {
+        var followers = new List<OutboxCommand.Deliver>();
+        var bytes = OutboxLine.BytesOf(line.First);
+        foreach (var message in line.Messages.Skip(1).Take(line.MaxFollowers))
+        {
+            bytes += OutboxLine.BytesOf(message);
+            var isInChannel = message.Channel == channel.Number && message.Message.Partition == channel.Partition;
+            if (bytes > DeliveryLimits.BatchBytes || !isInChannel || !channel.IsInWindow(message.Sequence)) break;
+            followers.Add(DeliveryOf(channel, message, line.MayBeTaken > followers.Count + 1));
+        }
+
+        return followers;
+    }
+
+    static OutboxCommand.Deliver DeliveryOf(OutboxChannel channel, PendingMessage message, bool mayBeTaken) =>
+        new(channel.Partition, message, SessionOf(channel, message), mayBeTaken || message.Sequence < channel.NewFrom) { Channel = channel.Number };
+
+    static SessionRef SessionOf(OutboxChannel channel, PendingMessage message) =>
+        new() { SessionId = channel.SessionId, Sequence = message.Sequence, LowestPending = channel.Lowest };
 
     void MarkRunnable(OutboxChannel channel, OutboxLine? ready = null)
     {

@@ -10,7 +10,7 @@ namespace ActorCluster.Grains.Effects;
 /// responses and the time go in, and requests and progress entries come out.
 /// </summary>
 /// <remarks>
-/// Invariants: of the messages of one grain to one other, only the first is in flight, also when a split gave them different channels. The lowest
+/// Invariants: of the messages of one grain to one other, only one request is in flight, also when a split gave them two channels. The lowest
 /// pending number comes from the applied state only, so no retry by any leader finds its number forgotten. A message is dead-lettered or renumbered
 /// only after its number was closed at the receiver, and its line waits until that entry is applied.
 /// </remarks>
@@ -100,27 +100,21 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     /// <param name="order">The request.</param>
     /// <param name="failure">The failure, or null if the message has taken effect.</param>
     /// <param name="nowMs">The time.</param>
-    public void Delivered(OutboxCommand.Deliver order, Failure? failure, long nowMs)
+    /// <param name="followers">What became of the messages that traveled with it.</param>
+    public void Delivered(OutboxCommand.Deliver order, Failure? failure, long nowMs, FollowerOutcome followers = default)
     {
         if (WasSettledInLostHistory(order.Message, failure)) failure = null;
         var line = Ended(order.Message, order.Session.SessionId, failure, nowMs);
+        if (order.Followers.Count > 0) line.Resize(followers.Taken, nowMs);
+        if (followers.MayBeTaken) line.MayBeTaken = Math.Max(line.MayBeTaken, 1 + order.Followers.Count);
         if (failure is null)
         {
-            Taken(line);
-            return;
+            Take(line, 1 + followers.Taken);
+            failure = followers.Failure;
         }
 
-        line.MayBeTaken |= failure.Outcome == OutcomeKind.Unknown;
-        var retry = line.Retry ??= new DeliveryRetry(line.First.Message.Attempts, limits);
-        retry.Record(failure, (ulong)(nowMs + WallOffsetMs));
-        line.Plan = PlanAfterFailure(line, retry);
-        Backlogs.NoteFailure(line, failure);
-        HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified || Backlogs.IsUnderPressure;
-        if (retry.Reason != DelayReason.Unspecified) _delayed.Add(line);
-        if (retry.ShouldStore && DeadLetters.IsSupported && line.Plan != LinePlan.DeadLetter)
-            ProgressOf(line.First).Failed.Add(new FailedMessage { Sequence = line.First.Sequence, Attempts = retry.Attempts });
-        if (line.Plan == LinePlan.Deliver) Pause(line, nowMs);
-        else _scheduler.Schedule(line);
+        if (failure is null) Continue(line);
+        else Failed(line, failure, nowMs);
     }
 
     /// <summary>Takes the result of an <see cref="OutboxCommand.Close"/>.</summary>
@@ -226,6 +220,21 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         return line;
     }
 
+    void Failed(OutboxLine line, Failure failure, long nowMs)
+    {
+        if (failure.Outcome == OutcomeKind.Unknown) line.MayBeTaken = Math.Max(line.MayBeTaken, 1);
+        var retry = line.Retry ??= new DeliveryRetry(line.First.Message.Attempts, limits);
+        retry.Record(failure, (ulong)(nowMs + WallOffsetMs));
+        line.Plan = PlanAfterFailure(line, retry);
+        Backlogs.NoteFailure(line, failure);
+        HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified || Backlogs.IsUnderPressure;
+        if (retry.Reason != DelayReason.Unspecified) _delayed.Add(line);
+        if (retry.ShouldStore && DeadLetters.IsSupported && line.Plan != LinePlan.DeadLetter)
+            ProgressOf(line.First).Failed.Add(new FailedMessage { Sequence = line.First.Sequence, Attempts = retry.Attempts });
+        if (line.Plan == LinePlan.Deliver) Pause(line, nowMs);
+        else _scheduler.Schedule(line);
+    }
+
     LinePlan PlanAfterFailure(OutboxLine line, DeliveryRetry retry)
     {
         var isExhausted = retry.IsExhausted || (DeliveryLimits.AwaitsDeployment(retry.Last) && line.NeverDeployed == line.First.Message.MessageType);
@@ -277,8 +286,19 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
 
     void Taken(OutboxLine line)
     {
-        ProgressOf(line.First).Taken.Add(line.First.Sequence);
-        Advance(line);
+        Take(line, 1);
+        Continue(line);
+    }
+
+    /// <summary>Removes the first messages of a line, which belong to one channel and have taken effect.</summary>
+    void Take(OutboxLine line, int count)
+    {
+        var progress = ProgressOf(line.First);
+        for (var i = 0; i < count; i++)
+        {
+            progress.Taken.Add(line.First.Sequence);
+            Advance(line);
+        }
     }
 
     /// <summary>Continues a line whose first message has left the applied outbox for the dead-letter queue.</summary>
@@ -287,6 +307,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         if (DeliveryLimits.AwaitsDeployment(line.Retry!.Last)) line.NeverDeployed = line.First.Message.MessageType;
         _scheduler.Settle(channel, line.First.Sequence);
         Advance(line);
+        Continue(line);
     }
 
     void Advance(OutboxLine line)
@@ -295,6 +316,10 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         line.Restart();
         line.Retry = null;
         HaveDelaysChanged |= _delayed.Remove(line);
+    }
+
+    void Continue(OutboxLine line)
+    {
         if (line.Messages.Count > 0) _scheduler.Schedule(line);
         else _lines.Remove(line.Pair);
     }
