@@ -1,3 +1,5 @@
+using System.Buffers;
+
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.DeadLetters;
 using ActorCluster.Grains.Effects;
@@ -171,7 +173,11 @@ public sealed class GrainStatePart : IPartitionPart
     ulong Write(GrainCommand command, string key, byte[] row, StoredGrain grain, in ApplyContext context)
     {
         if (grain.IdleSinceMs > 0) grain = grain with { IdleSinceMs = 0 };
-        var (epoch, state) = (Epoch.From(command.Epoch), StateAfter(command, grain));
+        var epoch = Epoch.From(command.Epoch);
+
+        // The row gets its own copy of the state, so a delta is expanded into a borrowed buffer.
+        using var buffer = command.Pieces.Count > 0 ? MemoryPool<byte>.Shared.Rent(StateDelta.LengthOf(command)) : null;
+        var state = buffer is null ? StateAfter(command, grain) : StateDelta.Expand(command, grain.State.Span, buffer.Memory);
         var version = command.HasState || command.Effects is not null ? context.Index : grain.Version;
         if (command.Effects is { } effects) Apply(command, effects, key, grain, state, context);
         else if (command.HasState)

@@ -1,3 +1,4 @@
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
@@ -48,22 +49,32 @@ static class StateDelta
     }
 
     /// <summary>Returns the state that a command describes.</summary>
-    public static ByteString Expand(GrainCommand command, ReadOnlySpan<byte> before)
+    public static ByteString Expand(GrainCommand command, ReadOnlySpan<byte> before) =>
+        command.Pieces.Count == 0 ? command.State : Expand(command, before, new byte[LengthOf(command)]);
+
+    /// <summary>Returns the length of the state that a command with pieces describes.</summary>
+    public static int LengthOf(GrainCommand command)
     {
-        if (command.Pieces.Count == 0) return command.State;
-        var after = new byte[command.Pieces.Sum(piece => piece.LiteralLength + (long)piece.CopyLength)];
+        var length = 0L;
+        foreach (var piece in command.Pieces.AsSpan()) length += piece.LiteralLength + (long)piece.CopyLength;
+        return checked((int)length);
+    }
+
+    /// <summary>Writes the state to the start of a buffer, and returns that part of it.</summary>
+    public static ByteString Expand(GrainCommand command, ReadOnlySpan<byte> before, Memory<byte> buffer)
+    {
+        var after = buffer.Span;
         var literals = command.State.Span;
-        var rest = after.AsSpan();
-        foreach (var piece in command.Pieces)
+        foreach (var piece in command.Pieces.AsSpan())
         {
             var (literal, copied) = ((int)piece.LiteralLength, (int)piece.CopyLength);
-            literals[..literal].CopyTo(rest);
-            before.Slice((int)piece.CopyOffset, copied).CopyTo(rest[literal..]);
+            literals[..literal].CopyTo(after);
+            before.Slice((int)piece.CopyOffset, copied).CopyTo(after[literal..]);
             literals = literals[literal..];
-            rest = rest[(literal + copied)..];
+            after = after[(literal + copied)..];
         }
 
-        return UnsafeByteOperations.UnsafeWrap(after);
+        return UnsafeByteOperations.UnsafeWrap(buffer[..^after.Length]);
     }
 
     /// <summary>Searches from the end of the previous range first, because most changes leave the order as it is.</summary>

@@ -23,7 +23,8 @@ static class GrainFields
         var fields = Known.GetOrAdd((grain.GetType(), HotReload.Generation), static key => FieldsOf(key.Grain));
         if (fields.Length == 0) return;
 
-        var current = work.Copies.Where(copy => copy.Collection is not null || grain.Model.IsJson).ToList();
+        if (copies is null && RefersOnlyToServices(work, fields)) return;
+        var current = work.Copies.Where(copy => IsTracked(copy, grain)).ToList();
         if (current.Count == 0 && copies is null) return;
         copies ??= new KeptCopies();
         var lost = copies.Check(current, ReferrersOf(grain, fields), work.IsReadOnly ? IsChangedState : IsChanged);
@@ -38,6 +39,23 @@ static class GrainFields
             $"{grain.GetType().Name}.{names} refers to {what} from an earlier turn, and a change to that copy is not stored. " +
             "Read it again in every call, for example through a property. If the field is not meant to be stored, mark it [NonSerialized].");
     }
+
+    /// <summary>Most grains have only such fields, which need neither a search nor a record.</summary>
+    static bool RefersOnlyToServices(UnitOfWork work, (FieldInfo Field, string Name)[] fields)
+    {
+        foreach (var (field, _) in fields)
+        {
+            if (field.GetValue(work.Grain) is not { } value) continue;
+            if (ObjectLayout.Of(value).IsContainer) return false;
+            if (field.IsInitOnly) continue;
+            foreach (var copy in work.Copies)
+                if (IsTracked(copy, work.Grain) && copy.Parts.Contains(value)) return false;
+        }
+
+        return true;
+    }
+
+    static bool IsTracked(WorkingCopy copy, ReplicatedGrain grain) => copy.Collection is not null || grain.Model.IsJson;
 
     /// <summary>A read does not check collection values, because a concurrent turn may be about to store one that it has changed.</summary>
     static bool IsChangedState(WorkingCopy copy) => copy.Collection is null && !copy.IsUnchanged();

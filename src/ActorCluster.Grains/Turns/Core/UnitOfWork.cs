@@ -56,7 +56,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     public bool HasCopies => _state is not null || _collections is not null;
 
     /// <summary>Gets the state and the collection values that application code can change in place.</summary>
-    public IEnumerable<WorkingCopy> Copies => (_collections?.Copies ?? []).Concat(_state is null ? [] : [_state]);
+    public IEnumerable<WorkingCopy> Copies => _state is null ? _collections?.Copies ?? [] : _collections?.Copies.Append(_state) ?? [_state];
 
     /// <summary>Gets or sets whether the turn needs a log entry even without changes, to consume its call's sequence number or key.</summary>
     public bool IsAlwaysLogged { get; set; }
