@@ -29,6 +29,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
     /// <summary>The reported loads, kept on every node that may become the coordinator's leader.</summary>
     readonly LoadBook _loads = new();
     (MembershipSnapshot? Members, long Loads, bool MayEvenOut) _leftAlone;
+    (PartitionMap Map, PartitionMapView View)? _viewed;
     int _looks;
     ITimer? _timer;
     bool _proposing;
@@ -71,7 +72,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
                 Settle(context, settled);
                 break;
             case PartitionLoads told:
-                if (services.Members().Partitions is { } known) _loads.Take(told, PartitionMapView.Of(known));
+                if (services.Members().Partitions is { } known) _loads.Take(told, ViewOf(known));
                 break;
             case AskLoads:
                 context.Respond(new PartitionLoads { Partitions = { _loads.Loads.Values } });
@@ -82,6 +83,13 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         }
 
         return Task.CompletedTask;
+    }
+
+    /// <summary>Every node reports its load, so a view for each report would cost the product of nodes and partitions.</summary>
+    PartitionMapView ViewOf(PartitionMap map)
+    {
+        if (!ReferenceEquals(_viewed?.Map, map)) _viewed = (map, PartitionMapView.Of(map));
+        return _viewed.Value.View;
     }
 
     void Plan(IContext context)
@@ -96,7 +104,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         if (_proposing) return;
         var members = services.Members();
         if (members.Partitions is not { } known) return;
-        var map = PartitionMapView.Of(known);
+        var map = ViewOf(known);
         // Leaders that run an earlier version do not report their load.
         var isMeasured = members.Capability >= Capabilities.Tables;
         var mayEvenOut = !isMeasured || ++_looks > PatientLooks || _loads.HasAllOf(map);

@@ -4,7 +4,8 @@ using ActorCluster.Benchmarks.Reports;
 
 namespace ActorCluster.Benchmarks.Scale;
 
-/// <summary>Estimates the number of nodes that a load needs, from the highest costs that were measured in any cluster.</summary>
+/// <summary>Estimates the number of nodes that a load needs, from the highest costs that were measured.</summary>
+/// <remarks>A cluster that spends most of its time on heartbeats is left out, because that cost does not grow with the calls.</remarks>
 /// <param name="results">The measured clusters.</param>
 /// <param name="cores">The assumed number of cores of a node.</param>
 /// <param name="gigabytes">The assumed amount of replicated data that a node can hold.</param>
@@ -12,6 +13,7 @@ sealed class CapacityModel(IReadOnlyList<ScaleResult> results, int cores, int gi
 {
     const int Replicas = 3;
     const int MaxNodes = 100;
+    const int MaxPartitions = 128;
 
     /// <summary>The share of a node's CPU that the steady load may use. The rest is for peaks, failover and the application's handlers.</summary>
     const double Utilization = 0.5;
@@ -20,8 +22,8 @@ sealed class CapacityModel(IReadOnlyList<ScaleResult> results, int cores, int gi
     static readonly int[] DataGigabytes = [10, 100, 500];
     static readonly int[] WritePercents = [10, 100];
 
-    readonly double _writeMicros = results.Max(r => r.Write.Servers.CpuMicros);
-    readonly double _readMicros = results.Max(r => r.Read.Servers.CpuMicros);
+    readonly double _writeMicros = results.Where(r => r.Partitions <= MaxPartitions).DefaultIfEmpty(results[0]).Max(r => r.Write.Servers.CpuMicros);
+    readonly double _readMicros = results.Where(r => r.Partitions <= MaxPartitions).DefaultIfEmpty(results[0]).Max(r => r.Read.Servers.CpuMicros);
 
     public Report Report() => new(
         [

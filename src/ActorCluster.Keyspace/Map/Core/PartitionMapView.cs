@@ -74,6 +74,7 @@ public sealed class PartitionMapView
     readonly PartitionView[] _partitions;
     readonly Dictionary<uint, PartitionView> _byId;
     readonly Dictionary<GroupId, PartitionView> _byGroup;
+    readonly Dictionary<GroupId, PartitionView> _byCarrier = [];
     readonly Merge[] _merges;
     readonly HashSet<GroupId> _over;
 
@@ -91,6 +92,7 @@ public sealed class PartitionMapView
             _firstHashes[i] = view.FirstHash;
             _byId.Add(view.Id, view);
             _byGroup.Add(view.Group, view);
+            if (view.CarriedBy is { } carrier) _byCarrier.TryAdd(carrier, view);
         }
 
         _merges = [.. Enumerable.Range(0, _partitions.Length).Where(i => map.Partitions[i].Merged is not null).Select(
@@ -165,12 +167,7 @@ public sealed class PartitionMapView
     public PartitionView? ByGroup(GroupId group) => _byGroup.GetValueOrDefault(group);
 
     /// <summary>Returns the partition whose initial state a group holds, or will hold once it has executed the split. There is at most one.</summary>
-    public PartitionView? CarriedBy(GroupId group)
-    {
-        foreach (var partition in _partitions)
-            if (partition.CarriedBy == group) return partition;
-        return null;
-    }
+    public PartitionView? CarriedBy(GroupId group) => _byCarrier.GetValueOrDefault(group);
 
     /// <summary>
     /// The first map of a cluster: equal hash ranges, replicas round-robin over the members in the order given, so that
