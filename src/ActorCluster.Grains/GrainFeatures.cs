@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
+using ActorCluster.Calls.Queries;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Observers;
@@ -10,6 +11,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft.Actors;
+using Google.Protobuf;
 using Proto;
 
 namespace ActorCluster.Grains.Actors;
@@ -55,6 +57,7 @@ sealed class GrainFeatures
         LockKeeper = transactions.Keeper;
         shared.Execution.Transactions = shared.Transactions = transactions;
         shared.Execution.WaitForGraph = new WaitForGraph(environment.Transactions, kind => shared.Hosts.OptionsOf(kind).Workers > 0);
+        shared.Execution.ApplicationVersion = ByteString.CopyFromUtf8(shared.Application.Version is [_, ..] version ? version : ChangeNames.Unknown);
         shared.Execution.Memory = new ActivationMemory(environment.Keyspace.Memory.Activations);
         client.StreamBytes = environment.Keyspace.Memory.Streams;
         shared.Execution.StatisticsOf = shared.Statistics.Of;

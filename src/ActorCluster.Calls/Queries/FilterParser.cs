@@ -64,7 +64,7 @@ static partial class FilterParser
     [GeneratedRegex(@"^(and\b|&&)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex And();
 
-    [GeneratedRegex(@"^\w+(\.[\w-]+)*")]
+    [GeneratedRegex(@"^\$?\w+(\.[\w-]+)*")]
     private static partial Regex Property();
 
     [GeneratedRegex(@"^(<>|!=|[<>=]=?|startswith\b)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]

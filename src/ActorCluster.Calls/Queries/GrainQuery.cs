@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using static ActorCluster.Protocol.Grains.StateCondition.Types;
 using static ActorCluster.Protocol.Grains.GrainQuerySpec.Types;
 
 namespace ActorCluster;
@@ -31,6 +32,13 @@ public sealed class GrainQuery : IAsyncEnumerable<GrainEntry>
     /// <summary>Adds conditions, such as <c>status = Open and total &gt;= 100</c>. An empty filter adds none.</summary>
     /// <exception cref="FormatException">The filter is malformed.</exception>
     public GrainQuery Where(string filter) => With(new(Spec) { Conditions = { FilterParser.Parse(filter) } });
+
+    /// <summary>Selects the grains that a version of the application has changed. A grain remembers its last four writers.</summary>
+    public GrainQuery ChangedBy(string applicationVersion) => Where(ChangeNames.By, Comparison.Equal, applicationVersion);
+
+    /// <summary>Selects the grains that were changed at or after a time. With <see cref="ChangedBy"/>, only that version's changes count.</summary>
+    public GrainQuery ChangedSince(DateTimeOffset time) =>
+        Where(ChangeNames.At, Comparison.GreaterOrEqual, DateTimeOffset.FromUnixTimeMilliseconds(time.ToUnixTimeMilliseconds()).ToString("O"));
 
     /// <summary>Orders the results by indexed properties, which are separated by commas. An empty text leaves the order open.</summary>
     public GrainQuery OrderBy(string properties)
@@ -114,8 +122,13 @@ public sealed class GrainQuery : IAsyncEnumerable<GrainEntry>
         }
     }
 
+    GrainQuery Where(string path, Comparison comparison, string value) =>
+        With(new(Spec) { Conditions = { new StateCondition { Path = path, Comparison = comparison, Value = value } } });
+
     static GrainEntry EntryOf(FoundGrain grain) => new(grain.Identity, grain.Version, (int)grain.StoredBytes)
     {
+        ChangedAt = grain.Changes is [var last, ..] ? DateTimeOffset.FromUnixTimeMilliseconds((long)last.AtMs) : null,
+        ChangedBy = grain.Changes.FirstOrDefault()?.By,
         StateJson = grain.State.IsEmpty ? null : grain.State.ToStringUtf8(),
         StateError = grain.StateError.Length == 0 ? null : grain.StateError,
     };

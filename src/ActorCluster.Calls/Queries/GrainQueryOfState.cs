@@ -51,6 +51,12 @@ public sealed class GrainQuery<TState> : IAsyncEnumerable<GrainEntry<TState>> wh
     /// <summary>Continues <see cref="OrderByDescending"/> with the next property of the same index.</summary>
     public GrainQuery<TState> ThenByDescending<TKey>(Expression<Func<TState, TKey>> property) => Then(property, descending: true);
 
+    /// <inheritdoc cref="GrainQuery.ChangedBy"/>
+    public GrainQuery<TState> ChangedBy(string applicationVersion) => new(_query.ChangedBy(applicationVersion));
+
+    /// <inheritdoc cref="GrainQuery.ChangedSince"/>
+    public GrainQuery<TState> ChangedSince(DateTimeOffset time) => new(_query.ChangedSince(time));
+
     /// <inheritdoc cref="GrainQuery.AllowScan"/>
     public GrainQuery<TState> AllowScan(bool enabled = true) => new(_query.AllowScan(enabled));
 

@@ -13,6 +13,12 @@ public sealed record GrainEntry(string Identity, ulong Version, int Bytes)
 
     /// <summary>Gets the reason why the requested state cannot be read, or null.</summary>
     public string? StateError { get; init; }
+
+    /// <summary>Gets when its state, collections or reminders were last changed, or null if that was before release 0.4.0.</summary>
+    public DateTimeOffset? ChangedAt { get; init; }
+
+    /// <summary>Gets the application version that made that change, or (repair), (import) or (rewind) for an operator.</summary>
+    public string? ChangedBy { get; init; }
 }
 
 /// <summary>A grain that a typed query found.</summary>

@@ -7,7 +7,7 @@ namespace ActorCluster.Calls.Transfer;
 /// Merges the pages of all partitions by identity. A cursor covers a range of hashes and not a partition, so a split divides it and a merge does
 /// not affect it.
 /// </summary>
-sealed class GrainExporter(TransferCalls calls, CancellationToken ct)
+sealed class GrainExporter(TransferCalls calls, bool writesVersions, CancellationToken ct)
 {
     /// <summary>The cursors that have a grain, by the identity of that grain.</summary>
     readonly PriorityQueue<Cursor, string> _cursors = new(StringComparer.Ordinal);
@@ -17,7 +17,7 @@ sealed class GrainExporter(TransferCalls calls, CancellationToken ct)
 
     public async Task<GrainExportResult> RunAsync(Stream to, string after, IProgress<long>? progress)
     {
-        using var lines = new GrainLineWriter(calls.Kind, to);
+        using var lines = new GrainLineWriter(calls.Kind, to) { WritesVersions = writesVersions };
         var pageBytes = (uint)(TransferLimits.WindowBytes / (await calls.PartitionsAsync(ct).ConfigureAwait(false)).Count);
         await OpenAsync(new() { LastHash = ulong.MaxValue, After = after, MaxBytes = pageBytes, CountsUndelivered = true }).ConfigureAwait(false);
         if (_cursors.Count == 0 && _isKindUnknown)

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Protocol;
@@ -18,7 +20,7 @@ sealed record GrainLine(long Number, TransferGrain Grain, uint Part, bool HasMor
     {
         var line = new LineObject(
             json, "the line",
-            "kind", "identity", "stateVersion", "state", "stateBase64", "orleansState", "view", "reminders", "collections", "part", "more");
+            "kind", "identity", "stateVersion", "state", "stateBase64", "orleansState", "view", "reminders", "collections", "part", "more", "ifVersion");
         if (line.Text("kind") is { } named && named != kind)
             throw new FormatException($"the line is for kind '{named}', not '{kind}'; remove the property 'kind' to import it into another kind");
         var grain = new TransferGrain { Identity = line.RequiredText("identity") };
@@ -30,6 +32,12 @@ sealed record GrainLine(long Number, TransferGrain Grain, uint Part, bool HasMor
         else if (line.Json("orleansState") is { } orleans) grain.OrleansJson = orleans;
         else if (line.Json("view") is not null) throw new FormatException("'view' is not imported; rename it to 'state' to use it as the state");
         if (line.Number("stateVersion", uint.MaxValue) is { } version) grain.StateVersion = (uint)version;
+        if (line.Text("ifVersion") is { } text)
+        {
+            var isNumber = ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var expected);
+            grain.IfVersion = isNumber ? expected : throw line.Invalid("ifVersion", "the version of the grain, or 0 if it must not exist");
+        }
+
         grain.Reminders.Add(line.Array("reminders").Select(ReminderOf).OrderBy(reminder => reminder.Name, StringComparer.Ordinal));
         if (grain.CalculateSize() > TransferLimits.RequestBytes - (2 * Limits.MaxValueBytes))
             throw new FormatException($"the state or the reminders are too large; a state may have at most {Limits.MaxValueBytes} bytes");

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
@@ -19,6 +21,8 @@ sealed class GrainLineWriter : IDisposable
 
     public GrainLineWriter(string kind, Stream to) => (_kind, _to, _json) = (kind, to, new Utf8JsonWriter(_lines));
 
+    public bool WritesVersions { get; init; }
+
     public ValueTask WriteAsync(TransferGrain grain, uint part, bool hasMore, CancellationToken ct)
     {
         _json.WriteStartObject();
@@ -26,6 +30,9 @@ sealed class GrainLineWriter : IDisposable
         _json.WriteString("identity", grain.Identity);
         if (part > 1) _json.WriteNumber("part", part);
         else _json.WriteNumber("stateVersion", grain.StateVersion);
+        
+        // A version can exceed 2^53, and tools such as jq would round a number.
+        if (WritesVersions && part == 1) _json.WriteString("ifVersion", grain.IfVersion.ToString(CultureInfo.InvariantCulture));
         if (grain.HasStateJson) WriteJson("state", grain.StateJson);
         if (grain.HasStateBytes) _json.WriteBase64String("stateBase64", grain.StateBytes.Span);
         if (!grain.ViewJson.IsEmpty) WriteJson("view", grain.ViewJson);

@@ -15,6 +15,14 @@ public sealed class GrainTransferClient
 
     internal GrainTransferClient(PartitionCaller caller, Func<Failure, Exception> exceptionOf) => (_caller, _exceptionOf) = (caller, exceptionOf);
 
+    bool ExportsVersions { get; init; }
+
+    /// <summary>
+    /// Returns a client whose exports have each grain's version as <c>ifVersion</c>. An import of such a line replaces the grain only if it has not
+    /// changed since the export.
+    /// </summary>
+    public GrainTransferClient WithVersions() => new(_caller, _exceptionOf) { ExportsVersions = true };
+
     /// <summary>
     /// Writes the grains of a kind in the ordinal order of their identities, without activating them. Each grain appears as it was after one of its
     /// turns, but different grains are read at different times.
@@ -26,7 +34,7 @@ public sealed class GrainTransferClient
     /// <param name="ct">Cancels the export.</param>
     public Task<GrainExportResult> ExportAsync(
         string kind, Stream to, string? after = null, IProgress<long>? progress = null, CancellationToken ct = default) =>
-        new GrainExporter(new TransferCalls(_caller, _exceptionOf, kind), ct).RunAsync(to, after ?? "", progress);
+        new GrainExporter(CallsFor(kind), ExportsVersions, ct).RunAsync(to, after ?? "", progress);
 
     /// <summary>Removes an incomplete grain from the end of an interrupted export, and appends the remaining grains.</summary>
     /// <param name="kind">The kind to export.</param>
@@ -49,7 +57,7 @@ public sealed class GrainTransferClient
     public async Task<GrainImportResult> ImportAsync(string kind, Stream from, GrainImportOptions? options = null, CancellationToken ct = default)
     {
         options ??= new GrainImportOptions();
-        var calls = new TransferCalls(_caller, _exceptionOf, kind);
+        var calls = CallsFor(kind);
         if (options.DryRun || options.SinglePass) return await RunAsync(options, new JsonValueReader(from)).ConfigureAwait(false);
 
         using var copy = from.CanSeek ? null : TemporaryFile.Create();
@@ -62,4 +70,6 @@ public sealed class GrainTransferClient
         Task<GrainImportResult> RunAsync(GrainImportOptions pass, JsonValueReader values, long? total = null) =>
             new ImportPass(calls, new GrainLineReader(values, kind), pass, total, ct).RunAsync();
     }
+
+    internal TransferCalls CallsFor(string kind) => new(_caller, _exceptionOf, kind);
 }

@@ -46,7 +46,8 @@ sealed class ImportPass(TransferCalls calls, GrainLineReader reader, GrainImport
         if (isLarge)
         {
             Report(line.Number);
-            var (number, verdict) = await new LargeGrainImport(calls, reader, options, ct).RunAsync(line).ConfigureAwait(false);
+            var import = new LargeGrainImport(calls, () => reader.ReadAsync(ct), options, ct);
+            var (number, verdict) = await import.RunAsync(line).ConfigureAwait(false);
             _tally.Add(number, identity, verdict);
             return;
         }

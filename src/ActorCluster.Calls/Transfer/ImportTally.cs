@@ -14,13 +14,18 @@ sealed class ImportTally(GrainImportOptions options)
     public bool MustStop => _problems.Count >= (options.DryRun ? TransferLimits.Messages : 1);
 
     public bool IsProblem(ImportVerdict verdict) =>
-        verdict.Status == ImportStatus.Rejected || (verdict.Status == ImportStatus.Exists && options.Existing == ExistingGrains.Fail);
+        verdict.Status == ImportStatus.Rejected
+        || (verdict.Status is ImportStatus.Exists or ImportStatus.Changed && options.Existing != ExistingGrains.Skip);
 
     public void Add(long line, string identity, ImportVerdict verdict)
     {
-        const string exists = "the grain already exists; set the option 'existing' to skip or replace";
-        if (IsProblem(verdict)) AddProblem(line, identity, verdict.Status == ImportStatus.Exists ? exists : verdict.Message);
-        else if (verdict.Status == ImportStatus.Exists) _skipped++;
+        if (IsProblem(verdict)) AddProblem(line, identity, ProblemOf(verdict));
+        else if (verdict.Status is ImportStatus.Exists or ImportStatus.Changed)
+        {
+            _skipped++;
+            if (verdict.Status == ImportStatus.Changed && _warnings.Count < TransferLimits.Messages)
+                _warnings.Add(new(line, identity, "the grain was skipped, because it does not have the version in 'ifVersion'"));
+        }
         else
         {
             if (verdict.Status == ImportStatus.Created) _created++;
@@ -39,4 +44,12 @@ sealed class ImportTally(GrainImportOptions options)
     public GrainImportResult Complete() => _problems.Count == 0
         ? new GrainImportResult(_created, _replaced, _skipped, _warnings)
         : throw new GrainImportException([.. _problems.OrderBy(problem => problem.Line)], options.DryRun ? 0 : _created + _replaced);
+
+    string ProblemOf(ImportVerdict verdict) => verdict.Status switch
+    {
+        ImportStatus.Changed => "the grain does not have the version in 'ifVersion'; export it again, or set the option 'existing' to skip",
+        ImportStatus.Exists when options.Existing == ExistingGrains.Replace => "some nodes do not support 'ifVersion'; finish the upgrade",
+        ImportStatus.Exists => "the grain already exists; set the option 'existing' to skip or replace",
+        _ => verdict.Message,
+    };
 }

@@ -3,7 +3,7 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Calls.Transfer;
 
 /// <summary>Imports a grain whose collections exceed one batch. Its items are staged, and a last entry commits them with the state.</summary>
-sealed class LargeGrainImport(TransferCalls calls, GrainLineReader reader, GrainImportOptions options, CancellationToken ct)
+sealed class LargeGrainImport(TransferCalls calls, Func<ValueTask<GrainLine?>> readPart, GrainImportOptions options, CancellationToken ct)
 {
     /// <returns>The verdict, and the line that it refers to.</returns>
     /// <exception cref="FormatException">A part is invalid or missing.</exception>
@@ -40,7 +40,7 @@ sealed class LargeGrainImport(TransferCalls calls, GrainLineReader reader, Grain
     {
         // A check stores nothing, so the leader cannot compare the keys of different pieces.
         using var keys = new DuplicateFinder();
-        for (var line = first; line is not null; line = line.HasMore ? await reader.ReadAsync(ct).ConfigureAwait(false) : null)
+        for (var line = first; line is not null; line = line.HasMore ? await readPart().ConfigureAwait(false) : null)
         {
             foreach (var piece in PiecesOf(line.Grain))
             {
@@ -59,8 +59,12 @@ sealed class LargeGrainImport(TransferCalls calls, GrainLineReader reader, Grain
             : null;
     }
 
-    static TransferGrain StepOf(TransferGrain commit, ImportStep step) =>
-        new() { Identity = commit.Identity, Staging = commit.Staging, StagedItems = commit.StagedItems, Step = step };
+    static TransferGrain StepOf(TransferGrain commit, ImportStep step)
+    {
+        var grain = new TransferGrain { Identity = commit.Identity, Staging = commit.Staging, StagedItems = commit.StagedItems, Step = step };
+        if (commit.HasIfVersion) grain.IfVersion = commit.IfVersion;
+        return grain;
+    }
 
     Task DiscardAsync(TransferGrain commit) =>
         options.DryRun ? Task.CompletedTask : SendAsync(StepOf(commit, ImportStep.Discard), writes: true, CancellationToken.None);

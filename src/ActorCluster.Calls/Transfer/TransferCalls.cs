@@ -13,6 +13,9 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
 
     public string Kind => kind;
 
+    /// <summary>Gets or sets the time of the backup that the grains come from, or 0.</summary>
+    public ulong RewindsToMs { get; set; }
+
     public ulong NewId() => caller.DrawNumber() | 1;
 
     public async Task<IReadOnlyList<PartitionRange>> PartitionsAsync(CancellationToken ct)
@@ -42,6 +45,13 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
     public Task<TransferReply> ReadAsync(ExportPart part, CancellationToken ct) =>
         CallAsync(RequestOf(part.Identity, Effect.Harmless, () => new() { Part = part }), ct);
 
+    /// <summary>Returns a grain with its state as JSON, if a node can convert it.</summary>
+    public async Task<TransferGrain> DescribeAsync(TransferGrain grain, CancellationToken ct)
+    {
+        var request = RequestOf(grain.Identity, Effect.Harmless, () => new() { Describe = new() { Grains = { grain } } });
+        return (await CallAsync(request, ct).ConfigureAwait(false)).Grains[0];
+    }
+
     /// <summary>Checks or writes grains with distinct identities, in concurrent batches, and returns a verdict for each.</summary>
     public async Task<ImportVerdict[]> ImportAsync(IReadOnlyList<TransferGrain> grains, bool replaces, bool writes, CancellationToken ct)
     {
@@ -51,12 +61,15 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
         {
             var ends = (await PartitionsAsync(ct).ConfigureAwait(false)).Select(range => range.LastHash).ToArray();
             var batches = open
-                .GroupBy(i => Array.BinarySearch(ends, StableHash.Of(grains[i].Identity)))
+                .GroupBy(i => (Array.BinarySearch(ends, StableHash.Of(grains[i].Identity)), grains[i].HasIfVersion))
                 .SelectMany(indexes => TransferSizes.Batches(indexes, i => TransferSizes.Of(grains[i])));
             await SendConcurrentlyAsync(batches, async indexes =>
             {
                 ct.ThrowIfCancellationRequested();
-                var batch = new ImportBatch { Replaces = replaces, Grains = { indexes.Select(i => grains[i]) } };
+                var batch = new ImportBatch { RewindsToMs = RewindsToMs, Grains = { indexes.Select(i => grains[i]) } };
+
+                // A node of an earlier release ignores the condition, so it must not replace such a grain.
+                batch.Replaces = replaces && !batch.Grains[0].HasIfVersion;
                 var request = writes
                     ? RequestOf(batch.Grains[0].Identity, Effect.Once, () => new() { Write = batch })
                     : RequestOf(batch.Grains[0].Identity, Effect.Harmless, () => new() { Check = batch });

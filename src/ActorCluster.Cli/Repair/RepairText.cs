@@ -12,6 +12,7 @@ static class RepairText
     {
         yield return Invariant($"Grain:    {grain.Kind}/{grain.Identity}, in partition {grain.Partition}");
         yield return grain.Version == 0 ? "Version:  0 (nothing is stored)" : Invariant($"Version:  {grain.Version}");
+        foreach (var change in grain.Changes) yield return $"Changed:  {At(change.AtMs, zone)} by {change.By}";
         yield return $"Active:   {(grain.ActiveOn is { } node ? $"on {node}" : "no")}";
         if (grain.ExpiresMs is { } expires) yield return $"Expires:  {At(expires, zone)}, unless it is called";
         if (grain.StateError is { } error) yield return $"Error:    {error}";

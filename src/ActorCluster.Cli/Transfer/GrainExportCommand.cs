@@ -13,13 +13,14 @@ sealed class GrainExportCommand
     readonly Argument<string> _file = new("file") { Description = "file to create; - is standard output", DefaultValueFactory = _ => "-" };
     readonly Option<string?> _after = new("--after") { Description = "export only the grains after this identity", HelpName = "IDENTITY" };
     readonly Option<bool> _resume = new("--resume") { Description = "continue the interrupted export in the file" };
+    readonly Option<bool> _versions = new("--with-versions") { Description = "add ifVersion, so that an import replaces only unchanged grains" };
     readonly Option<bool> _dryRun = new("--dry-run") { Description = "read and count the grains, but write nothing" };
 
     public GrainExportCommand(ActorCtl ctl)
     {
         _ctl = ctl;
         const string description = "exports a kind as JSON Lines, with reminders and collections";
-        Root = ctl.Command("export", description, RunAsync, _kind, _file, _after, _resume, _dryRun);
+        Root = ctl.Command("export", description, RunAsync, _kind, _file, _after, _resume, _dryRun, _versions);
         Root.Validators.Add(result =>
         {
             if (IsGiven(_resume) && (result.GetValue(_file) is null or "-" || IsGiven(_after) || IsGiven(_dryRun)))
@@ -37,15 +38,16 @@ sealed class GrainExportCommand
         var (resumes, isDryRun) = (parsed.GetValue(_resume), parsed.GetValue(_dryRun));
         var isPiped = path == "-" && !isDryRun;
         await using var to = isDryRun ? Stream.Null : isPiped ? _ctl.Bytes.Output() : Open(path, resumes);
+        var transfer = parsed.GetValue(_versions) ? client.Transfer.WithVersions() : client.Transfer;
         GrainExportResult result;
         try
         {
             var (terminal, after) = (isPiped && _ctl.IsForPeople ? null : _ctl.ErrorConsole, parsed.GetValue(_after));
             result = await TransferBar.ShowAsync(terminal, async bar =>
             {
-                if (resumes) return await client.Transfer.ResumeExportAsync(kind, to, bar, ct);
+                if (resumes) return await transfer.ResumeExportAsync(kind, to, bar, ct);
                 if (terminal is not null && after is null) bar.Total = await TryCountAsync(client, kind, ct);
-                return await client.Transfer.ExportAsync(kind, to, after, bar, ct);
+                return await transfer.ExportAsync(kind, to, after, bar, ct);
             });
         }
         catch (Exception e) when (e is RequestFailedException or OperationCanceledException or IOException && !isPiped && !isDryRun)

@@ -20,11 +20,14 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
 
     const int MaxMethodLength = 512;
 
+    const int MaxOtherVersions = 4;
+
     static readonly string LongPoll = TopicWait.Descriptor.FullName;
 
     readonly GrainMetrics.Counts _metrics = GrainMetrics.Of(kind);
-    readonly ConcurrentDictionary<string, RequestHistory> _methods = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<(string Method, string? Version), RequestHistory> _methods = new();
     readonly SlowCalls _slow = new(time);
+    readonly Queue<string> _versions = new();
     int _loaded;
 
     public HotGrains Hottest { get; } = new(time);
@@ -46,8 +49,8 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
         _metrics.Deactivated();
     }
 
-    /// <summary>Records one attempt of a call, between two timestamps.</summary>
-    public void Record(CallGrain request, long began, long now, Failure? failure)
+    /// <summary>Records one attempt of a call, between two timestamps. The version is null if this node's code has run it.</summary>
+    public void Record(CallGrain request, long began, long now, Failure? failure, string? version = null)
     {
         if (RequestHistory.IsPaused || request.Call is not { } call) return;
         if (IsLongPoll(call))
@@ -56,10 +59,10 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
             return;
         }
 
-        if (failure?.Code == ErrorCode.DeadlineExceeded && TryPostpone(request, began, now, failure)) return;
+        if (failure?.Code == ErrorCode.DeadlineExceeded && TryPostpone(request, began, now, failure, version)) return;
         began = _slow.End(request) ?? began;
         if (IsRedirect(failure)) return;
-        HistoryOf(call.MessageType, failure).Record(now, time.GetElapsedTime(began, now), failure is not null);
+        HistoryOf(call.MessageType, failure, version).Record(now, time.GetElapsedTime(began, now), failure is not null);
         if (request.Identity.Length <= Limits.MaxKeyBytes) Hottest.Record(request.Identity, now);
     }
 
@@ -75,15 +78,16 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
         foreach (var (_, history) in _methods) history.AddTo(fromSlot, slots.At);
     }
 
-    public KindReport Report(GetStatistics request)
+    public KindReport Report(GetStatistics request, string ownVersion = "")
     {
         var report = new KindReport { Kind = kind, Loaded = (ulong)Math.Max(0, Volatile.Read(ref _loaded)) };
-        foreach (var (method, history) in _methods)
+        foreach (var ((method, version), history) in _methods)
         {
             RequestCounts all = new(), recent = new();
             history.AddTo(request.FromSlot, _ => all);
             history.AddTo(request.RecentSlot, _ => recent);
-            if (all.Requests > 0) report.Methods.Add(new MethodReport { Method = method, Counts = all, RecentRequests = recent.Requests });
+            if (all.Requests == 0) continue;
+            report.Methods.Add(new MethodReport { Method = method, Version = version ?? ownVersion, Counts = all, RecentRequests = recent.Requests });
         }
 
         return report;
@@ -93,19 +97,32 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
     public static bool IsRedirect(Failure? failure) =>
         failure?.Code is ErrorCode.NotLeader or ErrorCode.WrongPartition or ErrorCode.StaleEpoch or ErrorCode.NodeStopping or ErrorCode.NotAMember;
 
-    bool TryPostpone(CallGrain request, long began, long now, Failure failure)
+    bool TryPostpone(CallGrain request, long began, long now, Failure failure, string? version)
     {
-        var history = HistoryOf(request.Call.MessageType, failure);
+        var history = HistoryOf(request.Call.MessageType, failure, version);
         return _slow.TryPostpone(request, began, now, took => history.Record(time.GetTimestamp(), took, hasFailed: true));
     }
 
-    RequestHistory HistoryOf(string method, Failure? failure)
+    RequestHistory HistoryOf(string method, Failure? failure, string? version = null)
     {
-        if (_methods.TryGetValue(method, out var history)) return history;
+        if (_methods.TryGetValue((method, version), out var history)) return history;
+        if (version is not null) KeepOnlyRecent(version);
         // A method that ran although this node does not declare it is an alias, or belongs to another node's version.
         var hasRun = failure is null or { Code: ErrorCode.GrainFailed };
         var isListed = declared.Contains(method)
             || (hasRun && method.Length <= MaxMethodLength && _methods.Count < declared.Count + MaxUndeclaredMethods);
-        return _methods.GetOrAdd(isListed ? method : OtherMethods, static (_, time) => new RequestHistory(time), time);
+        return _methods.GetOrAdd((isListed ? method : OtherMethods, version), static (_, time) => new RequestHistory(time), time);
+    }
+
+    /// <summary>A leader can outlive many deployments of the nodes that host its grains.</summary>
+    void KeepOnlyRecent(string version)
+    {
+        lock (_versions)
+        {
+            if (!_versions.Contains(version)) _versions.Enqueue(version);
+            if (_versions.Count <= MaxOtherVersions) return;
+            var oldest = _versions.Dequeue();
+            foreach (var key in _methods.Keys.Where(key => key.Version == oldest)) _methods.TryRemove(key, out _);
+        }
     }
 }

@@ -110,6 +110,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
 
         if (level < Capabilities.GrainIndexes) entry.IndexValues = ByteString.Empty;
         if (level >= Capabilities.GroupCommit) turns.ToDelta(entry);
+        if (level >= Capabilities.GrainChanges) entry.ChangedBy = services.ApplicationVersion;
         return entry;
     }
 

@@ -1,6 +1,8 @@
 using ActorCluster.Grains.Statistics;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
+using ActorCluster.Membership;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains.Actors;
 
@@ -41,6 +43,12 @@ sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, Gr
     public WaitForGraph WaitForGraph { get => field ?? throw NotStarted(); set; }
 
     public Func<string, KindStatistics>? StatisticsOf { get; set; }
+
+    /// <summary>Gets or sets the application's version in UTF-8, which the grains that it changes record.</summary>
+    public ByteString ApplicationVersion { get; set; } = ByteString.Empty;
+
+    /// <summary>Returns the name of a writer for a log entry, or nothing while some members would not store it.</summary>
+    public ByteString Stamp(string writer) => Capability >= Capabilities.GrainChanges ? ByteString.CopyFromUtf8(writer) : ByteString.Empty;
 
     public void After(TimeSpan delay, Action action) => _ = Task.Delay(delay, time)
         .ContinueWith(_ => action(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

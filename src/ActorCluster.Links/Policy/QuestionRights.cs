@@ -41,8 +41,10 @@ public static class QuestionRights
     public static string? Deed(LinkMessage question) => question.ContentCase switch
     {
         Content.CutRequest when question.CutRequest.Step == CutStep.Begin => "start a cluster backup",
+        Content.TransferRequest when question.TransferRequest is { Write.RewindsToMs: > 0 and < 1UL << 47 and var toMs, Kind.Length: <= 64 } rewind =>
+            $"rewind grains of kind '{rewind.Kind}' to {DateTimeOffset.FromUnixTimeMilliseconds((long)toMs):u}",
         Content.TransferRequest when question.TransferRequest is { Write: { } batch } import =>
-            TransferAuditText("import", import.Kind, batch.Replaces),
+            TransferAuditText("import", import.Kind, batch.Replaces || batch.Grains.Any(grain => grain.IfVersion > 0)),
         Content.ImportRequest => "start an import into the cluster",
         Content.DeadLetterRequest when question.DeadLetterRequest.HasRetry => DeadLetterAuditText("retry", question.DeadLetterRequest.Retry),
         Content.DeadLetterRequest when question.DeadLetterRequest.HasDiscard => DeadLetterAuditText("discard", question.DeadLetterRequest.Discard),

@@ -10,3 +10,4 @@ namespace ActorCluster.Protocol.Grains;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransferItem;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransferReply;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TransferRequest;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Rewind;

@@ -43,6 +43,8 @@ sealed class GrainQueriesService(GrpcApi api) : GrainQueries.GrainQueriesBase
         Bytes = (uint)grain.Bytes,
         StateJson = grain.StateJson ?? "",
         StateError = grain.StateError ?? "",
+        ChangedMs = (ulong)(grain.ChangedAt?.ToUnixTimeMilliseconds() ?? 0),
+        ChangedBy = grain.ChangedBy ?? "",
     };
 
     static ListedGrainIndex MessageOf(GrainIndexProgress index) => new()

@@ -27,9 +27,20 @@ sealed record ListedGrainView(
     [Description("Why the requested state cannot be read."), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? StateError { get; init; }
 
+    [Description("The time of the last change, in milliseconds since 1970."), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? ChangedMs { get; init; }
+
+    [Description("The application version that made the last change."), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ChangedBy { get; init; }
+
     public static ListedGrainView Of(GrainEntry grain)
     {
-        var view = new ListedGrainView(grain.Identity, grain.Version, grain.Bytes) { StateError = grain.StateError };
+        var view = new ListedGrainView(grain.Identity, grain.Version, grain.Bytes)
+        {
+            StateError = grain.StateError,
+            ChangedMs = grain.ChangedAt?.ToUnixTimeMilliseconds(),
+            ChangedBy = grain.ChangedBy,
+        };
         if (grain.StateJson is not { } state) return view;
         try
         {

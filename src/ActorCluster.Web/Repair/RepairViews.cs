@@ -24,6 +24,9 @@ sealed record GrainDetailsView(
 {
     public JsonElement? State { get; init; }
 
+    [Description("The last change by each of its latest writers, newest first.")]
+    public IReadOnlyList<GrainChangeView> Changes { get; init; } = [];
+
     [Description("Why the kind cannot read the stored state.")]
     public string? StateError { get; init; }
 
@@ -54,6 +57,7 @@ sealed record GrainDetailsView(
             grain.Truncated)
         {
             State = state,
+            Changes = [.. grain.Changes.Where(change => change.AtMs > 0).Select(change => new GrainChangeView(change.By, change.AtMs))],
             StateError = OrNull(grain.StateError),
             StateBase64 = state is null ? OrNull(grain.State.ToBase64()) : null,
             ActiveOn = OrNull(grain.ActiveOn),
@@ -110,3 +114,5 @@ sealed record RepairResultView(
 {
     public static RepairResultView Of(RepairResult result) => new(result.Version, result.WasActive);
 }
+
+sealed record GrainChangeView([property: Description("The application version, or (repair), (import) or (rewind).")] string By, ulong AtMs);

@@ -4,6 +4,7 @@ using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -80,22 +81,27 @@ sealed class QueryService(GrainHost.Shared shared, IndexService indexes)
     async ValueTask<GrainQueryReply> RunBestPlanAsync(GrainQueryRequest request, IRowReader rows, HashRange hashes, CancellationToken deadline)
     {
         List<QueryPlan> plans;
+        ChangeFilter? changes;
         try
         {
-            plans = QueryPlan.AllOf(request.Query, indexes.DefinitionsOf(rows, request.Query.Kind));
+            var query = request.Query.Clone();
+            changes = ChangeFilter.TakeFrom(query);
+            plans = QueryPlan.AllOf(query, indexes.DefinitionsOf(rows, request.Query.Kind));
         }
         catch (FormatException e)
         {
             return Fail(QueryRules.Invalid(e.Message));
         }
 
+        if (changes is not null && _dispatcher.CheckLevel(Capabilities.GrainChanges, "filters on changes") is { } unsupported)
+            return Fail(unsupported);
         Failure? first = null;
         foreach (var plan in plans.Where(plan => !request.Slice.HasIndex || plan.Id == request.Slice.Index))
         {
             var (index, failure) = plan.Index is null ? default : await indexes.OpenAsync(rows, hashes, plan.Index, deadline);
             first ??= failure;
             if (failure is not null) continue;
-            using var candidates = new CandidateReader(rows, request, plan, index);
+            using var candidates = new CandidateReader(rows, request, plan, index) { Changes = changes };
             return await CollectAsync(request, plan, candidates, deadline);
         }
 

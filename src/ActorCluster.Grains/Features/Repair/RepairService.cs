@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Calls.Queries;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -104,6 +105,7 @@ sealed class RepairService
         var grows = request.HasFireReminder || request.Replace?.Json.Length > stored.State.Length;
         if (grows && replica.Full() is { } full) return new CommandReply { Failure = full };
         var command = CommandOf(request, replica);
+        command.ChangedBy = _shared.Execution.Stamp(ChangeNames.Repair);
         if (request.Replace is { } replacement)
         {
             var (state, invalid) = await _conversions.ConvertAsync(request.Kind, stored, replacement, deadline);

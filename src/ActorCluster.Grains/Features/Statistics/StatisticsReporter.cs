@@ -39,7 +39,7 @@ sealed class StatisticsReporter(GrainHost.Shared shared, PartitionHistory partit
 
     KindReport ReportOf(string kind, GetStatistics request)
     {
-        var report = shared.Statistics.Of(kind).Report(request);
+        var report = shared.Statistics.Of(kind).Report(request, shared.Application.Version);
         report.IsPlain = report.Methods.Count == 0 && !shared.Kinds.Contains(kind);
         return report;
     }

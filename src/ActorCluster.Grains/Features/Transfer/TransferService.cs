@@ -1,4 +1,5 @@
 using ActorCluster.Calls;
+using ActorCluster.Calls.Queries;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
@@ -26,7 +27,7 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
     public void Serve(LinkHandlers handlers) => _dispatcher.Register(
         handlers,
         LinkMessage.ContentOneofCase.TransferRequest,
-        (_, message) => ExecuteAsync(message.TransferRequest),
+        (from, message) => ExecuteAsync(from, message.TransferRequest),
         reply => new LinkMessage { TransferReply = reply },
         reply => reply.Failure,
         forClients: true);
@@ -35,14 +36,16 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
 
     static TransferReply Fail(ErrorCode code, string message) => Fail(Failures.NotExecuted(code, message));
 
-    async ValueTask<TransferReply> ExecuteAsync(TransferRequest request)
+    async ValueTask<TransferReply> ExecuteAsync(LinkPeer from, TransferRequest request)
     {
         if (TransferValidation.Check(request) is { } invalid) return Fail(invalid);
+        if (request.Describe is { Grains.Count: > 0 } states && !from.IsNode)
+            return await DescribeAsync(request.Kind, new() { Grains = { states.Grains } }, _dispatcher.Deadline(shared.Options.RequestTimeout));
         if ((request.Encode ?? request.Describe) is not null) return await InBackgroundAsync(() => Convert(request));
         var (kind, batch) = (request.Kind, request.Check ?? request.Write);
         var admission = _dispatcher.Admit(
             request.Page is { } page ? RequestTarget.OfId(page.Partition) : RequestTarget.OfKey(request.Part?.Identity ?? batch.Grains[0].Identity),
-            level: Capabilities.GrainTransfer,
+            level: batch?.Grains.Any(grain => grain.HasIfVersion) == true ? Capabilities.GrainChanges : Capabilities.GrainTransfer,
             needsMemory: request.Write?.Grains.Any(grain => grain.Step != ImportStep.Discard) == true);
         if (admission.IsRejected) return Fail(admission.Failure);
         var (replica, deadline) = (admission.Replica, _dispatcher.Deadline(shared.Options.RequestTimeout));
@@ -55,8 +58,16 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
         var encoded = await ConvertAsync(new TransferRequest { Kind = kind, Encode = batch }, deadline);
         if (encoded.Failure is not null) return encoded;
         var stored = new ImportBatch { Replaces = batch.Replaces, Grains = { encoded.Grains } };
+        foreach (var (given, grain) in batch.Grains.Zip(stored.Grains)) CopyCondition(given, grain);
         if (TransferValidation.CheckSize(stored) is { } large) return Fail(large);
         return await (request.Write is null ? CheckAsync(replica, kind, stored, deadline) : WriteAsync(replica, request, stored, deadline));
+    }
+
+    static void CopyCondition(TransferGrain given, TransferGrain encoded)
+    {
+        if (given.HasIfVersion) encoded.IfVersion = given.IfVersion;
+        encoded.Rewind = given.Rewind;
+        if (given.Rewind is not null) encoded.Changes.Add(given.Changes);
     }
 
     async Task<TransferReply> ReadAsync(PartitionReplica replica, string kind, ExportPage page, CancellationToken deadline)
@@ -108,14 +119,15 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
 
         ImportVerdict VerdictOf(TransferGrain grain) => grain.Verdict is { Status: ImportStatus.Rejected } invalid ? invalid : new ImportVerdict
         {
-            Status = ImportApplier.StatusOf(rows, range, GrainStatePart.KeyOf(kind, grain.Identity), batch.Replaces, out _),
+            Status = ImportApplier.StatusOf(rows, range, kind, grain, batch.Replaces),
             Message = grain.Verdict?.Message ?? "",
         };
     }
 
     async Task<TransferReply> WriteAsync(PartitionReplica replica, TransferRequest request, ImportBatch batch, CancellationToken deadline)
     {
-        var command = new GrainCommand { Kind = request.Kind, Imported = batch.ToByteString() }.ToByteString();
+        var writer = shared.Execution.Stamp(batch.Grains[0].Rewind is null ? ChangeNames.Import : ChangeNames.Rewind);
+        var command = new GrainCommand { Kind = request.Kind, Imported = batch.ToByteString(), ChangedBy = writer }.ToByteString();
         var hash = StableHash.Of(request.Kind) ^ StableHash.Of(request.Write.ToByteArray());
         var entry = Commands.Of(GrainStatePart.PartName, command, request.Session, hash, replica.NowMs, StableHash.Of(batch.Grains[0].Identity));
         var (applied, failure, _) = await replica.ProposeWithIndexAsync(entry, deadline);

@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Statistics;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -55,7 +56,21 @@ sealed class KindCalls(string kind, int? maxCalls, GrainHost.Shared shared)
     void Record(CallGrain request, long began, long now, Failure? failure)
     {
         _counts.End(KindStatistics.IsLongPoll(request.Call) ? null : shared.Time.GetElapsedTime(began, now), failure);
-        _statistics.Record(request, began, now, failure);
+        _statistics.Record(request, began, now, failure, OtherVersionOf(request));
+    }
+
+    /// <summary>Returns the application version that has run a call on another node, so that a canary's failures count against it.</summary>
+    string? OtherVersionOf(CallGrain request)
+    {
+        if (shared.Hosts.Catalog is not { IsMixed: true } catalog) return null;
+        return BuildOf(request, catalog) is { } build && build != catalog.Own.Build ? build.Manifest.Version : null;
+    }
+
+    Build? BuildOf(CallGrain request, BuildCatalog catalog)
+    {
+        var node = shared.Active.Find(kind, request.Identity)?.PlacedOn;
+        if (catalog.Members.FirstOrDefault(member => member.Name == node) is { } host) return catalog.Of(host)?.Build;
+        return catalog.Builds.FirstOrDefault(build => build.Handles(kind, request.Call.MessageType));
     }
 
     /// <summary>

@@ -26,6 +26,7 @@ sealed class BackupChunk
             var grain = new StoredGrain(state.State, Epoch.None, version)
             {
                 StateVersion = state.StateVersion,
+                Changes = states.KeepsChanges ? RecentChanges.Of(state.Changes) : default,
                 Reminders = ReminderSet.Of(state.Reminders),
             };
             _grains.Add((KeyOf(state.Kind, state.Identity), grain, state.IndexValues));

@@ -46,10 +46,11 @@ static class GrainChunks
                 Epoch = grain.Epoch.ToMessage(),
                 Version = grain.Version,
                 IdleSinceMs = grain.IdleSinceMs,
+                Changes = { grain.Changes.ToList() },
                 StateVersion = grain.StateVersion,
                 Reminders = { grain.Reminders.All },
             });
-            bytes += OverheadBytes + grain.State.Length + grain.IndexValues.Length + (int)grain.Reminders.Bytes;
+            bytes += OverheadBytes + grain.State.Length + grain.IndexValues.Length + (int)grain.Reminders.Bytes + grain.Changes.Bytes.Length;
             if (bytes < chunkBytes) continue;
             yield return chunk.ToByteString();
             chunk = new GrainStates();

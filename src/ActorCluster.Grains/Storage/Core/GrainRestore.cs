@@ -84,6 +84,7 @@ sealed class GrainRestore(IRowLoad rows, Action<IRowStore> complete) : IPartRest
         {
             IndexValues = state.IndexValues,
             IdleSinceMs = state.IdleSinceMs,
+            Changes = RecentChanges.Of(state.Changes),
             StateVersion = state.StateVersion,
             Reminders = ReminderSet.Of(state.Reminders),
         };

@@ -6,14 +6,14 @@ namespace ActorCluster.Grains;
 /// </summary>
 static class GrainRowHeader
 {
-    /// <summary>The maximum size: the epoch's tag and length, and five fields with a tag and a varint each.</summary>
-    public const int MaxBytes = 2 + (5 * 11);
+    /// <summary>The maximum size: the epoch's tag and length, and six fields with a tag and a varint each.</summary>
+    public const int MaxBytes = 2 + (6 * 11);
 
     // The protobuf tags of GrainState, and of its Epoch.
-    const byte EpochTag = (4 << 3) | 2, VersionTag = 5 << 3, StateVersionTag = 6 << 3;
+    const byte EpochTag = (4 << 3) | 2, VersionTag = 5 << 3, StateVersionTag = 6 << 3, ChangesTag = (8 << 3) | 2;
     const byte GenerationTag = 1 << 3, TermTag = 2 << 3, ActivationTag = 3 << 3;
 
-    /// <returns>The number of bytes written.</returns>
+    /// <returns>The number of bytes written. The bytes of the grain's changes must follow them.</returns>
     public static int Write(in StoredGrain grain, Span<byte> header)
     {
         var at = 2;
@@ -23,18 +23,21 @@ static class GrainRowHeader
         (header[0], header[1]) = (EpochTag, (byte)(at - 2));
         Write(header, ref at, VersionTag, grain.Version);
         Write(header, ref at, StateVersionTag, grain.StateVersion);
+        Write(header, ref at, ChangesTag, (ulong)grain.Changes.Bytes.Length);
         return at;
     }
 
     /// <returns>False if the metadata has more fields, such as reminders, and needs the protobuf parser.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> header, out Epoch epoch, out ulong version, out uint stateVersion)
+    public static bool TryRead(ReadOnlySpan<byte> header, out Epoch epoch, out ulong version, out uint stateVersion, out Range changes)
     {
         var at = 2;
         epoch = new Epoch((uint)Read(header, ref at, GenerationTag), Read(header, ref at, TermTag), Read(header, ref at, ActivationTag));
         var hasEpoch = header is [EpochTag, var length, ..] && at == 2 + length;
         version = Read(header, ref at, VersionTag);
         stateVersion = (uint)Read(header, ref at, StateVersionTag);
-        return hasEpoch && at == header.Length;
+        var listBytes = (int)Read(header, ref at, ChangesTag);
+        changes = listBytes == 0 ? default : at..(at + listBytes);
+        return hasEpoch && at + listBytes == header.Length;
     }
 
     static void Write(Span<byte> header, ref int at, byte tag, ulong value)

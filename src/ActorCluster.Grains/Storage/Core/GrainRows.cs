@@ -61,7 +61,8 @@ static class GrainRows
         // The reminders and the idle mark are the last fields of the metadata, and protobuf messages concatenate.
         var rest = grain.Reminders.Count == 0 ? null : new GrainState { Reminders = { grain.Reminders.All } };
         if (grain.IdleSinceMs > 0) (rest ??= new()).IdleSinceMs = grain.IdleSinceMs;
-        var length = header.Length + (rest?.CalculateSize() ?? 0);
+        var known = header.Length + grain.Changes.Bytes.Length;
+        var length = known + (rest?.CalculateSize() ?? 0);
         var indexed = grain.IndexValues.Span;
         var trailer = indexed.IsEmpty ? 0 : indexed.Length + LengthBytes;
         var value = GC.AllocateUninitializedArray<byte>(LengthBytes + length + grain.State.Length + trailer);
@@ -69,7 +70,8 @@ static class GrainRows
         indexed.CopyTo(value.AsSpan(^trailer));
         if (!indexed.IsEmpty) BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(^LengthBytes), indexed.Length);
         header.CopyTo(value.AsSpan(LengthBytes));
-        rest?.WriteTo(value.AsSpan(LengthBytes + header.Length, length - header.Length));
+        grain.Changes.Bytes.Span.CopyTo(value.AsSpan(LengthBytes + header.Length));
+        rest?.WriteTo(value.AsSpan(LengthBytes + known, length - known));
         grain.State.Span.CopyTo(value.AsSpan(LengthBytes + length));
         return UnsafeByteOperations.UnsafeWrap(value);
     }
@@ -78,19 +80,20 @@ static class GrainRows
     public static StoredGrain GrainOf(ByteString value)
     {
         var prefix = BinaryPrimitives.ReadInt32BigEndian(value.Span);
-        var metadata = value.Span.Slice(LengthBytes, prefix & ~HasIndexValues);
+        var metadata = value.Memory.Slice(LengthBytes, prefix & ~HasIndexValues);
         var trailer = (prefix & HasIndexValues) == 0 ? 0 : BinaryPrimitives.ReadInt32BigEndian(value.Span[^LengthBytes..]) + LengthBytes;
         var grain = GrainOf(metadata, UnsafeByteOperations.UnsafeWrap(value.Memory[(LengthBytes + metadata.Length)..^trailer]));
         return trailer == 0 ? grain : grain with { IndexValues = UnsafeByteOperations.UnsafeWrap(value.Memory[^trailer..^LengthBytes]) };
     }
 
-    static StoredGrain GrainOf(ReadOnlySpan<byte> metadata, ByteString state)
+    static StoredGrain GrainOf(ReadOnlyMemory<byte> metadata, ByteString state)
     {
-        if (GrainRowHeader.TryRead(metadata, out var epoch, out var version, out var stateVersion))
-            return new StoredGrain(state, epoch, version) { StateVersion = stateVersion };
-        var known = GrainState.Parser.ParseFrom(metadata);
+        if (GrainRowHeader.TryRead(metadata.Span, out var epoch, out var version, out var stateVersion, out var changes))
+            return new StoredGrain(state, epoch, version) { StateVersion = stateVersion, Changes = new(metadata[changes]) };
+        var known = GrainState.Parser.ParseFrom(metadata.Span);
         return new StoredGrain(state, Epoch.From(known.Epoch), known.Version)
         {
+            Changes = new(metadata[changes]),
             IdleSinceMs = known.IdleSinceMs,
             StateVersion = known.StateVersion,
             Reminders = ReminderSet.Of(known.Reminders),

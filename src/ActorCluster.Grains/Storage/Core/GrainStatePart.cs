@@ -106,7 +106,7 @@ public sealed class GrainStatePart : IPartitionPart
         if (command.Index is { } step) return _store.Indexes.Apply(step);
         if (command.Expiry is { } expiry) return ExpiryRules.Apply(this, command.Kind, expiry, context);
         if (command.Progress is { } progress) return new ProgressApplier(_store, _range, _watch).Apply(progress, context);
-        if (!command.Imported.IsEmpty) return ApplyImport(command, context.Index);
+        if (!command.Imported.IsEmpty) return ApplyImport(command, context);
         if (command.DeadLetter is { } decision) return Apply(decision, context);
         if (command.Transaction is { } transaction) return Transactions.Apply(transaction, context);
         if (!_range.Contains(command.Identity))
@@ -169,10 +169,15 @@ public sealed class GrainStatePart : IPartitionPart
         return locked is null || followsLock ? null : _store.Locks.Check(key);
     }
 
+    /// <summary>A turn that only consumes a message or sends one changes nothing that a rewind would undo.</summary>
+    static bool ChangesData(GrainCommand command, in StoredGrain grain) =>
+        command.HasState || grain.Version == 0 || command.Effects is { Rows.Count: > 0 } or { Reminders.Count: > 0 };
+
     /// <returns>The grain's version after the turn.</returns>
     ulong Write(GrainCommand command, string key, byte[] row, StoredGrain grain, in ApplyContext context)
     {
         if (grain.IdleSinceMs > 0) grain = grain with { IdleSinceMs = 0 };
+        if (ChangesData(command, grain)) grain = grain with { Changes = RecentChanges.After(grain, command.ChangedBy, context) };
         var epoch = Epoch.From(command.Epoch);
 
         // The row gets its own copy of the state, so a delta is expanded into a borrowed buffer.
@@ -233,6 +238,7 @@ public sealed class GrainStatePart : IPartitionPart
             {
                 StateVersion = command.HasState ? command.StateVersion : grain.StateVersion,
                 Reminders = grain.Reminders.After(effects),
+                Changes = grain.Changes,
             }, command.IndexValues);
         }
 
@@ -252,12 +258,12 @@ public sealed class GrainStatePart : IPartitionPart
         return new CommandReply { Found = found, Version = context.Index };
     }
 
-    CommandReply ApplyImport(GrainCommand command, ulong version)
+    CommandReply ApplyImport(GrainCommand command, in ApplyContext context)
     {
         foreach (var grain in _store.Locks.HasAny ? ImportBatch.Parser.ParseFrom(command.Imported).Grains : [])
             if (_store.Locks.Check(KeyOf(command.Kind, grain.Identity)) is { } locked) return new CommandReply { Failure = locked };
-        var import = new ImportApplier(_store.Rows, _store.Collections, _range, _store.Set);
-        var reply = import.Apply(command, version);
+        var import = new ImportApplier(_store, _range, command, context);
+        var reply = import.Apply();
         Publish();
         NotifyWatcher([], import.EarliestDueMs);
         return reply;
@@ -293,6 +299,8 @@ public sealed class GrainStatePart : IPartitionPart
         var backup = new BackupChunk(states, range, context.Index);
         if (states.HasEffectsHeld) HoldEffects(states.EffectsHeld);
         var earliest = backup.WriteGrains(_store);
+        if (!states.KeepsChanges)
+            foreach (var locked in states.Locks) locked.Turn.ChangedBy = ByteString.Empty;
         Transactions.Import(states.Locks, range, context);
         Publish();
         NotifyWatcher(backup.WriteMessages(_store.Outbox, context.VersionFloor), earliest);

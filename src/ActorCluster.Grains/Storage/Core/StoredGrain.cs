@@ -33,6 +33,8 @@ public readonly record struct StoredGrain(ByteString State, Epoch Epoch, ulong V
     /// <summary>The version that confirms a read. No activation has that of an idle grain, so the next activation must remove the mark.</summary>
     internal ulong ConfirmedVersion => IdleSinceMs == 0 ? Version : ulong.MaxValue;
 
+    internal RecentChanges Changes { get; init; }
+
     readonly ReminderSet? _reminders;
 
     /// <summary>The grain's reminders.</summary>

@@ -76,6 +76,9 @@ public static class Capabilities
     /// <summary>The level from which calls with idempotency keys can share a log entry.</summary>
     public const uint BatchedKeys = 7;
 
+    /// <summary>The level from which grains record their last changes, and imports can be conditional.</summary>
+    public const uint GrainChanges = 7;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

@@ -43,6 +43,11 @@ export class Grains {
     { name: 'Method', cell: row => row.method, make: key => h('span', { title: key }, methodName(key)) },
     ...callColumns,
   ]);
+  #versions = new LiveTable($('#call-versions table'), row => row.version, [
+    { name: 'Version', cell: row => row.version || 'unknown' },
+    ...callColumns,
+    { name: 'Failure rate', class: 'number', cell: ({ calls }) => `${figure(100 * calls.failures / calls.count)}%` },
+  ]);
   #hottest = ranking('#hottest', { name: 'Calls per second', cell: row => figure(row.value) });
   #largest = ranking('#largest', { name: 'Size', cell: row => bytes(row.value) });
   #reminders = ranking('#reminders', { name: 'Due', cell: row => [relative(row.inMs), -row.inMs > overdueAfter], make: ([when, isLate]) => h('span', { class: isLate && 'bad' }, when) });
@@ -74,7 +79,7 @@ export class Grains {
       error => say($('#grains-said'), error.message));
   }
 
-  #show({ missing, calls, history, kinds, faults, hottest, sizes, reminders }) {
+  #show({ missing, calls, history, kinds, versions, faults, hottest, sizes, reminders }) {
     $('#statistics').hidden = false;
     say($('#grains-said'), missing.length > 0 ? `These figures leave out ${list(missing)}, which sent no statistics.` : '');
     sum('#sum-calls', figure(calls.rate));
@@ -88,6 +93,7 @@ export class Grains {
     const known = kinds.map(kind => sizes.isComplete || kind.stored > 0 ? kind : { ...kind, stored: null, bytes: null });
     rows('#kinds', this.#kinds, known.toSorted((a, b) => urgencyOf(b) - urgencyOf(a)));
     rows('#methods', this.#methods, this.#kind ? kinds.flatMap(kind => kind.methods) : []);
+    rows('#call-versions', this.#versions, versions);
     this.#faults.show(faults);
     rows('#hottest', this.#hottest, hottest);
     rows('#largest', this.#largest, sizes.top, sizes.isComplete);

@@ -32,16 +32,18 @@ sealed class ClusterStatistics(GetStatistics request, IReadOnlyList<NodeStatisti
         var names = running.Select(kind => kind.Key).Union(stored.Select(kind => kind.Key)).Order(StringComparer.Ordinal);
         var faults = reports.SelectMany(r => r.Faults).GroupBy(f => (f.Last.Kind, f.Last.Method, f.Last.Exception.Type));
         var hottest = reports.SelectMany(r => r.Hottest).GroupBy(grain => (grain.Kind, grain.Identity), grain => grain.Value);
+        var methods = reports.SelectMany(r => r.Kinds).SelectMany(kind => kind.Methods).ToArray();
         return new StatisticsView(
             nowMs,
             missing,
-            CallsOf([.. reports.SelectMany(r => r.Kinds).SelectMany(kind => kind.Methods)]),
+            CallsOf(methods),
             PointsOf(r => r.Calls),
             [.. names.Select(name => KindOf(name, [.. running[name]], [.. stored[name]]))],
             [.. faults.Select(cause => FaultOf([.. cause], showsExceptions)).OrderByDescending(fault => fault.LastMs).Take(MaxFaults)],
             [.. hottest.Select(g => HotGrainOf(g.Key.Kind, g.Key.Identity, g.Sum())).OrderByDescending(g => g.Value).Take(Top)],
             SurveyOf(r => r.Sizes, partitions, rank: grain => -grain.Value),
-            SurveyOf(r => r.Reminders, partitions, rank: reminder => reminder.Value));
+            SurveyOf(r => r.Reminders, partitions, rank: reminder => reminder.Value),
+            [.. methods.GroupBy(m => m.Version).OrderBy(v => v.Key, StringComparer.Ordinal).Select(v => new VersionView(v.Key, CallsOf([.. v])))]);
     }
 
     RankedView HotGrainOf(string kind, string identity, double rate)

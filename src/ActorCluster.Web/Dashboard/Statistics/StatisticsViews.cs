@@ -12,6 +12,9 @@ sealed record CallsView(double Rate, ulong Count, ulong Failures, double? P50, d
 
 sealed record MethodView(string Method, CallsView Calls);
 
+/// <summary>The calls that one version of the application has run. The version is empty for nodes that do not report it.</summary>
+sealed record VersionView(string Version, CallsView Calls);
+
 /// <summary>A kind. The calls are null for plain virtual actors.</summary>
 sealed record KindView(string Kind, long Loaded, long Stored, long Bytes, CallsView? Calls, MethodView[] Methods);
 
@@ -40,4 +43,5 @@ sealed record StatisticsView(
     FaultView[] Faults,
     RankedView[] Hottest,
     SurveyView Sizes,
-    SurveyView Reminders);
+    SurveyView Reminders,
+    VersionView[] Versions);

@@ -37,6 +37,8 @@ sealed class CandidateReader : IDisposable
     /// <summary>Gets whether the candidates carry their stored states, and must pass the <see cref="StateEvaluator"/>.</summary>
     public bool NeedsStates { get; }
 
+    public ChangeFilter? Changes { get; init; }
+
     public ulong Examined { get; private set; }
 
     public bool CanRead => _hasCurrent && _budget > 0;
@@ -58,6 +60,7 @@ sealed class CandidateReader : IDisposable
                 Version = stored.Version,
                 StoredBytes = (uint)stored.State.Length,
                 StateVersion = stored.StateVersion,
+                Changes = { stored.Changes.ToList() },
                 State = NeedsStates ? stored.State : ByteString.Empty,
             });
             maxBytes -= batch[^1].CalculateSize();
@@ -85,7 +88,8 @@ sealed class CandidateReader : IDisposable
             _budget -= 1 + ((entry.Row?.Length ?? 0) / ReadBytesPerUnit);
             Examined++;
             // The rows of grains that a split has moved stay until the replica removes them.
-            if (entry.Identity.StartsWith(_query.Prefix, StringComparison.Ordinal) && _hashes.Contains(entry.Identity)) return entry;
+            if (!entry.Identity.StartsWith(_query.Prefix, StringComparison.Ordinal) || !_hashes.Contains(entry.Identity)) continue;
+            if (Changes?.Matches(GrainRows.GrainOf(entry.Row ?? RowOf(entry.Identity)).Changes) != false) return entry;
         }
 
         return null;

@@ -27,6 +27,7 @@ static class StoredDetails
             StateVersion = grain.StateVersion,
             State = grain.State,
             IdleSinceMs = grain.IdleSinceMs,
+            Changes = { grain.Changes.ToList() },
             Collections = { CollectionPages.List(rows, GrainStatePart.KeyOf(request.Kind, request.Identity)) },
             Reminders = { grain.Reminders.All.Select(reminder => Of(reminder, kinds)) },
             Restricted = request.Inspect.Restricted,

@@ -53,6 +53,8 @@ sealed class ExportReader(IRowView rows, string kind)
     static TransferGrain HeadOf(string identity, StoredGrain stored)
     {
         var grain = new TransferGrain { Identity = identity, StateVersion = stored.StateVersion, Reminders = { stored.Reminders.All } };
+        grain.IfVersion = stored.Version;
+        grain.Changes.Add(stored.Changes.ToList());
         // Some protobuf messages are valid JSON too, but none that begins with a brace or a bracket.
         if (stored.State.Span is [(byte)'{' or (byte)'[', ..] && JsonLineText.Fits(stored.State)) grain.StateJson = stored.State;
         else if (!stored.State.IsEmpty) grain.StateBytes = stored.State;
@@ -68,7 +70,7 @@ sealed class ExportReader(IRowView rows, string kind)
         foreach (var row in rows.Read(from.Collection.IsEmpty ? infos.From : CollectionKeys.Stored(owner, from.Collection), infos.To))
         {
             var (name, relative) = (OrderedText.Read(row.Key.AsSpan(infos.From.Length)), CollectionKeys.Relative(owner, row.Key));
-            if (name.StartsWith(StagedCollections.NamePrefix, StringComparison.Ordinal)) continue;
+            if (name.StartsWith(CollectionShapes.StagedPrefix, StringComparison.Ordinal)) continue;
             var info = CollectionInfo.Parser.ParseFrom(row.Value);
             var (collection, items) = (CollectionShapes.Describe(name, info.Shape), CollectionKeys.Stored(owner, info.Prefix));
             var first = relative.Equals(from.Collection) ? CollectionKeys.Stored(items, from.Item) : items;

@@ -44,6 +44,7 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
         if (_options.IsSingleton && given.Identity != GrainKinds.SingletonIdentity)
             throw new InvalidDataException($"kind '{kind}' is a singleton, whose identity is '{GrainKinds.SingletonIdentity}'");
         var stored = new TransferGrain { Identity = given.Identity, Step = given.Step, Staging = given.Staging, StagedItems = given.StagedItems };
+        if (given.Rewind is { Deletes: true }) return stored;
         if (given.Collections.Count > 0) stored.Collections.Add(ImportRules.Collections(given.Collections));
         if (given.Step != ImportStep.Commit) return stored;
 

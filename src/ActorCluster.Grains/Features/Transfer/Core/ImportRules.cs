@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Calls.Transfer;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -43,7 +44,7 @@ static class ImportRules
     static TransferCollection Encode(TransferCollection given)
     {
         var name = given.Name;
-        if (name.StartsWith(StagedCollections.NamePrefix, StringComparison.Ordinal)) Fail($"the collection name '{name}' is reserved");
+        if (name.StartsWith(CollectionShapes.StagedPrefix, StringComparison.Ordinal)) Fail($"the collection name '{name}' is reserved");
         var stored = new TransferCollection { Name = name, KeyType = given.KeyType, IsProtobuf = given.IsProtobuf };
         var (isList, keys) = (given.KeyType.Length == 0, new HashSet<ByteString>());
         foreach (var item in given.Items)

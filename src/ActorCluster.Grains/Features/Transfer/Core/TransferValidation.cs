@@ -1,3 +1,5 @@
+using System.Text;
+
 using ActorCluster.Calls.Transfer;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Keyspace;
@@ -30,6 +32,9 @@ static class TransferValidation
         if (grains.DistinctBy(grain => grain.Identity).Count() < grains.Count) return Invalid("a batch has an identity twice");
         if (grains.Any(grain => !Enum.IsDefined(grain.Step) || (grain.Step != ImportStep.Commit && grain.Staging == 0)))
             return Invalid("step must be COMMIT, or STAGE or DISCARD with a staging ID");
+        if (grains.Any(grain => grain.Rewind is not null && !grain.HasIfVersion)) return Invalid("a rewind needs if_version");
+        if (grains.SelectMany(grain => grain.Changes).Any(change => Encoding.UTF8.GetByteCount(change.By) > RecentChanges.MaxWriterBytes))
+            return Invalid($"the writer of a change may have at most {RecentChanges.MaxWriterBytes} bytes");
         return CheckSize(batch) ?? grains.Select(grain => RequestValidation.CheckKey(grain.Identity)).FirstOrDefault(wrong => wrong is not null);
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ActorCluster.Calls.Transfer;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Collections;
@@ -14,7 +15,7 @@ static class CollectionKeys
     const byte Rows = 9, Garbage = 10;
 
     /// <summary>The first bytes of relative keys.</summary>
-    const byte Infos = 1, Items = 2, Headers = 3;
+    const byte Infos = CollectionShapes.InfoKey, Items = 2, Headers = 3;
 
     /// <summary>A grain's prefix is the first byte, the length of the grain's key, and that key.</summary>
     const int FixedBytes = 3;

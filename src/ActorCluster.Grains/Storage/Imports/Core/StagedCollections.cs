@@ -1,3 +1,4 @@
+using ActorCluster.Calls.Transfer;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
@@ -11,9 +12,6 @@ namespace ActorCluster.Grains.Transfer;
 /// </summary>
 sealed class StagedCollections
 {
-    /// <summary>The name of a staged collection is this prefix, the ID of its import, a slash, and its final name.</summary>
-    public const string NamePrefix = "$import/";
-
     readonly IRowStore _rows;
     readonly CollectionStore _store;
     readonly string _grain, _ownPrefix;
@@ -32,9 +30,9 @@ sealed class StagedCollections
     public StagedCollections(IRowStore rows, CollectionStore store, string grain, ulong staging, ulong version)
     {
         (_rows, _store, _grain, _owner, _epoch) = (rows, store, grain, CollectionKeys.PrefixOf(grain), new Epoch(0, 0, version));
-        _ownPrefix = $"{NamePrefix}{staging:x16}/";
+        _ownPrefix = $"{CollectionShapes.StagedPrefix}{staging:x16}/";
         if (staging == 0) return;
-        var (all, own) = (RowOf(NamePrefix), RowOf(_ownPrefix));
+        var (all, own) = (RowOf(CollectionShapes.StagedPrefix), RowOf(_ownPrefix));
         foreach (var row in rows.Read(all, CollectionKeys.EndOf(all))) (row.Key.AsSpan().StartsWith(own) ? _own : _foreign).Add(row);
         foreach (var row in _own) _infos[OrderedText.Read(row.Key.AsSpan(own.Length))] = CollectionInfo.Parser.ParseFrom(row.Value);
     }

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains;
 
 /// <summary>Encodes keys as bytes that sort as the keys do. The encodings and their names are part of the storage format.</summary>
 /// <param name="Name">The name of the encoding. Key types with the same name can replace each other.</param>

@@ -1,14 +1,20 @@
 using System.Globalization;
 using System.Text;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Calls.Transfer;
 
 /// <summary>Converts the stored shapes and keys of durable collections to their exported form and back, without the kind's code.</summary>
 static class CollectionShapes
 {
+    /// <summary>The first byte of the relative key of a collection's description. Its name follows.</summary>
+    public const byte InfoKey = 1;
+
+    /// <summary>The name of a staged collection is this prefix, the ID of its import, a slash, and its final name.</summary>
+    public const string StagedPrefix = "$import/";
+
     static readonly CultureInfo Culture = CultureInfo.InvariantCulture;
     static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'"];
 
@@ -26,6 +32,9 @@ static class CollectionShapes
     public static string ShapeOf(TransferCollection collection) =>
         (collection.KeyType.Length == 0 ? "list or queue of" : $"dictionary of {collection.KeyType} keys and")
         + (collection.IsProtobuf ? " protobuf values" : " JSON values");
+
+    /// <summary>Returns the name of the collection that a row describes, or null for any other row.</summary>
+    public static string? NameOf(ByteString relativeKey) => relativeKey.Span is [InfoKey, .. var name] ? OrderedText.Read(name) : null;
 
     /// <summary>Returns a collection without items.</summary>
     /// <exception cref="InvalidDataException">An import could not restore the name or the shape.</exception>
