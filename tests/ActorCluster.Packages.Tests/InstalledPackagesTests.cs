@@ -167,8 +167,8 @@ public class InstalledPackagesTests(Installation installed)
         var folder = installed.Folder("Neighbour");
         foreach (var file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Neighbour")))
             File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
-        await File.WriteAllTextAsync(Path.Combine(folder, "shop.proto"), ManualPage.Hosting.Snippet("protobuf"));
-        await File.WriteAllTextAsync(Path.Combine(folder, "BasketGrain.cs"), ManualPage.Hosting.Snippet("csharp", "BasketBase"));
+        await File.WriteAllTextAsync(Path.Combine(folder, "shop.proto"), ManualPage.Interfaces.Snippet("protobuf"));
+        await File.WriteAllTextAsync(Path.Combine(folder, "BasketGrain.cs"), ManualPage.Interfaces.Snippet("csharp", "BasketBase"));
         File.Copy(Path.Combine(Build.RepositoryRoot, "Directory.Packages.props"), Path.Combine(folder, "Directory.Packages.props"));
         var neighbour = await Installation.BuildAsync(folder);
         Assert.Equal((true, 0), RuntimeSettingsOf(neighbour));

@@ -11,7 +11,7 @@ sealed partial class ManualPage(string name)
 
     public static ManualPage Start { get; } = new("tutorial/start.md");
 
-    public static ManualPage Hosting { get; } = new("guides/hosting.md");
+    public static ManualPage Interfaces { get; } = new("guides/interfaces.md");
 
     /// <summary>The page's command-line grain calls, each with its documented response.</summary>
     public IReadOnlyList<(string Command, string Answer)> Calls =>

@@ -24,11 +24,12 @@ static class LimitsPage
     public static string Write() =>
         "A request that exceeds a limit is rejected and has no effect; the error states the limit. For memory limits, "
             + "see [operations](../guides/operations.md#memory). For the ranges of settings, see "
-        + "[settings](settings.md). These features list their own limits: [collections](../guides/collections.md#limits), "
+        + "[settings](settings.md). These features list their own limits: [collections](../guides/state.md#limits), "
         + "[timeouts](../guides/grain-failures.md#deadlines-and-cancellation), "
-        + "[grain transactions](../guides/transactions.md#limits), [reentrancy](../guides/reentrancy.md#with-other-features), "
-        + "[one-way calls and streams](../guides/interfaces.md#one-way-calls), [observers](../guides/push.md#dead-and-slow-observers) and "
-        + "[SignalR](../guides/signalr.md#options-and-limits).\n\n"
+        + "[grain transactions](../guides/transactions.md#limits), [reentrancy](../guides/grain-failures.md#with-other-features), "
+        + "[one-way calls](../guides/messages.md#one-way-calls), [streams](../guides/interfaces.md#streams), "
+        + "[observers](../guides/push.md#dead-and-slow-observers) and "
+        + "[SignalR](../guides/push.md#options-and-limits).\n\n"
         + Markdown.Table(["area", "quantity", "limit"],
         [
             ["keys", "key, in UTF-8", Bytes(Limits.MaxKeyBytes)],

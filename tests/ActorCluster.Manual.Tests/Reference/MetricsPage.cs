@@ -6,7 +6,7 @@ namespace ActorCluster.Manual.Tests.Reference;
 static partial class MetricsPage
 {
     public static string Write() =>
-        "Scrape the metrics at `/metrics` (see [operations](../guides/operations.md#metrics)), or export them with OpenTelemetry. "
+        "Scrape the metrics at `/metrics` (see [monitoring](../guides/monitoring.md#metrics)), or export them with OpenTelemetry. "
             + "In Prometheus names, "
             + "dots become underscores, durations end in `_seconds`, and counters end in `_total`.\n\n"
         + Markdown.Table(["instrument", "kind", "description and `labels`"], Instruments().OrderBy(row => row[0], StringComparer.Ordinal));

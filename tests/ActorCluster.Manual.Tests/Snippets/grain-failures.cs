@@ -1,4 +1,4 @@
-// Context for the snippets of docs/guides/grain-failures.md. Each block comment is replaced by the snippet that contains its text.
+// The context of the snippets in docs/guides/grain-failures.md. Each comment stands for the snippet that contains its text.
 using ActorCluster;
 
 /*[GrainException]*/
@@ -15,3 +15,5 @@ static class Caller
         /*catch (OverdrawnException*/
     }
 }
+
+/*interface IAuthor*/

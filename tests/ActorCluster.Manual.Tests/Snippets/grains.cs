@@ -1,26 +1,17 @@
-// Context for the snippets of docs/guides/grains.md. Each block comment is replaced by the snippet that contains its text.
+// The context of the snippets in docs/guides/grains.md. Each comment stands for the snippet that contains its text.
 using ActorCluster;
 using ActorCluster.Client;
+using Microsoft.Extensions.Hosting;
+
+/*interface IRecentPages*/
 
 /*interface ICart*/
 
 /*class OrderGrain*/
 
-/*class InvoiceGrain*/
-
 /*IIncomingGrainFilter*/
 
 /*class CounterGrain*/
-
-/*class LedgerGrain*/
-
-static class Readers
-{
-    static async Task ReadAsync(ActorClusterClient client, ulong position, CancellationToken ct)
-    {
-        /*ReadTopicAsync*/
-    }
-}
 
 public interface IOrder : IGrain
 {
@@ -30,17 +21,6 @@ public interface IOrder : IGrain
 public interface IStock : IGrain
 {
     Task<int> Reserve(int count, CancellationToken ct);
-}
-
-public interface IInvoice : IGrain
-{
-    Task Charge(string account, long cents);
-    Task Report();
-}
-
-public interface IAccount : IGrain
-{
-    Task Withdraw(long cents);
 }
 
 public sealed class Payments
@@ -58,27 +38,17 @@ public sealed class OrderState
     public bool IsPaid { get; set; }
 }
 
-public sealed class InvoiceState
-{
-    public long Total { get; set; }
-}
+sealed record Order(string Customer, long Number);
 
-public sealed class LedgerState : Message<LedgerState>
+static class Callers
 {
-    public long Cents { get; set; }
-}
+    static async Task BeginAsync(CancellationToken ct)
+    {
+        /*ActorClusterClient.ConnectAsync*/
+    }
 
-public sealed class Deposited : Message<Deposited>
-{
-    public long Cents { get; set; }
-}
-
-sealed class Deposit : Message<Deposit>
-{
-    public long Cents { get; set; }
-}
-
-sealed class Balance : Message<Balance>
-{
-    public long Cents { get; set; }
+    static void Configure(HostApplicationBuilder builder)
+    {
+        /*TimeToLive*/
+    }
 }

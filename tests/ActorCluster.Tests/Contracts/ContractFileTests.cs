@@ -9,7 +9,7 @@ public class ContractFileTests
 {
     const string Grain = "[Grain(\"g\")] class G : Grain<S>; ";
 
-    static readonly string Guide = File.ReadAllText(Path.Combine(ArchitectureTests.Root, "docs", "guides", "contracts.md"));
+    static readonly string Guide = File.ReadAllText(Path.Combine(ArchitectureTests.Root, "docs", "guides", "versioning.md"));
     static readonly string Source = Block("csharp"), Recorded = Block("text");
 
     [Fact]

@@ -159,7 +159,7 @@ public class GeneratorTests
     public void The_versioning_page_s_interface_compiles_and_keeps_the_old_names()
     {
         var snippet = File.ReadAllText(Path.Combine(ArchitectureTests.Root, "docs", "guides", "versioning.md"))
-            .Split("```csharp\n")[1].Split("```")[0];
+            .Split("```csharp\n").Single(text => text.Contains("interface IBasket", StringComparison.Ordinal)).Split("```")[0];
         var compilation = Compile(Descriptor(streams: false)).RemoveAllSyntaxTrees()
             .AddSyntaxTrees(CSharpSyntaxTree.ParseText("using System.Threading.Tasks;\n" + snippet));
         CSharpGeneratorDriver.Create(new TypedGrainGenerator()).RunGeneratorsAndUpdateCompilation(compilation, out var result, out var problems);

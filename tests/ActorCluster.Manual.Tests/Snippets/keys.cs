@@ -1,17 +1,10 @@
-// What the snippets of docs/guides/client.md take for known. Each comment in an empty place stands for the snippet with that text.
+// The context of the snippets in docs/guides/keys.md. Each comment stands for the snippet that contains its text.
 using ActorCluster;
 using ActorCluster.Calls;
 using ActorCluster.Client;
-using ActorCluster.Protocol.Grains;
-using ActorCluster.Tables.Typed;
 
 static class Callers
 {
-    static async Task BeginAsync(CancellationToken ct)
-    {
-        /*ActorClusterClient.ConnectAsync*/
-    }
-
     static async Task KeysAsync(ActorClusterClient client, byte[] bytes, byte[] oldBytes, byte[] newBytes, CancellationToken ct)
     {
         /*var kv = client.Kv*/
@@ -31,10 +24,3 @@ static class Callers
 
     static Task WriteReportAsync(ulong token, CancellationToken lost) => Task.Delay((int)token, lost);
 }
-
-public interface ICart : IGrain
-{
-    Task<int> Add(string sku, int count);
-}
-
-sealed record Order(string Customer, long Number);

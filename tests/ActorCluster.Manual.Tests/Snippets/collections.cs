@@ -1,5 +1,0 @@
-// The context of the snippets in docs/guides/collections.md. Each comment stands for the snippet that contains its text.
-
-/*interface IWarehouse*/
-
-/*interface ICatalog*/
