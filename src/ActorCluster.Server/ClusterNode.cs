@@ -153,7 +153,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     /// <summary>Gets the memory budget for requests, logs and state.</summary>
     public MemoryBudget Memory { get; }
 
-    /// <summary>Gets human-readable warnings about this node that need an operator's attention (docs/guides/operations.md, warnings).</summary>
+    /// <summary>Gets human-readable warnings about this node that need an operator's attention (docs/guides/monitoring.md, warnings).</summary>
     public IReadOnlyList<string> Warnings => _member.Warnings?.Active ?? [];
 
     /// <summary>The warnings about dead letters and delayed deliveries that other members have reported.</summary>

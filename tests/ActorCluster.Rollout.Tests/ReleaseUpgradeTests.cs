@@ -25,7 +25,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     {
         var result = await UpgradeAsync("ca740df6", capability: 6, version: 3, operationsPerStep: 100);
 
-        // A handover may interrupt a reentrant call between its segments (docs/guides/reentrancy.md).
+        // A handover may interrupt a reentrant call between its segments (docs/guides/grain-failures.md).
         var failures = result.Failures.Where(attempt => attempt is not { Method: "Reentrant", Code: "Interrupted" });
         Reconciliation.AssertNone(failures.Select(attempt => ($"{attempt.Method} failed", (object)attempt)));
         Assert.InRange(result.Failures.Count(), 0, result.Attempts.Count(attempt => attempt.Method == "Reentrant") / 5);

@@ -108,7 +108,7 @@ static class ClusterFindings
         where !nodes.Any(node => node.Member.Name == warning.Node && node.Vitals is not null)
         select new Finding(warning.Node, warning.Text, RemedyOf(warning.Condition, ""));
 
-    /// <summary>Returns the remedy for a warning (docs/guides/operations.md, warnings).</summary>
+    /// <summary>Returns the remedy for a warning (docs/guides/monitoring.md, warnings).</summary>
     static string RemedyOf(string condition, string address) => condition switch
     {
         "disk_full" => "free space on its disk",

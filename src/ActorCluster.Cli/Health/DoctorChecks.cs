@@ -15,7 +15,7 @@ static class DoctorChecks
     static readonly TimeSpan MaxClockSkew = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The sync time that counts as slow. Every write waits for a sync, and etcd has the same disk requirement (docs/guides/operations.md, warnings).
+    /// The sync time that counts as slow. Every write waits for a sync, and etcd has the same disk requirement (docs/guides/monitoring.md, warnings).
     /// </summary>
     static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(10);
 

@@ -382,8 +382,8 @@ public sealed partial class PartitionReplica(
 
     /// <summary>
     /// Expires, through the log, sessions that are idle for too long by both the partition's time and this node's monotonic clock. Called on the
-    /// leader. While no session can have expired, it does not contact the group, because that would wake it (docs/internals/architecture.md,
-    /// Consensus).
+    /// leader. While no session can have expired, it does not contact the group, because that would wake it (docs/internals/consensus.md,
+    /// "Sleeping groups").
     /// </summary>
     public async ValueTask<Failure?> ExpireSessionsAsync(CancellationToken ct)
     {

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorCluster.Raft.Actors.Replicas;
 
 /// <summary>
-/// Runs the background consistency check (docs/internals/architecture.md, Consensus). A check entry makes every replica hash its state at that index,
+/// Runs the background consistency check (docs/internals/consensus.md). A check entry makes every replica hash its state at that index,
 /// and the leader compares the hashes. This class tracks the check in progress and executes the decisions of the types in Checking/.
 /// </summary>
 sealed class ReplicaCheck(

@@ -247,7 +247,7 @@ public sealed class ActorClusterOptions
 
     /// <summary>
     /// Gets or sets how often the states of a group's replicas are compared, if the group was written to since the last comparison
-    /// (docs/internals/architecture.md, Consensus). Zero disables the comparison.
+    /// (docs/internals/consensus.md). Zero disables the comparison.
     /// </summary>
     public TimeSpan ReplicaCheckInterval
     {

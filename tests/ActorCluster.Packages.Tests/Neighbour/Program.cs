@@ -1,4 +1,4 @@
-// Uses gRPC and Proto.Actor for its own ends, in the same process as a node with a grain of docs/guides/hosting.md, and a client of a cluster.
+// Uses gRPC and Proto.Actor for its own ends, in the same process as a node with a grain of docs/guides/interfaces.md, and a client of a cluster.
 // Arguments: its node's address and data directory, its port for gRPC, a node of another cluster.
 using ActorCluster;
 using ActorCluster.Client;

@@ -136,7 +136,7 @@ public sealed class PriceListState
     public Dictionary<string, int> Prices { get; init; } = [];
 }
 
-/// <summary>Moves a dictionary out of its state, as docs/guides/collections.md describes.</summary>
+/// <summary>Moves a dictionary out of its state, as docs/guides/state.md describes.</summary>
 public sealed class PriceListGrain : Grain<PriceListState>, IPriceList
 {
     DurableDictionary<string, int> Prices => GetDictionary<string, int>("prices");

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ActorCluster.Grains;
 
 /// <summary>
-/// A fencing token that orders the activations of one identity (see docs/internals/architecture.md, "Grains"). Epochs are compared field by field and
+/// A fencing token that orders the activations of one identity (see docs/internals/grain-engine.md). Epochs are compared field by field and
 /// never decrease. A commit with a lower epoch than the stored one is rejected, so a superseded activation cannot change anything. The text form is
 /// <c>{generation}.{term}.{activation}</c>.
 /// </summary>
