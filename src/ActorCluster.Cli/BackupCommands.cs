@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using ActorCluster.Cli.Rendering;
-using ActorCluster.Cli.S3;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Protocol;
@@ -21,11 +20,7 @@ sealed class BackupCommands
     readonly IAnsiConsole _console;
     readonly Option<bool> _json;
     readonly Func<string, string?> _environment;
-    readonly Argument<string> _place = new("place")
-    {
-        Description =
-            "a folder, or s3://BUCKET/FOLDER (credentials, region and endpoint as for the AWS CLI: AWS_ACCESS_KEY_ID, AWS_ENDPOINT_URL_S3, ...)"
-    };
+    readonly Argument<string> _place = new("place") { Description = BackupPlaces.Description };
 
     public BackupCommands(TextWriter output, IAnsiConsole console, Option<bool> json, Func<string, string?> environment, ClusterCommand command)
     {
@@ -47,10 +42,7 @@ sealed class BackupCommands
 
     public Command Root { get; }
 
-    IBackupPlace PlaceOf(ParseResult parsed) =>
-        parsed.GetRequiredValue(_place) is var place && place.StartsWith(S3Place.Scheme, StringComparison.OrdinalIgnoreCase)
-        ? new S3Place(place, _environment)
-        : new BackupFolder(place);
+    IBackupPlace PlaceOf(ParseResult parsed) => BackupPlaces.Open(parsed.GetRequiredValue(_place), _environment);
 
     async Task<int> ShowAsync(ParseResult parsed, string done, Func<IProgress<BackupProgress>?, Task<BackupManifest>> run)
     {

@@ -32,6 +32,7 @@ namespace ActorCluster.Protocol.Keyspace;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class PlanMerge;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class PlanSplit;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ReplicasSettled;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class RestoreStep;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Route;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Routes;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class SessionOpened;

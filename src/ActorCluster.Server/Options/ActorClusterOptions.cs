@@ -295,6 +295,17 @@ public sealed class ActorClusterOptions
     }
 
     /// <summary>
+    /// Gets or sets where the cluster writes its continuous backup: a folder that all nodes share, or the URL of a cloud location. Null disables it.
+    /// </summary>
+    public string? BackupTo { get; set; }
+
+    /// <summary>Gets or sets the time between two restorable points of the continuous backup.</summary>
+    public TimeSpan BackupInterval { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Gets or sets how far back the continuous backup can be restored.</summary>
+    public TimeSpan BackupRetention { get; set; } = TimeSpan.FromDays(7);
+
+    /// <summary>
     /// Gets or sets how long two partitions that resulted from a split must be nearly idle before they are merged. Zero disables automatic merging.
     /// </summary>
     public TimeSpan MergeAfter

@@ -1,0 +1,84 @@
+namespace ActorCluster.Client.Backups;
+
+/// <summary>A backup location in a local folder.</summary>
+public sealed class BackupFolder(string path) : IArchivePlace
+{
+    /// <summary>Gets the function that makes the entries of a directory durable. .NET has none, so a node supplies its own.</summary>
+    internal Action<string>? SyncDirectory { get; init; }
+
+    /// <summary>Creates a file, and the folder if necessary. The file is flushed to disk when the stream is disposed.</summary>
+    public ValueTask<Stream> CreateAsync(string name, CancellationToken ct)
+    {
+        Directory.CreateDirectory(path);
+        return ValueTask.FromResult<Stream>(new SyncedFile(Path.Combine(path, name)));
+    }
+
+    /// <summary>Opens a file in the folder for reading.</summary>
+    public ValueTask<Stream> OpenAsync(string name, CancellationToken ct) => ValueTask.FromResult<Stream>(File.OpenRead(Path.Combine(path, name)));
+
+    /// <summary>Returns whether a file exists in the folder.</summary>
+    public ValueTask<bool> ExistsAsync(string name, CancellationToken ct) => ValueTask.FromResult(File.Exists(Path.Combine(path, name)));
+
+    /// <summary>Writes a temporary file, and renames it unless the name is taken.</summary>
+    public async ValueTask<bool> TryCreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken ct)
+    {
+        var temporary = $"{name}.{Guid.NewGuid():N}.tmp";
+        try
+        {
+            await using (var file = await CreateAsync(temporary, ct)) await file.WriteAsync(content, ct);
+            SyncDirectory?.Invoke(path); // The new file may refer to earlier ones.
+            // On Unix, File.Move checks the destination and renames in two steps.
+            await using var exclusive = new FileStream(Path.Combine(path, "lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            if (await ExistsAsync(name, ct)) return false;
+            File.Move(Path.Combine(path, temporary), Path.Combine(path, name));
+            SyncDirectory?.Invoke(path);
+            return true;
+        }
+        finally
+        {
+            await DeleteAsync(temporary, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Reads a range of a file in the folder.</summary>
+    public async ValueTask ReadAsync(string name, long offset, Memory<byte> buffer, CancellationToken ct)
+    {
+        await using var file = await OpenAsync(name, ct);
+        file.Position = offset;
+        await file.ReadExactlyAsync(buffer, ct);
+    }
+
+    /// <summary>Lists files in the folder. A folder that does not exist has none.</summary>
+    public IAsyncEnumerable<string> ListAsync(string prefix, CancellationToken ct) =>
+        (Directory.Exists(path) ? Directory.EnumerateFiles(path, prefix + "*") : []).Select(file => Path.GetFileName(file)).ToAsyncEnumerable();
+
+    /// <summary>Deletes a file in the folder if it exists.</summary>
+    public async ValueTask DeleteAsync(string name, CancellationToken ct)
+    {
+        if (await ExistsAsync(name, ct)) File.Delete(Path.Combine(path, name));
+    }
+
+    public override string ToString() => path;
+
+    /// <summary>A file stream that is flushed to disk when it is disposed.</summary>
+    sealed class SyncedFile(string path) : FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None)
+    {
+        protected override void Dispose(bool disposing)
+        {
+            try
+            {
+                if (disposing && CanWrite) Flush(flushToDisk: true);
+            }
+            finally
+            {
+                base.Dispose(disposing);
+            }
+        }
+
+        public override ValueTask DisposeAsync()
+        {
+            Dispose();
+            return ValueTask.CompletedTask;
+        }
+    }
+}
