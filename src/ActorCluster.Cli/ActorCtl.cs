@@ -129,7 +129,7 @@ public sealed class ActorCtl
             new TableCommands(this, output, errors, _json, Command).Root,
             tokens.Root,
             tokens.Audit,
-            new BackupCommands(output, console, _json, environment, Command).Root,
+            new BackupCommands(this, Command).Root,
             new RaftCommands(output, errors, console, _json, TimeProvider.System).Root,
             new DevCommand(this, environment).Root,
             new TopCommand(this, TimeProvider.System).Root,
@@ -173,6 +173,9 @@ public sealed class ActorCtl
 
     /// <summary>Gets or sets whether <c>actorctl shell</c> is reading its commands from standard input.</summary>
     internal bool IsInShell { get; set; }
+
+    /// <summary>Gets whether standard input and standard error are a terminal, so that a command can prompt for a confirmation.</summary>
+    internal bool CanPrompt { get; init; }
 
     internal TextWriter Output => _output;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using ActorCluster.Client.Backups;
 
 namespace ActorCluster.Cli;
 
@@ -27,7 +28,7 @@ static partial class PointInTime
     }
 
     /// <summary>Returns a time in a form that <see cref="Parse"/> accepts.</summary>
-    public static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    public static string Format(DateTimeOffset time) => BackupPoint.Format(time);
 
     [GeneratedRegex("^(?<count>[0-9]{1,5})(?<unit>[smhd]) ago$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Age();

@@ -29,6 +29,7 @@ var terminal = Console.IsErrorRedirected
 var ctl = new ActorCtl(Console.Out, Console.Error, OpenConsole(), Environment.GetEnvironmentVariable)
 {
     ErrorConsole = terminal,
+    CanPrompt = terminal is not null && !Console.IsInputRedirected,
     // If the data itself goes through the terminal, a progress bar would overwrite it.
     ProgressConsole = Console.IsInputRedirected || Console.IsOutputRedirected ? terminal : null,
 };

@@ -36,6 +36,9 @@ public sealed record KeyspaceOptions
     /// <summary>The record of the node's requests, or null if none is kept.</summary>
     internal PartitionHistory? History { get; init; }
 
+    /// <summary>Whether replicas track their changes for a continuous backup.</summary>
+    internal bool TracksChanges { get; init; }
+
     /// <summary>How long one attempt at another node may take before the router retries. A paused leader never responds.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

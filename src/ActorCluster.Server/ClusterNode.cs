@@ -48,6 +48,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     NodeRowStores? _rows;
     AdminHost _admin = null!;
     NodeDeparture? _departure;
+    BackupHost? _backups;
     readonly CancellationTokenSource _cancelStart = new();
     Task _start = Task.CompletedTask;
     volatile bool _started;
@@ -241,6 +242,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         new("tokens", () => Access.Start(System, _member, () => Tables), () => Access.DisposeAsync().AsTask()),
         new("consensus", StartConsensus, _member.StopConsensusAsync),
         new("keys and virtual actors", () => _keyspace.Start(System), () => _keyspace.StopAsync()),
+        new("continuous backup", StartBackups, () => _backups?.StopAsync() ?? Task.CompletedTask),
         new("admin actor", StartAdmin, () => _admin?.Stop()),
         .. OptionalPackage.InstalledFeatures.SelectMany(feature => feature.Stages(_features)),
     ];
@@ -357,7 +359,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part]);
         var cacheBytes = _options.CacheMegabytes == 0 ? Memory.Cache : _options.CacheMegabytes * 1024L * 1024;
         _rows = new NodeRowStores(_options, _setup, cacheBytes, _member, Fail);
-        _keyspace = new KeyspaceHost(Name, Observers, _dated, _options.Keyspace with { Memory = Memory }, _options.Grains, _rows, _member, Fail);
+        var keyspace = _options.Keyspace with { Memory = Memory };
+        if (!string.IsNullOrEmpty(_options.BackupTo)) keyspace = keyspace with { TracksChanges = true };
+        _keyspace = new KeyspaceHost(Name, Observers, _dated, keyspace, _options.Grains, _rows, _member, Fail);
         Cluster = _keyspace.MakeCluster(System);
         _keyspace.AuditRepairsWith(Access.Audit);
     }
@@ -390,11 +394,20 @@ public sealed partial class ClusterNode : IAsyncDisposable
         warnings.Look(); // What is wrong from the start is logged before the node serves.
     }
 
+    void StartBackups()
+    {
+        if (!string.IsNullOrEmpty(_options.BackupTo)) _backups = new BackupHost(_options, _member, _keyspace.State, NewCaller(), _logger);
+    }
+
+    /// <inheritdoc cref="KeyspaceHost.NewCaller"/>
+    internal Calls.PartitionCaller NewCaller() => _keyspace.NewCaller();
+
     void StartAdmin()
     {
         _admin = new AdminHost(Name, _member, _keyspace.State, MapChanges, _keyspace.Loads, () => IsStopping, Access.Audit)
         {
             Deployment = Deployment.ReportAsync,
+            Backups = _backups?.Monitor,
             ResetTime = ct => TimeReset.RunAsync(_keyspace.State, _keyspace.Clock, ct),
             Tls = () => (_tls.Value?.ValidUntil, HttpTls is not null),
         };

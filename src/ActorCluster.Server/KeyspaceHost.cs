@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
@@ -16,8 +17,8 @@ using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
-using ActorCluster.Tables.Calls;
 using ActorCluster.TableStore.Actors;
+using ActorCluster.Tables.Calls;
 using Proto;
 using Proto.Cluster;
 using Proto.Remote;
@@ -61,6 +62,14 @@ sealed class KeyspaceHost(
     public DeploymentMonitor Deployment => _runtime.Deployment;
 
     public ClusterClock Clock => field ??= new ClusterClock(member.Links, State, setup.Time);
+
+    /// <summary>Creates a caller with its own limit of requests in flight, which the application's load cannot exhaust.</summary>
+    public PartitionCaller NewCaller() => new(
+        member.Links,
+        State,
+        new CallOptions { AttemptTimeout = options.AttemptTimeout, RequestTimeout = options.RequestTimeout },
+        setup.Time,
+        Random.Shared.NextDouble);
 
     public KvRouter Kv => _runtime.Kv;
 

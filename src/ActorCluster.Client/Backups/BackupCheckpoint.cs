@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Calls;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
@@ -62,9 +63,19 @@ sealed class BackupCheckpoint(NodeLinks links, ulong id, IReadOnlyList<Partition
         throw ClusterRequestException.From(last!);
     }
 
-    /// <summary>Reads the next piece of a partition's snapshot.</summary>
+    /// <summary>Reads what a partition has captured.</summary>
     /// <exception cref="BackupException">The node that holds the snapshot no longer responds, or has released it.</exception>
-    public async Task<CutReply> ReadAsync(uint partition, ulong piece, CancellationToken ct)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(uint partition, [EnumeratorCancellation] CancellationToken ct)
+    {
+        for (var piece = 0UL; ; piece++)
+        {
+            var reply = await ReadAsync(partition, piece, ct);
+            yield return reply.Content.Memory;
+            if (reply.IsLast) yield break;
+        }
+    }
+
+    async Task<CutReply> ReadAsync(uint partition, ulong piece, CancellationToken ct)
     {
         const int attempts = 3;
         for (var attempt = 1; ; attempt++)

@@ -1,11 +1,9 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
-using System.Text;
 using ActorCluster.Calls;
 using ActorCluster.Client.Routing;
 using ActorCluster.Links;
 using ActorCluster.Protocol.Backup;
-using Google.Protobuf;
 
 namespace ActorCluster.Client.Backups;
 
@@ -17,13 +15,6 @@ public sealed class BackupClient
 {
     /// <summary>The name of the manifest file. It is written last, so a backup without it is incomplete.</summary>
     public const string ManifestName = "backup.json";
-
-    const uint Format = 1;
-
-    /// <summary>
-    /// The format of a backup that needs a capability level. Tools of the previous release would restore it incompletely, so they must reject it.
-    /// </summary>
-    const uint GatedFormat = 2;
 
     /// <summary>The number of partitions that are copied concurrently.</summary>
     const int AtOnce = 4;
@@ -41,7 +32,8 @@ public sealed class BackupClient
     /// <exception cref="NotExecutedException">A partition has no leader.</exception>
     public async Task<BackupManifest> TakeAsync(IBackupPlace place, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
     {
-        if (await place.ExistsAsync(ManifestName, ct)) throw new BackupException($"{place} already contains a backup");
+        if (await place.ExistsAsync(ManifestName, ct) || await Archive.FindAsync(place, ct) is not null)
+            throw new BackupException($"{place} already contains a backup");
         var members = await _admin.MembersAsync(ct);
         var cut = await BackupCheckpoint.TakeAsync(_caller, _links, static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) | 1, ct);
         await using var keeping = cut.Keep(_caller.Time);
@@ -49,11 +41,11 @@ public sealed class BackupClient
         {
             var manifest = new BackupManifest
             {
-                Format = cut.Capability > 0 ? GatedFormat : Format,
+                Format = cut.Capability > 0 ? ManifestFile.GatedFormat : ManifestFile.Format,
                 Capability = cut.Capability,
                 ClusterId = members.ClusterId,
                 TakenMs = (ulong)_caller.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-                Version = typeof(BackupClient).Assembly.GetName().Version?.ToString(3) ?? "",
+                Version = ManifestFile.ProgramVersion,
             };
             var report = new ProgressCounter(progress, cut.Partitions.Count);
             var parts = new BackupPart[cut.Partitions.Count];
@@ -65,9 +57,7 @@ public sealed class BackupClient
             });
             manifest.Parts.Add(parts);
             await using var file = await place.CreateAsync(ManifestName, ct);
-            await file.WriteAsync(
-                Encoding.UTF8.GetBytes(new JsonFormatter(JsonFormatter.Settings.Default.WithIndentation()).Format(manifest) + "\n"),
-                ct);
+            await file.WriteAsync(ManifestFile.Encode(manifest), ct);
             return manifest;
         }
         finally
@@ -76,25 +66,21 @@ public sealed class BackupClient
         }
     }
 
-    /// <summary>Reads a whole backup and verifies its checksums.</summary>
+    /// <summary>Reads a whole backup, with all points of a continuous one, and verifies its checksums.</summary>
     /// <exception cref="BackupException">The backup is incomplete or corrupt.</exception>
     public static async Task<BackupManifest> VerifyAsync(
         IBackupPlace place, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
     {
-        var manifest = await ReadManifestAsync(place, ct);
-        var report = new ProgressCounter(progress, manifest.Parts.Count);
-        foreach (var part in manifest.Parts)
-        {
-            await foreach (var piece in BackupReader.PiecesAsync(place, part, ct)) report.Add(part.Partition, piece.CalculateSize());
-            report.Finish(part.Partition);
-        }
-
-        return manifest;
+        if (await Archive.FindAsync(place, ct) is { } archive && (await ArchiveReport.VerifyAsync(archive, progress, ct)).Problems is [_, ..] found)
+            throw new BackupException(string.Join("; ", found));
+        var point = await BackupPoint.OpenAsync(place, at: null, ct);
+        if (!point.IsContinuous) await point.ForEachPieceAsync(static (_, _) => Task.CompletedTask, progress, ct);
+        return point.Manifest;
     }
 
     /// <summary>
     /// Restores a backup into this cluster, which should be a new one, because existing data with the same keys is overwritten. All checksums are
-    /// verified before the first write.
+    /// verified before the first write. A continuous backup is restored to its newest point. Repeating an interrupted restore resumes it.
     /// </summary>
     /// <exception cref="BackupException">The backup is incomplete or corrupt.</exception>
     /// <exception cref="ClusterRequestException">
@@ -102,47 +88,31 @@ public sealed class BackupClient
     /// </exception>
     public async Task<BackupManifest> RestoreAsync(IBackupPlace place, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
     {
-        var manifest = await ReadManifestAsync(place, ct);
-        if (manifest.Capability > 0 && (await _admin.MembersAsync(ct)).Capability is var level && level < manifest.Capability)
-            throw new BackupException(
-                $"the backup needs capability level {manifest.Capability}, and the cluster has level {level}; upgrade all its nodes first");
-        var restore = new Restore(manifest, new PieceImport(_caller), _leaders.RootOf);
-        foreach (var part in manifest.Parts)
-            await foreach (var piece in BackupReader.PiecesAsync(place, part, ct)) restore.Note(part.Partition, piece);
-        await restore.BeginAsync(ct);
-        var report = new ProgressCounter(progress, manifest.Parts.Count);
-        foreach (var part in manifest.Parts)
-        {
-            await foreach (var piece in BackupReader.PiecesAsync(place, part, ct))
-            {
-                await restore.WriteAsync(part, piece, ct);
-                report.Add(part.Partition, piece.CalculateSize());
-            }
-
-            report.Finish(part.Partition);
-        }
-
-        await restore.CompleteAsync(ct);
-        return manifest;
+        var plan = await PlanRestoreAsync(place, at: null, progress: null, ct);
+        return await plan.RunAsync(progress, ct);
     }
 
-    static async Task<BackupManifest> ReadManifestAsync(IBackupPlace place, CancellationToken ct)
+    /// <summary>Works like <see cref="RestoreAsync"/>, but restores the last point of a continuous backup at or before a time.</summary>
+    /// <returns>The description of that point.</returns>
+    /// <exception cref="BackupException">The backup has no such point, or the point is corrupt.</exception>
+    /// <exception cref="ClusterRequestException">The cluster did not accept part of the backup.</exception>
+    public async Task<BackupManifest> RestoreAtAsync(
+        IBackupPlace place, DateTimeOffset time, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
     {
-        if (!await place.ExistsAsync(ManifestName, ct))
-            throw new BackupException($"{place} does not contain a complete backup: {ManifestName} is missing");
-        using var reader = new StreamReader(await place.OpenAsync(ManifestName, ct), Encoding.UTF8);
-        try
-        {
-            var manifest = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true)).Parse<BackupManifest>(
-                await reader.ReadToEndAsync(ct));
-            return manifest.Format is Format or GatedFormat
-                ? manifest
-                : throw new BackupException($"the backup has format {manifest.Format}; this version reads {Format} and {GatedFormat}");
-        }
-        catch (Exception e) when (e is InvalidProtocolBufferException or InvalidJsonException)
-        {
-            throw new BackupException($"{ManifestName} cannot be read: {e.Message}", e);
-        }
+        var plan = await PlanRestoreAsync(place, time, progress: null, ct);
+        return await plan.RunAsync(progress, ct);
+    }
+
+    /// <summary>Inspects the cluster and verifies the backup, without writing.</summary>
+    internal async Task<RestorePlan> PlanRestoreAsync(
+        IBackupPlace place, DateTimeOffset? at, IProgress<BackupProgress>? progress, CancellationToken ct)
+    {
+        var point = await BackupPoint.OpenAsync(place, at, ct);
+        var target = await RestoreTarget.InspectAsync(_caller, await _admin.MembersAsync(ct), point.Manifest, ct);
+        var import = new PieceImport(_caller, target.FirstStep);
+        var plan = new RestorePlan(point, target, new Restore(point.Manifest, import, _leaders.RootOf) { KeepsChanges = target.KeepsChanges });
+        await plan.VerifyAsync(progress, ct);
+        return plan;
     }
 
     static async Task<BackupPart> CopyAsync(
@@ -158,15 +128,12 @@ public sealed class BackupClient
         using var sum = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         await using (var file = new GZipStream(await place.CreateAsync(part.File, ct), CompressionLevel.Fastest))
         {
-            var isLast = false;
-            for (var piece = 0UL; !isLast; piece++)
+            await foreach (var piece in cut.ReadAsync(partition.Partition, ct))
             {
-                var read = await cut.ReadAsync(partition.Partition, piece, ct);
-                sum.AppendData(read.Content.Span);
-                await file.WriteAsync(read.Content.Memory, ct);
-                part.Bytes += (ulong)read.Content.Length;
-                report.Add(partition.Partition, read.Content.Length);
-                isLast = read.IsLast;
+                sum.AppendData(piece.Span);
+                await file.WriteAsync(piece, ct);
+                part.Bytes += (ulong)piece.Length;
+                report.Add(partition.Partition, piece.Length);
             }
         }
 

@@ -10,32 +10,50 @@ namespace ActorCluster.Client.Backups;
 /// Imports a piece of a backup into the partitions that own its hashes, even while they split under the load.
 /// Invariant: each hash is imported once. Only a range that was rejected as not executed is sent again.
 /// </summary>
-sealed class PieceImport(PartitionCaller caller)
+/// <param name="caller">Calls the partitions.</param>
+/// <param name="firstStep">The first step to send; an interrupted restore has completed the earlier ones. If null, steps are not tracked.</param>
+sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
 {
     /// <summary>The time that is allowed for a split to finish and for the new partition map to arrive.</summary>
     static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(1);
 
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
+    ulong _steps;
+
     /// <exception cref="ClusterRequestException">A partition rejects the piece.</exception>
     public Task SendAsync(PartitionSnapshot piece, ulong firstHash, ulong lastHash, CancellationToken ct) =>
-        SendAsync(piece, highest: null, firstHash, lastHash, ct);
+        SendAsync(new ImportRequest { Piece = piece, FirstHash = firstHash, LastHash = lastHash }, isLast: false, ct);
+
+    /// <summary>Sends the piece that ends the restore to all partitions.</summary>
+    public Task SendLastAsync(PartitionSnapshot piece, CancellationToken ct) =>
+        SendAsync(new ImportRequest { Piece = piece, LastHash = ulong.MaxValue }, isLast: true, ct);
 
     /// <summary>Makes every partition issue only versions and epochs above those of the backup's cluster.</summary>
     /// <exception cref="ClusterRequestException">A partition rejects the request.</exception>
-    public Task RaiseNumbersAsync(NumberFloor highest, CancellationToken ct) => SendAsync(new PartitionSnapshot(), highest, 0, ulong.MaxValue, ct);
+    public Task RaiseNumbersAsync(NumberFloor highest, CancellationToken ct) =>
+        SendAsync(new ImportRequest { Piece = new PartitionSnapshot(), Highest = highest, LastHash = ulong.MaxValue }, isLast: false, ct);
 
-    async Task SendAsync(PartitionSnapshot piece, NumberFloor? highest, ulong firstHash, ulong lastHash, CancellationToken ct)
+    /// <summary>Sends each partition a request for its share of a hash range, and returns the responses.</summary>
+    public static async Task<List<LinkMessage>> SendToRangeAsync(
+        PartitionCaller caller, ulong firstHash, ulong lastHash, Func<PartitionRange, PartitionRequest> requestOf, CancellationToken ct)
     {
+        var responses = new List<LinkMessage>();
         var began = caller.Time.GetTimestamp();
         PartitionRange[] left = [new(0, firstHash, lastHash)];
         while (true)
         {
             var (partitions, unknown) = await caller.AllAsync(ct);
             if (unknown is not null) throw ClusterRequestException.From(unknown);
-            var ends = await Task.WhenAll(left.SelectMany(range => Within(range, partitions)).Select(share => SendAsync(piece, highest, share, ct)));
+            var ends = await Task.WhenAll(left.SelectMany(range => Within(range, partitions)).Select(async share =>
+            {
+                var (response, failure) = await caller.CallInTimeAsync(requestOf(share) with { Partition = share.Partition }, ct);
+                return (Share: share, Response: response, Failure: failure);
+            }));
+            responses.AddRange(ends.Select(end => end.Response).OfType<LinkMessage>());
             left = [.. ends.Where(end => end.Failure is not null).Select(end => end.Share)];
-            if (left.Length == 0) return;
+            if (left.Length == 0) return responses;
+            ct.ThrowIfCancellationRequested();
             foreach (var failure in ends.Select(end => end.Failure).OfType<Failure>())
                 if (!IsTransient(failure) || caller.Time.GetElapsedTime(began) > RetryTimeout) throw ClusterRequestException.From(failure);
             await Task.Delay(Pause, caller.Time, ct);
@@ -48,23 +66,23 @@ sealed class PieceImport(PartitionCaller caller)
         .Select(p => p with { FirstHash = Math.Max(p.FirstHash, range.FirstHash), LastHash = Math.Min(p.LastHash, range.LastHash) })
         .Where(share => share.FirstHash <= share.LastHash);
 
-    async Task<(PartitionRange Share, Failure? Failure)> SendAsync(
-        PartitionSnapshot piece, NumberFloor? highest, PartitionRange share, CancellationToken ct)
+    async Task SendAsync(ImportRequest import, bool isLast, CancellationToken ct)
     {
-        var (partition, first, last) = share;
+        if (++_steps < firstStep?.Number) return;
+        if (firstStep is not null) import.Step = new RestoreStep(firstStep) { Number = _steps, IsLast = isLast };
         // Any key would select its own partition, so the key is empty and the session is also opened by partition id.
-        var request = new PartitionRequest("", Effect.Once, session => new LinkMessage
+        await SendToRangeAsync(caller, import.FirstHash, import.LastHash, share => new PartitionRequest("", Effect.Once, session => new LinkMessage
         {
             ImportRequest = new ImportRequest
             {
                 Session = session,
-                Partition = partition,
-                Piece = piece,
-                FirstHash = first,
-                LastHash = last,
-                Highest = highest,
+                Partition = share.Partition,
+                Piece = import.Piece,
+                FirstHash = share.FirstHash,
+                LastHash = share.LastHash,
+                Highest = import.Highest,
+                Step = import.Step,
             },
-        });
-        return (share, (await caller.CallInTimeAsync(request with { Partition = partition }, ct)).Failure);
+        }), ct);
     }
 }

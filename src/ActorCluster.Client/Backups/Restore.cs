@@ -17,8 +17,8 @@ namespace ActorCluster.Client.Backups;
 /// <param name="rootOf">Returns the partition by which the target cluster numbers the messages to an identity.</param>
 sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, uint> rootOf)
 {
-    const string GrainsPart = "grains";
-    const string TablesPart = "tables";
+    public const string GrainsPart = "grains";
+    public const string TablesPart = "tables";
 
     /// <summary>The sequence numbers that the source cluster had processed, by receiving partition and channel.</summary>
     readonly Dictionary<(uint To, uint Channel), SessionState> _taken = [];
@@ -34,6 +34,9 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
 
     /// <summary>The highest version and the highest generation of an epoch in any partition of the backup.</summary>
     readonly NumberFloor _highest = new() { Generation = 1 };
+
+    /// <summary>Gets whether the target cluster has the capability level to store when grains were changed.</summary>
+    public bool KeepsChanges { get; init; }
 
     /// <summary>Records a piece's processed messages, leases and transactions. Call it for every piece before the first is written.</summary>
     public void Note(uint partition, PartitionSnapshot piece)
@@ -97,13 +100,14 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
     public Task CompleteAsync(CancellationToken ct)
     {
         var release = new PartState { Part = GrainsPart, State = new GrainStates { EffectsHeld = false }.ToByteString() };
-        return import.SendAsync(new PartitionSnapshot { Parts = { release } }, 0, ulong.MaxValue, ct);
+        return import.SendLastAsync(new PartitionSnapshot { Parts = { release } }, ct);
     }
 
     PartState WithPendingMessages(uint partition, PartState state)
     {
         var grains = GrainStates.Parser.ParseFrom(state.State);
         grains.EffectsHeld = true;
+        grains.KeepsChanges = KeepsChanges;
         if (grains.Locks.Count > 0) MarkCommitted(grains.Locks);
         // Failures in the other cluster do not count here: the time limits start again.
         foreach (var reminder in grains.Grains.SelectMany(grain => grain.Reminders)) reminder.Attempts = null;

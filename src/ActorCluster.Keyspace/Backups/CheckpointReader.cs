@@ -17,6 +17,9 @@ sealed class CheckpointReader(IStateSnapshot state, long now) : IDisposable
     ulong _next;
     long _lastUsed = now;
 
+    /// <summary>Gets whether the first read serializes the whole state, as it must in a simulation, which has one thread.</summary>
+    public bool IsSingleThreaded { get; init; }
+
     public long LastUsed => Volatile.Read(ref _lastUsed);
 
     public void Keep(long now) => Volatile.Write(ref _lastUsed, now);
@@ -51,6 +54,13 @@ sealed class CheckpointReader(IStateSnapshot state, long now) : IDisposable
     /// <summary>Starts serializing the state. That needs a dedicated thread, because the write blocks until the reader catches up.</summary>
     Pipe Begin()
     {
+        if (IsSingleThreaded)
+        {
+            var unbounded = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+            Write(unbounded.Writer);
+            return unbounded;
+        }
+
         var pipe = new Pipe(
             new PipeOptions(pauseWriterThreshold: 2 * PieceBytes, resumeWriterThreshold: PieceBytes, useSynchronizationContext: false));
         _ = Task.Factory.StartNew(() => Write(pipe.Writer), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

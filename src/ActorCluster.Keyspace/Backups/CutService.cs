@@ -71,12 +71,19 @@ public sealed class CutService : IDisposable
                 return new CutReply();
             case CutStep.Forget:
                 Forget(key);
+                if (_state.Map?.ById(request.Partition) is { } partition) _state.Replica(partition.Group)?.ResumeWrites(request.Id);
+                return new CutReply();
+            case CutStep.Archived:
+                foreach (var mark in request.Archived) _state.Replica(new GroupId(mark.Group))?.MarkArchived(mark);
+                _state.Backup = request.Status;
                 return new CutReply();
         }
 
         var admission = Admit(request.Partition);
         if (admission.IsRejected) return new CutReply { Failure = admission.Failure };
         var (replica, deadline) = (admission.Replica, _dispatcher.Deadline(_options.AttemptTimeout));
+        if (request.Step == CutStep.Inspect) return await InspectAsync(new HashRange(request.FirstHash, request.LastHash), replica, deadline);
+        if (request.Step is CutStep.Probe or CutStep.Hold or CutStep.Capture) return await ArchiveAsync(request, replica, deadline);
         if (request.Step == CutStep.End)
         {
             var (isWhole, failure) = await replica.EndCutAsync(request.Id, deadline);
@@ -91,22 +98,57 @@ public sealed class CutService : IDisposable
         return new CutReply { Address = _state.Address, Capability = replica.ImportLevel };
     }
 
+    async ValueTask<CutReply> ArchiveAsync(CutRequest request, PartitionReplica replica, CancellationToken deadline)
+    {
+        if (!_options.TracksChanges) return Rejected(ErrorCode.InvalidArgument, $"the node at {_state.Address} lacks the setting BackupTo");
+        if (replica.HasEnded || HashesOf(replica) != new HashRange(request.FirstHash, request.LastHash))
+            return new CutReply { Failure = HasOtherHashes(replica) };
+        if (request.Step == CutStep.Probe)
+            return new CutReply { Address = _state.Address, HasData = !replica.Group.Status.LeaderReady || !replica.Mark.Equals(request.Since) };
+        if (request.Step == CutStep.Hold)
+            return replica.TryPauseWrites(request.Id, TimeSpan.FromMilliseconds(request.HoldMs))
+                ? new CutReply()
+                : Rejected(ErrorCode.Conflict, "another backup is taking a checkpoint");
+
+        var (reply, layer) = await replica.CaptureLayerAsync(request.Id, request.Since, deadline);
+        if (layer is null) return reply;
+        Forget((request.Id, request.Partition));
+        _taken[(request.Id, request.Partition)] = new CheckpointReader(layer, _time.GetTimestamp()) { IsSingleThreaded = replica.IsSingleThreaded };
+        return reply;
+
+        static CutReply Rejected(ErrorCode code, string message) => new() { Failure = Failures.NotExecuted(code, message) };
+    }
+
+    async ValueTask<CutReply> InspectAsync(HashRange range, PartitionReplica replica, CancellationToken deadline)
+    {
+        var (state, failure) = await replica.ReadAsync(machine => (Layer: machine.CaptureLayer(since: null), machine.RestoreStep), deadline);
+        if (failure is not null) return new CutReply { Failure = failure };
+        using var layer = state.Layer;
+        if (!Owns(replica, range)) return new CutReply { Failure = HasOtherHashes(replica) };
+        var hasData = layer.Records.Any(record => record.Section is ArchiveSection.Keys or ArchiveSection.Grains or ArchiveSection.Tables);
+        var step = state.RestoreStep?.Clone();
+        // After a merge, only a part of the range may have received the last step.
+        step?.IsLast &= RestoreSteps.Remaining(step, step, range).Count == 0;
+        return new CutReply { HasData = hasData, Restore = step };
+    }
+
     async ValueTask<ImportReply> ImportAsync(ImportRequest request)
     {
         if (request.Session is { } session && RequestValidation.Check(session) is { } invalid) return new ImportReply { Failure = invalid };
         if ((RequestValidation.CheckPiece(request.Piece) ?? NumberFloors.Check(request.Highest)) is { } wrong)
             return new ImportReply { Failure = wrong };
-        var admission = Admit(request.Partition, Commands.LevelOf(request.Piece), needsMemory: true);
+        var level = Math.Max(Commands.LevelOf(request.Piece), request.Step is null ? 0 : Capabilities.Archives);
+        var admission = Admit(request.Partition, level, needsMemory: true);
         if (admission.IsRejected) return new ImportReply { Failure = admission.Failure };
         var replica = admission.Replica;
         var range = new HashRange(request.FirstHash, request.LastHash);
-        if (HashesOf(replica) is not { } own || !own.Contains(range.First) || !own.Contains(range.Last))
-            return new ImportReply { Failure = HasOtherHashes(replica) };
+        if (!Owns(replica, range)) return new ImportReply { Failure = HasOtherHashes(replica) };
         var deadline = _dispatcher.Deadline(_options.RequestTimeout);
         var (clock, noClock) = await replica.Clock.ReadAsync(deadline);
         if (noClock is not null) return new ImportReply { Failure = noClock };
         var clockMs = request.Piece.Leases.Count > 0 || request.Piece.Items.Any(i => i.ExpiresMs > 0) ? clock.Ms : 0;
         var import = new ImportState { Piece = request.Piece, FirstHash = range.First, LastHash = range.Last, Floor = FloorOf(request, replica) };
+        import.Step = request.Step;
         var command = Commands.Import(import, request.Session, StableHash.Of(request.Piece.ToByteArray()), replica.NowMs, clockMs);
         var (reply, failure, _) = await replica.ProposeStampedAsync(command, clock, deadline);
         return new ImportReply { Failure = reply?.Failure ?? failure };
@@ -117,6 +159,8 @@ public sealed class CutService : IDisposable
         _state.Members.Capability >= Capabilities.NumberFloors && (request.Highest is not null || replica.VersionFloor == 0)
             ? NumberFloors.Above(request.Highest ?? new NumberFloor(), replica.NowMs)
             : null;
+
+    bool Owns(PartitionReplica replica, HashRange range) => HashesOf(replica) is { } own && own.Contains(range.First) && own.Contains(range.Last);
 
     /// <summary>Returns a partition's hash range: from its own log once it has been split, and from the map until then.</summary>
     HashRange? HashesOf(PartitionReplica replica) =>

@@ -50,6 +50,9 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <summary>The calls that a planned transfer of leadership waits for.</summary>
     internal HandoverGate Handovers { get; } = new();
 
+    /// <summary>Gets or sets the last report of the node that writes the continuous backup, or null.</summary>
+    internal Protocol.Backup.BackupStatus? Backup { get; set; }
+
     internal Batching.RoundStarter Rounds { get; } = new();
 
     public NodeUid Self => self;

@@ -25,7 +25,7 @@ public sealed partial class PartitionReplica(
     readonly SessionWatch _watch = new(options.SessionIdle);
     readonly uint _generation = machine.Place.EpochGeneration;
     readonly long _start = time.GetTimestamp();
-    readonly WriteGate _gate = new(time);
+    WriteGate _gate = new(time);
     int _inFlight;
     long _requests;
     long _written;
@@ -274,6 +274,7 @@ public sealed partial class PartitionReplica(
             ? this
             : new PartitionReplica(partition with { Generation = generation }, group, machine, options, time, feed)
             {
+                _gate = _gate, // Callers may still write through this instance.
                 DividedAt = machine.AppliedIndex,
                 Router = Router,
                 Cluster = Cluster,

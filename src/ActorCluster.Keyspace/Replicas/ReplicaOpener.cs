@@ -12,6 +12,8 @@ namespace ActorCluster.Keyspace.Actors;
 /// </summary>
 sealed class ReplicaOpener(PartitionHost.Services services)
 {
+    const long MaxJournalBytes = 64 * 1024 * 1024;
+
     /// <summary>The groups whose replicas could not be created because the disk was full.</summary>
     readonly HashSet<GroupId> _withoutRoom = [];
 
@@ -71,6 +73,7 @@ sealed class ReplicaOpener(PartitionHost.Services services)
         {
             KeyRows = services.KeyRows(partition),
             Observer = feed,
+            Journal = options.TracksChanges ? new ChangeJournal(JournalBytes) : null,
             PlaceChanged = placeChanged,
         };
         IReplicaGroup group;
@@ -89,6 +92,13 @@ sealed class ReplicaOpener(PartitionHost.Services services)
         }
 
         return new PartitionReplica(partition, group, machine, options, services.Time, feed) { Router = services.Router, Cluster = services.State };
+    }
+
+    /// <summary>Returns a replica's share of the memory for tracked changes, which is a quarter of the budget for state.</summary>
+    long JournalBytes()
+    {
+        var replicas = services.State.Map?.Partitions.Count(partition => partition.MayHaveReplica(services.State.Self)) ?? 1;
+        return Math.Min(MaxJournalBytes, services.Options.Memory.State.Limit / 4 / Math.Max(1, replicas));
     }
 
     /// <summary>Signals that a split changed a partition's range.</summary>

@@ -42,6 +42,24 @@ sealed class WriteGate(TimeProvider time)
         await hold.Empty.Task.WaitAsync(ct).ConfigureAwait(false);
     }
 
+    /// <summary>Closes the gate for an owner, unless it is closed already. It does not wait for writes in flight.</summary>
+    public bool TryClose(ulong owner, ulong term, TimeSpan longest, bool isSingleThreaded)
+    {
+        var hold = new Hold(isSingleThreaded) { Owner = owner, Term = term };
+        if (Interlocked.CompareExchange(ref _hold, hold, null) is not null) return false;
+        hold.Timer = time.CreateTimer(_ => Open(hold), null, longest < LongestHold ? longest : LongestHold, Timeout.InfiniteTimeSpan);
+        return true;
+    }
+
+    /// <summary>Opens the gate if an owner has kept it closed until now.</summary>
+    /// <returns>The term in which the owner closed it, or null if it has been open since.</returns>
+    public ulong? Release(ulong owner)
+    {
+        if (_hold is not { } hold || hold.Owner != owner) return null;
+        Open(hold);
+        return hold.Term;
+    }
+
     public void Open()
     {
         if (_hold is { } hold) Open(hold);
@@ -51,14 +69,22 @@ sealed class WriteGate(TimeProvider time)
     {
         Interlocked.CompareExchange(ref _hold, null, hold);
         hold.Timer?.Dispose();
-        hold.Opened.TrySetResult();
+        // A simulation has no thread pool, so its writes resume in a step of their own.
+        if (hold.IsSingleThreaded) time.CreateTimer(_ => hold.Opened.TrySetResult(), null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        else hold.Opened.TrySetResult();
     }
 
-    sealed class Hold
+    sealed class Hold(bool isSingleThreaded = false)
     {
+        public bool IsSingleThreaded { get; } = isSingleThreaded;
+
         public TaskCompletionSource Empty { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource Opened { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Opened { get; } = new(isSingleThreaded ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public ulong? Owner { get; init; }
+
+        public ulong Term { get; init; }
 
         public ITimer? Timer { get; set; }
     }

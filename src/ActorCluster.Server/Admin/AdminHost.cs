@@ -33,6 +33,8 @@ sealed class AdminHost(
 
     public required Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; }
 
+    public BackupMonitor? Backups { get; init; }
+
     /// <summary>Gets the function that returns when the node's certificate expires, if it has one, and whether the HTTP API uses it.</summary>
     public Func<(DateTimeOffset? Ends, bool Https)> Tls { get; init; } = static () => default;
 
@@ -135,6 +137,7 @@ sealed class AdminHost(
             isStopping() ? $"{name} is about to stop" : "")
         {
             BytesOf = partition => state.Replica(partition.Group)?.StateBytes ?? 0,
+            Backup = Backups?.Status(),
             LoadOf = partition => loads.Of(partition.Id),
         };
     }

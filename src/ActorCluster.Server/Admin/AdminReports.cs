@@ -40,6 +40,7 @@ public static class AdminReports
             Formed = picture.Formed,
             Capability = picture.Membership.Capability,
             Removal = RemovalOf(picture.Membership),
+            Backup = picture.Backup,
             Stopping = picture.Stopping,
         };
         report.WaitingFor.AddRange(picture.WaitingFor);

@@ -32,6 +32,9 @@ public sealed record ClusterPicture(
     /// <summary>Gets the function that returns a partition's load, or null if the node does not know it.</summary>
     public Func<PartitionView, PartitionLoad?> LoadOf { get; init; } = static _ => null;
 
+    /// <summary>Gets the state of the continuous backup, or null if the node has none configured.</summary>
+    internal Protocol.Backup.BackupStatus? Backup { get; init; }
+
     /// <summary>Gets the uid of the responding node.</summary>
     public NodeUid Uid => Membership.Self;
 }

@@ -66,6 +66,8 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         Number(problems, nameof(options.SplitRequestsPerSecond), options.SplitRequestsPerSecond, 0, 10_000_000);
         Number(problems, nameof(options.MergeMegabytes), options.MergeMegabytes, 1, 100_000);
         if (options.MergeAfter != TimeSpan.Zero) Time(problems, nameof(options.MergeAfter), options.MergeAfter, TimeSpan.FromSeconds(1));
+        Time(problems, nameof(options.BackupInterval), options.BackupInterval, TimeSpan.FromMilliseconds(100));
+        Time(problems, nameof(options.BackupRetention), options.BackupRetention, TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650));
         Time(problems, nameof(options.PlacementInterval), options.PlacementInterval, TimeSpan.FromMilliseconds(10));
         Time(problems, nameof(options.Tick), options.Tick, TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(1));
         // A leader whose log is stalled for 20 ticks steps down.
@@ -132,6 +134,7 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         }
 
         problems.AddRange(OptionalPackage.Validate(options));
+        if (!problems.Exists(p => p.Field == nameof(options.BackupTo)) && BackupTarget.Check(options) is { } target) problems.Add(target);
         CheckOlder(options, problems);
         CheckRoles(options, problems);
         if (!IsName(options.Zone))

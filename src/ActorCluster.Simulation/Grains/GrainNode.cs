@@ -132,6 +132,9 @@ sealed class GrainNode : IDisposable
     /// <summary>The newest partition map that the node knows.</summary>
     public PartitionMapView? Map => _state.Map;
 
+    /// <summary>Starts to serve the checkpoints of a continuous backup.</summary>
+    public void ServeBackups() => new CutService(_state, _options with { TracksChanges = true }, _links.Deadlines, _time).Serve(_links.Handlers);
+
     /// <summary>Starts to compare the node's clock with those of the others.</summary>
     public void CompareClocks()
     {

@@ -244,6 +244,7 @@ sealed class GrainRun : GroupSimulation
         new PartitionStateMachine(_coordinator.PartitionOf(group).Id, new GrainStatePart(), new TablePart(new MemoryRowStore()))
         {
             Observer = new KeyFeed(maxChanges: 1, maxBytes: 1, Time),
+            Journal = _options.JournalBytes > 0 ? new ChangeJournal(() => _options.JournalBytes) : null,
             PlaceChanged = () => node.After(0, () =>
             {
                 _running[node.Index].Renew(group);
@@ -275,6 +276,7 @@ sealed class GrainRun : GroupSimulation
         running.FindPeer = address => _running.Values.FirstOrDefault(peer => peer.Address == address);
         _versions.Advertise(running, _running.Values);
         _running.Add(node.Index, running);
+        if (_options.JournalBytes > 0) running.ServeBackups();
         if (_options.ClockFaults || _options.ComparesClocks) running.CompareClocks();
         foreach (var replica in node.Replicas)
             if (running.Map!.ByGroup(replica.Group) is { } partition && partition.MayHaveReplica(node.Uid))

@@ -57,6 +57,9 @@ public sealed record GrainSimulationOptions
     /// <summary>Gets the function that creates a node's memory budget.</summary>
     internal Func<MemoryBudget> Memory { get; init; } = static () => new(1L << 30);
 
+    /// <summary>Gets the memory with which each replica tracks changes for a continuous backup, or 0 if nodes serve no backups.</summary>
+    internal long JournalBytes { get; init; }
+
     /// <summary>Gets the mean virtual time between two faults. Most faults last less than half a second.</summary>
     public TimeSpan FaultEvery { get; init; } = TimeSpan.FromMilliseconds(300);
 

@@ -14,6 +14,8 @@ namespace ActorCluster.Simulation.Grains;
 /// <param name="observers">Its observers.</param>
 sealed class SimProgram(PartitionCaller caller, KeyspaceState state, ObserverRegistry observers)
 {
+    public PartitionCaller Caller => caller;
+
     public KeyspaceState State => state;
 
     public GrainClient Grains { get; } = new(caller) { Observers = new ObserverHub(observers) };

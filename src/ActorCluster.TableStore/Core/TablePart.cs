@@ -3,12 +3,13 @@ using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Tables;
+using ActorCluster.TableStore.Transactions;
 using ActorCluster.Tables.Keys;
 using ActorCluster.Tables.Values;
-using ActorCluster.TableStore.Transactions;
 using Google.Protobuf;
 
 namespace ActorCluster.TableStore;
@@ -18,7 +19,7 @@ namespace ActorCluster.TableStore;
 /// can be in memory or on disk. Invariant: an item and its index rows change in the same log entry.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart
+public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, IArchivedPart
 {
     /// <summary>All stored rows. <c>_rows</c> has only the visible ones.</summary>
     IRowStore _stored;
@@ -147,6 +148,14 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart
         ImportedRows.Take(_rows, _tables, chunk, range, context);
         _watch?.Invoke(0);
     }
+
+    void IArchivedPart.Track(ChangeJournal journal)
+    {
+        _stored = new JournaledRows(_stored, journal, static (space, _) => TableRecords.SectionOf(space));
+        See(_stored);
+    }
+
+    IEnumerable<ArchiveRecord> IArchivedPart.CaptureRecords(CapturedLayer layer) => TableRecords.Of(layer, layer.View(_rows));
 
     public IPartRestore BeginRestore() => new Restore(this);
 

@@ -68,6 +68,14 @@ sealed class ClusterView
         json.WriteBoolean("formed"u8, _known.Formed);
         json.WriteString("stopping"u8, _known.Stopping);
         json.WriteNumber("loadedGrains"u8, _loadedGrains);
+        if (_known.Backup is { } backup)
+        {
+            json.WriteStartObject("backup"u8);
+            if (backup.RestorableMs > 0) json.WriteNumber("ageMs"u8, backup.AgeMs);
+            json.WriteBoolean("fails"u8, backup.Error.Length > 0);
+            json.WriteEndObject();
+        }
+
         json.WriteStartArray("waitingFor"u8);
         foreach (var missing in _known.WaitingFor) json.WriteStringValue(missing);
         json.WriteEndArray();

@@ -37,19 +37,7 @@ static class GrainChunks
             var key = GrainRows.KeyOf(row.Key);
             if (!range.Contains(IdentityOf(key))) continue;
             var grain = GrainRows.GrainOf(row.Value);
-            chunk.Grains.Add(new GrainState
-            {
-                Kind = KindOf(key),
-                Identity = IdentityOf(key),
-                State = grain.State,
-                IndexValues = grain.IndexValues,
-                Epoch = grain.Epoch.ToMessage(),
-                Version = grain.Version,
-                IdleSinceMs = grain.IdleSinceMs,
-                Changes = { grain.Changes.ToList() },
-                StateVersion = grain.StateVersion,
-                Reminders = { grain.Reminders.All },
-            });
+            chunk.Grains.Add(StateOf(key, grain));
             bytes += OverheadBytes + grain.State.Length + grain.IndexValues.Length + (int)grain.Reminders.Bytes + grain.Changes.Bytes.Length;
             if (bytes < chunkBytes) continue;
             yield return chunk.ToByteString();
@@ -63,6 +51,21 @@ static class GrainChunks
         foreach (var letters in DeadLetterQueue.Chunks(rows, range)) yield return letters.ToByteString();
         foreach (var locked in GrainLocks.Chunks(rows, range)) yield return locked;
     }
+
+    /// <summary>Returns a grain as snapshots and backups store it.</summary>
+    public static GrainState StateOf(string key, in StoredGrain grain) => new()
+    {
+        Kind = KindOf(key),
+        Identity = IdentityOf(key),
+        State = grain.State,
+        IndexValues = grain.IndexValues,
+        Epoch = grain.Epoch.ToMessage(),
+        Version = grain.Version,
+        IdleSinceMs = grain.IdleSinceMs,
+        Changes = { grain.Changes.ToList() },
+        StateVersion = grain.StateVersion,
+        Reminders = { grain.Reminders.All },
+    };
 
     public static IEnumerable<(ulong Hash, long Bytes)> Weigh(IRowView rows)
     {

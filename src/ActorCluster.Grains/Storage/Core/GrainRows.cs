@@ -9,11 +9,11 @@ namespace ActorCluster.Grains;
 /// <summary>Encodes a partition's grain data as rows of bytes. This encoding is part of the storage format and must never change.</summary>
 static class GrainRows
 {
-    const byte Grains = 1;
+    public const byte Grains = 1;
     const byte Ticks = 2;
-    const byte Messages = 3;
+    public const byte Messages = 3;
     const byte Channels = 4;
-    const byte DeadLetters = 7; // 9 and 10 belong to CollectionKeys, and 11 to 13 to IndexRows.
+    public const byte DeadLetters = 7; // 9 and 10 belong to CollectionKeys, and 11 to 13 to IndexRows.
 
     /// <summary>The size of the length prefix. The value of a grain's row is the length of the metadata, the metadata, and then the state.</summary>
     const int LengthBytes = 4;

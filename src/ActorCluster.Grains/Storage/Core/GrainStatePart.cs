@@ -14,6 +14,7 @@ using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
@@ -27,7 +28,7 @@ namespace ActorCluster.Grains;
 /// Invariants: a grain's epoch never decreases, and a turn is applied only to the exact state that it was computed from.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrainStatePart : IPartitionPart
+public sealed class GrainStatePart : IPartitionPart, IArchivedPart
 {
     readonly CommittedCollections _published = new();
     volatile GrainStore _store;
@@ -319,6 +320,10 @@ public sealed class GrainStatePart : IPartitionPart
         else _store.Rows.Remove(GrainRows.Held);
         _watch?.Invoke(new EffectsApplied([], ulong.MaxValue, areHeld));
     }
+
+    void IArchivedPart.Track(ChangeJournal journal) => _store = new GrainStore(new JournaledRows(_store.Rows, journal, GrainRecords.SectionOf));
+
+    IEnumerable<ArchiveRecord> IArchivedPart.CaptureRecords(CapturedLayer layer) => GrainRecords.Of(layer, layer.View(_store.WithLocks()));
 
     void IPartitionPart.Attach(IReadOnlyList<IPartitionPart> parts) => _tables = parts.OfType<ITransactionTables>().FirstOrDefault();
 

@@ -25,6 +25,13 @@ public sealed class KeyView
     /// <summary>Returns all entries in descending key order.</summary>
     public IEnumerable<KeyValuePair<string, KvEntry>> Downwards() => _entries?.Downwards() ?? Read(KeyRows.All, backwards: true);
 
+    /// <summary>Returns the entry of a key, or null if it is not stored.</summary>
+    internal KvEntry? Find(string key)
+    {
+        if (_entries is { } entries) return entries.TryGet(key, out var entry) ? entry : null;
+        return _rows!.TryGet(KeyRows.Of(key), out var row) ? KeyRows.EntryOf(row) : null;
+    }
+
     /// <summary>Returns the entry of a key that is known to be stored.</summary>
     internal KeyValuePair<string, KvEntry> At(string key) => From(key).First();
 

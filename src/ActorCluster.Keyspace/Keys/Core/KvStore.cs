@@ -59,6 +59,9 @@ public sealed class KvStore
     /// <summary>Gets the time at which the next key expires by the partition's clock, or 0 if none does.</summary>
     public ulong NextDeadlineMs { get; private set; }
 
+    /// <summary>Gets or sets the callback that receives each key that is written or deleted.</summary>
+    internal Action<string>? Changed { get; set; }
+
     public bool TryGet(string key, out KvEntry entry)
     {
         if (Rows is null) return _entries.TryGet(key, out entry);
@@ -152,6 +155,7 @@ public sealed class KvStore
 
     void Follow(string key, ulong before, ulong after)
     {
+        Changed?.Invoke(key);
         if (before == after) return;
         if (before > 0)
         {

@@ -16,6 +16,9 @@ public sealed class LeaseTable
     /// <summary>The leases, keyed by ID, with the TTL as the value.</summary>
     readonly KvStore _leases = new();
 
+    /// <inheritdoc cref="_leases"/>
+    internal KvStore Store => _leases;
+
     /// <summary>Gets the table's estimated memory size, in bytes.</summary>
     public long Bytes => _leases.Bytes;
 
@@ -73,9 +76,11 @@ public sealed class LeaseTable
     /// <summary>Captures all stored leases, ordered by ID. Any thread may read the result.</summary>
     internal IEnumerable<LeaseState> Capture() => Read(_leases.Capture());
 
+    internal static LeaseState StateOf(string id, in KvEntry entry) => new() { Id = id, TtlMs = TtlOf(entry), ExpiresMs = entry.ExpiresMs };
+
     static IEnumerable<LeaseState> Read(KeyView leases)
     {
-        foreach (var (id, entry) in leases.Entries()) yield return new LeaseState { Id = id, TtlMs = TtlOf(entry), ExpiresMs = entry.ExpiresMs };
+        foreach (var (id, entry) in leases.Entries()) yield return StateOf(id, entry);
     }
 
     CommandReply Begin(string id, ulong ttlMs, ulong clockMs)

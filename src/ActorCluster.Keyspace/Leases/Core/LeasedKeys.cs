@@ -25,6 +25,9 @@ public sealed class LeasedKeys
     /// <summary>Gets the last view that <see cref="Capture"/> returned. Any thread may read it.</summary>
     public LeasedView Latest => Volatile.Read(ref _latest);
 
+    /// <summary>Gets or sets the callback that receives each pair that is added or removed.</summary>
+    internal Action<LeasePair>? Changed { get; set; }
+
     /// <summary>Returns a key's lease, or null if it has none.</summary>
     public string? LeaseOf(string key) => _leaseOf.Count > 0 && _leaseOf.TryGetValue(key, out var lease) ? lease : null;
 
@@ -41,6 +44,7 @@ public sealed class LeasedKeys
         Free(key);
         _leaseOf.Add(key, lease);
         _pairs.Set(new LeasePair(lease, key), true, out _);
+        Changed?.Invoke(new LeasePair(lease, key));
         Bytes += Cost(key, lease);
         _hasChanged = true;
     }
@@ -50,6 +54,7 @@ public sealed class LeasedKeys
     {
         if (_leaseOf.Count == 0 || !_leaseOf.Remove(key, out var lease)) return;
         _pairs.Remove(new LeasePair(lease, key), out _);
+        Changed?.Invoke(new LeasePair(lease, key));
         Bytes -= Cost(key, lease);
         _hasChanged = true;
     }

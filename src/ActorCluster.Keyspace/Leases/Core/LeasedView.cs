@@ -39,6 +39,8 @@ public sealed class LeasedView
         return pairs.TakeWhile(pair => pair.Key.Lease == lease).Select(pair => pair.Key.Key);
     }
 
+    internal bool Contains(LeasePair pair) => _pairs.TryGet(pair, out _);
+
     internal IEnumerable<LeasePair> All() => _pairs.Entries().Select(pair => pair.Key);
 
     string? First(LeasePair from) => _pairs.From(from).FirstOrDefault().Key.Lease;

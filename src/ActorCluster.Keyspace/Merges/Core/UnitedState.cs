@@ -57,6 +57,7 @@ public static class UnitedState
             AnsweredMs = answered,
             ClockMs = clock,
             Place = place.Save(),
+            Restore = RestoreSteps.Unite(a.Header.Restore, b.Header.Restore),
         };
 
         var chunk = new PartitionSnapshot();

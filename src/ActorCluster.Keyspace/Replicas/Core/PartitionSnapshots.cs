@@ -74,6 +74,7 @@ public static class PartitionSnapshots
             ClockMs = machine.ClockMs,
             Place = place.Save(),
             SplitOff = carried?.State,
+            Restore = machine.RestoreStep,
         },
         machine.Sessions.Capture(),
         keys is null ? machine.Store.Capture() : new KeyView(keys),
@@ -127,6 +128,7 @@ public static class PartitionSnapshots
                 restored.TimeMs = chunk.TimeMs;
                 restored.ClockMs = chunk.ClockMs;
                 restored.Place = OwnPlace.Of(chunk.Place);
+                restored.RestoreStep = chunk.Restore;
                 answeredMs = chunk.AnsweredMs;
                 splitOff = chunk.SplitOff;
                 first = false;
@@ -226,6 +228,8 @@ public static class PartitionSnapshots
         public OwnPlace Place { get; set; } = OwnPlace.Undivided;
 
         public SplitOff? Carried { get; set; }
+
+        public RestoreStep? RestoreStep { get; set; }
     }
 
     readonly record struct CapturedPart(string Name, IEnumerable<ByteString> Chunks, IRowFiles? Files = null);

@@ -4,6 +4,7 @@ using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
@@ -87,13 +88,18 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         {
             field = value;
             _keys = new KeyUpdater(Store, 0, value);
+            TrackKeys();
         }
     }
 
     /// <summary>Sets the empty row store that holds the keys. Null, the default, keeps them in memory.</summary>
     public IRowStore? KeyRows
     {
-        init => _keys = new KeyUpdater(new KvStore(value), 0, Observer);
+        init
+        {
+            _keys = new KeyUpdater(new KvStore(value), 0, Observer);
+            TrackKeys();
+        }
     }
 
     /// <summary>Replies of requests with an idempotency key.</summary>
@@ -136,6 +142,33 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     /// <summary>Gets or sets a callback that runs after each command of a shared entry, for the checks of a simulation.</summary>
     internal Action<ReadOnlyMemory<byte>, CommandReply>? SharedCommandApplied { get; set; }
 
+    /// <summary>Gets the changes that the continuous backup has yet to copy, or null if they are not tracked.</summary>
+    internal ChangeJournal? Journal
+    {
+        get;
+        init
+        {
+            field = value;
+            if (value is null) return;
+            foreach (var part in _parts.OfType<IArchivedPart>()) part.Track(value);
+            TrackKeys();
+        }
+    }
+
+    /// <summary>Gets the last step of a restore that the partition has imported, or null. It must not be modified.</summary>
+    internal RestoreStep? RestoreStep { get; private set; }
+
+    /// <summary>Captures the changes after an index, or the whole state if there is no index or the changes are not known.</summary>
+    internal CapturedLayer CaptureLayer(ulong? since) => new(this, _parts.OfType<IArchivedPart>(), Journal?.Since(since));
+
+    void TrackKeys()
+    {
+        if (Journal is not { } journal) return;
+        Store.Changed = key => journal.Add(ArchiveSection.Keys, key);
+        Leases.Store.Changed = id => journal.Add(ArchiveSection.Leases, id);
+        Leased.Changed = pair => journal.Add(ArchiveSection.LeasedKeys, KeyRecords.NameOf(pair));
+    }
+
     public T Part<T>() where T : class, IPartitionPart
     {
         foreach (var part in _parts)
@@ -157,6 +190,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         var isRecovery = entry.Kind == EntryKind.Config && entry.Term - AppliedTerm >= ForcedRecovery.TermStep;
         AppliedIndex = entry.Index;
         AppliedTerm = entry.Term;
+        Journal?.BeginEntry(entry.Index);
         if (isRecovery && !Place.HasEnded && GroupConfig.Parser.ParseFrom(entry.Payload).RecoveredMs is > 0 and var recoveredMs)
             Raise(NumberFloors.Above(new NumberFloor { Version = Version, Generation = Place.EpochGeneration }, recoveredMs));
         if (entry.Kind == EntryKind.Command && SharedEntry.IsShared(entry.Payload)) return ApplyShared(SharedEntry.CommandsOf(entry.Payload));
@@ -240,6 +274,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         AppliedIndex = restored.AppliedIndex;
         AppliedTerm = restored.AppliedTerm;
         TimeMs = restored.TimeMs;
+        RestoreStep = restored.RestoreStep;
         foreach (var part in restored.Parts) part.Complete();
         _splits.Become(restored.Place, restored.Carried);
         Settle();
@@ -256,6 +291,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     public bool Tidy(int atMost)
     {
         var hasMore = false;
+        Journal?.IsPaused = true;
         if (HasLeftovers)
         {
             hasMore = Store.Tidy(Place.Range, atMost);
@@ -264,6 +300,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         }
 
         foreach (var part in _parts) hasMore |= part.Sweep(atMost);
+        Journal?.IsPaused = false;
         Measure();
         return hasMore;
     }
@@ -271,6 +308,8 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     /// <summary>Propagates a change of the partition's position in the keyspace.</summary>
     void Settle()
     {
+        Journal?.Restart(AppliedIndex);
+        TrackKeys();
         _sessions.OpensChannels = Place.IsDivided;
         _keys.Range = Place.Range;
         foreach (var part in _parts) part.Hold(Place.Range);
@@ -406,8 +445,19 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     /// <summary>Imports data from another cluster, giving it this entry's version and time.</summary>
     CommandReply Import(ImportState import)
     {
-        if (import.Floor is { } floor) Raise(floor);
-        var range = new HashRange(import.FirstHash, import.LastHash);
+        var remaining = RestoreSteps.Remaining(RestoreStep, import.Step, new HashRange(import.FirstHash, import.LastHash));
+        if (import.Floor is { } floor && remaining.Count > 0) Raise(floor);
+        foreach (var range in remaining)
+        {
+            if (Import(import, range) is { Failure: not null } failed) return failed;
+            RestoreStep = RestoreSteps.After(RestoreStep, import.Step, range);
+        }
+
+        return new CommandReply();
+    }
+
+    CommandReply Import(ImportState import, HashRange range)
+    {
         try
         {
             foreach (var state in import.Piece.Parts)

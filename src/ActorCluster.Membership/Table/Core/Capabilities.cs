@@ -79,6 +79,9 @@ public static class Capabilities
     /// <summary>The level from which grains record their last changes, and imports can be conditional.</summary>
     public const uint GrainChanges = 7;
 
+    /// <summary>The level that introduced continuous backups and resumable restores.</summary>
+    public const uint Archives = 7;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

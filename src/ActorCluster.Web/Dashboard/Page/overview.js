@@ -5,7 +5,7 @@ import { periodChoice } from './parts.js';
 import { Plot } from './plot.js';
 import { Poll } from './poll.js';
 import { choicesFor } from './operator.js';
-import { clock, count, figure } from './words.js';
+import { clock, count, figure, span } from './words.js';
 
 export class Overview {
   #minutes = 60;
@@ -59,6 +59,9 @@ export class Overview {
     const [, reads, , , writes, , , calls] = cluster.load.at(-1) ?? [];
     say($('#sum-requests'), count((reads ?? 0) + (writes ?? 0)));
     say($('#sum-grains'), count(cluster.about.loadedGrains));
+    const { backup } = cluster.about;
+    say($('#sum-backup'), !backup ? 'Off' : backup.ageMs === undefined ? 'None yet' : span(backup.ageMs));
+    $('#sum-backup').className = backup?.fails ? 'bad' : '';
     this.#live = cluster.load;
     this.#plot();
     this.#members.show(members.toSorted((a, b) => (a.state === 'Up') - (b.state === 'Up')));

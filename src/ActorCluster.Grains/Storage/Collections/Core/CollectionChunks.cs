@@ -38,6 +38,10 @@ static class CollectionChunks
         if (chunk.Collections.Count > 0) yield return chunk;
     }
 
+    /// <summary>Returns the rows of the grains in a hash range.</summary>
+    public static IEnumerable<Row> RowsOf(IRowReader rows, HashRange range) =>
+        Live(rows).Where(live => range.Contains(live.Owner.Hash)).Select(live => live.Row);
+
     /// <summary>Returns the size of each row, with the hash of its grain.</summary>
     public static IEnumerable<(ulong Hash, long Bytes)> Weigh(IRowReader rows) =>
         Live(rows).Select(live => (live.Owner.Hash, (long)live.Row.Key.Length + live.Row.Value.Length));

@@ -12,7 +12,7 @@ namespace ActorCluster.Grains.Collections;
 static class CollectionKeys
 {
     /// <summary>The first bytes of stored keys. They continue the list in <see cref="GrainRows"/>.</summary>
-    const byte Rows = 9, Garbage = 10;
+    public const byte Rows = 9, Garbage = 10;
 
     /// <summary>The first bytes of relative keys.</summary>
     const byte Infos = CollectionShapes.InfoKey, Items = 2, Headers = 3;

@@ -1,0 +1,45 @@
+using ActorCluster.Client.Backups;
+using ActorCluster.Protocol;
+
+namespace ActorCluster.Cli;
+
+/// <summary>States what a restore will overwrite, and gets the operator's confirmation.</summary>
+static class RestoreConfirmation
+{
+    /// <returns>Whether the restore may write.</returns>
+    public static async Task<bool> ConfirmAsync(ActorCtl ctl, RestorePlan plan, bool isConfirmed, CancellationToken ct)
+    {
+        if (plan.Target.Resumes) await ctl.Errors.WriteLineAsync($"Resuming the interrupted restore to {PointInTime.Format(plan.Point.Time)}.");
+        if (!plan.Target.HasData) return true;
+        foreach (var line in Describe(plan)) await ctl.Errors.WriteLineAsync(line);
+        if (isConfirmed) return true;
+        if (!ctl.CanPrompt)
+        {
+            // Existing scripts restore manual backups without a flag.
+            if (!plan.Point.IsContinuous || plan.Target.Resumes) return true;
+            await ctl.Errors.WriteLineAsync("Nothing was restored. Add --yes to overwrite this data.");
+            return false;
+        }
+
+        await ctl.Errors.WriteAsync("Type 'yes' to continue: ");
+        // A read from the console blocks and ignores cancellation.
+        var reply = await Task.Run(ctl.Input.ReadLine, ct).WaitAsync(ct);
+        if (string.Equals(reply?.Trim(), "yes", StringComparison.OrdinalIgnoreCase)) return true;
+        await ctl.Errors.WriteLineAsync("Nothing was restored.");
+        return false;
+    }
+
+    static IEnumerable<string> Describe(RestorePlan plan)
+    {
+        var target = plan.Target;
+        var source = target.ClusterId == plan.Point.Manifest.ClusterId ? ", from which the backup was taken," : "";
+        yield return $"Cluster {target.ClusterId}{source} {(target.FirstStep is null ? "may have" : "has")} data. "
+            + $"The restore overwrites the following with their state of {PointInTime.Format(plan.Point.Time)}:";
+        yield return $"  {plan.Keys} key(s)";
+        yield return $"  {plan.Items} table item(s)";
+        foreach (var (kind, count) in plan.Grains) yield return $"  {count} grain(s) of kind '{Printable.Of(kind)}'";
+        yield return "Their later changes are lost, and messages that were pending then are delivered. All other data stays.";
+        if (target is { Resumes: false, Unfinished: { } other })
+            yield return $"Another restore was interrupted. To resume it instead, use its backup with --at {BackupPoint.Format(other.TakenMs)}";
+    }
+}

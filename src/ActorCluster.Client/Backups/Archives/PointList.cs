@@ -1,0 +1,28 @@
+using ActorCluster.Protocol.Backup;
+
+namespace ActorCluster.Client.Backups;
+
+/// <summary>The period that a backup covers, and the times of some of its points. Their data is not verified.</summary>
+sealed record PointList(string ClusterId, PointRange All, IReadOnlyList<ulong> TimesMs)
+{
+    /// <summary>Lists the last points at or before a time, oldest first.</summary>
+    public static async Task<PointList> ReadAsync(IBackupPlace place, DateTimeOffset? at, int count, CancellationToken ct)
+    {
+        if (await Archive.FindAsync(place, ct) is not { } archive)
+        {
+            var manifest = (await BackupPoint.OpenAsync(place, at, ct)).Manifest;
+            return new(manifest.ClusterId, new PointRange(manifest.TakenMs, manifest.TakenMs, 1), [manifest.TakenMs]);
+        }
+
+        var owner = await archive.ReadOwnerAsync(ct);
+        var end = await archive.PointAtAsync(at, ct);
+        var (first, last) = await archive.RequireRangeAsync(ct);
+        var times = new List<ulong>();
+        for (var point = end; point is not null && times.Count < count; point = await archive.NewestAsync(first, point.Number - 1, ct))
+            times.Insert(0, point.TakenMs);
+        ArchivePoint? oldest = null;
+        for (var number = first; oldest is null && number < end.Number; number++) (oldest, _) = await archive.ReadAsync(number, ct);
+        var newest = await archive.NewestAsync(first, last, ct) ?? end;
+        return new(owner.ClusterId, new PointRange((oldest ?? end).TakenMs, newest.TakenMs, last - first + 1), times);
+    }
+}

@@ -1,0 +1,86 @@
+using System.Globalization;
+using ActorCluster.Protocol.Backup;
+using ActorCluster.Protocol.Keyspace;
+
+namespace ActorCluster.Client.Backups;
+
+/// <summary>The state of a cluster at one time: a manual backup, or a point of a continuous backup.</summary>
+sealed class BackupPoint
+{
+    readonly IBackupPlace _place;
+    readonly ArchivePoint? _point;
+
+    BackupPoint(IBackupPlace place, BackupManifest manifest, ArchivePoint? point) => (_place, Manifest, _point) = (place, manifest, point);
+
+    /// <summary>Gets the description. The parts of a continuous backup have no single file, and their sizes are the stored ones.</summary>
+    public BackupManifest Manifest { get; }
+
+    public DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds((long)Manifest.TakenMs);
+
+    public bool IsContinuous => _point is not null;
+
+    GrainReader Grains => field ??= new GrainReader(this);
+
+    /// <summary>Opens the last point at or before a time, or the newest one.</summary>
+    /// <exception cref="BackupException">The location has no such point.</exception>
+    public static async Task<BackupPoint> OpenAsync(IBackupPlace place, DateTimeOffset? at, CancellationToken ct)
+    {
+        if (await place.ExistsAsync(BackupClient.ManifestName, ct))
+        {
+            var manual = await ManifestFile.ReadAsync(place, BackupClient.ManifestName, [ManifestFile.Format, ManifestFile.GatedFormat], ct);
+            return at?.ToUnixTimeMilliseconds() < (long)manual.TakenMs
+                ? throw new BackupException($"{place} has no point at or before {Format(at.Value)}; it was taken at {Format(manual.TakenMs)}")
+                : new BackupPoint(place, manual, null);
+        }
+
+        var archive = await Archive.FindAsync(place, ct) ?? throw new BackupException(
+            $"{place} does not contain a complete backup: {BackupClient.ManifestName} is missing, and so is {Archive.OwnerName}");
+        var manifest = await archive.ReadOwnerAsync(ct);
+        var point = await archive.PointAtAsync(at, ct);
+        (manifest.TakenMs, manifest.Capability) = (point.TakenMs, point.Capability);
+        manifest.Parts.Add(point.Chains.Select(chain => new BackupPart
+        {
+            Partition = chain.Partition,
+            FirstHash = chain.FirstHash,
+            LastHash = chain.LastHash,
+            Bytes = (ulong)chain.Layers.Sum(layer => layer.Length),
+        }));
+        return new BackupPoint(place, manifest, point);
+    }
+
+    public static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    public static string Format(ulong unixMs) => Format(DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs));
+
+    /// <summary>Reads the pieces of a partition, which are the same every time.</summary>
+    /// <exception cref="BackupException">A file is missing or corrupt.</exception>
+    public IAsyncEnumerable<PartitionSnapshot> PiecesAsync(BackupPart part, CancellationToken ct) =>
+        ChainOf(part) is { } chain ? ArchivePieces.OfAsync(chain.ReadAsync([], ct), ct) : BackupReader.PiecesAsync(_place, part, ct);
+
+    /// <summary>Passes the pieces of all partitions to a function, one at a time.</summary>
+    public async Task ForEachPieceAsync(Func<BackupPart, PartitionSnapshot, Task> use, IProgress<BackupProgress>? progress, CancellationToken ct)
+    {
+        var counter = new ProgressCounter(progress, Manifest.Parts.Count);
+        foreach (var part in Manifest.Parts)
+        {
+            await foreach (var piece in PiecesAsync(part, ct))
+            {
+                await use(part, piece);
+                counter.Add(part.Partition, piece.CalculateSize());
+            }
+
+            counter.Finish(part.Partition);
+        }
+    }
+
+    /// <summary>Reads the grains of a kind that existed, by partition and identity. Each result is valid until the next one is requested.</summary>
+    /// <param name="kind">The kind.</param>
+    /// <param name="identities">The grains to read, or null for all.</param>
+    /// <param name="ct">Cancels the enumeration.</param>
+    public IAsyncEnumerable<ArchivedGrain> ReadGrainsAsync(string kind, IEnumerable<string>? identities, CancellationToken ct) =>
+        Grains.ReadAsync(kind, identities, ct);
+
+    /// <summary>Returns a reader for the records of a partition, or null for a manual backup, which has no index.</summary>
+    public ChainReader? ChainOf(BackupPart part) =>
+        _point is null ? null : new ChainReader((IArchivePlace)_place, _point.Chains.First(chain => chain.Partition == part.Partition).Layers);
+}

@@ -1,0 +1,39 @@
+using System.Text;
+using ActorCluster.Protocol.Backup;
+using Google.Protobuf;
+
+namespace ActorCluster.Client.Backups;
+
+/// <summary>Reads and encodes the JSON file that describes a backup.</summary>
+static class ManifestFile
+{
+    public const uint Format = 1;
+
+    /// <summary>
+    /// The format of a backup that needs a capability level. Tools of the previous release would restore it incompletely, so they must reject it.
+    /// </summary>
+    public const uint GatedFormat = 2;
+
+    public static string ProgramVersion { get; } = typeof(ManifestFile).Assembly.GetName().Version?.ToString(3) ?? "";
+
+    public static byte[] Encode(BackupManifest manifest) =>
+        Encoding.UTF8.GetBytes(new JsonFormatter(JsonFormatter.Settings.Default.WithIndentation()).Format(manifest) + "\n");
+
+    /// <exception cref="BackupException">The file is corrupt, or has none of the formats.</exception>
+    public static async Task<BackupManifest> ReadAsync(IBackupPlace place, string name, uint[] formats, CancellationToken ct)
+    {
+        using var reader = new StreamReader(await place.OpenAsync(name, ct), Encoding.UTF8);
+        try
+        {
+            var manifest = new JsonParser(JsonParser.Settings.Default.WithIgnoreUnknownFields(true)).Parse<BackupManifest>(
+                await reader.ReadToEndAsync(ct));
+            return formats.Contains(manifest.Format)
+                ? manifest
+                : throw new BackupException($"the backup has format {manifest.Format}; this version reads {string.Join(" and ", formats)}");
+        }
+        catch (Exception e) when (e is InvalidProtocolBufferException or InvalidJsonException)
+        {
+            throw new BackupException($"{name} cannot be read: {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using ActorCluster.Calls;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Backup;
+using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
+
+namespace ActorCluster.Client.Backups;
+
+/// <summary>What a restore finds in the cluster that it is about to write.</summary>
+/// <param name="ClusterId">The cluster's ID.</param>
+/// <param name="HasData">Whether the cluster has keys, grains or tables, or is too old to report that.</param>
+/// <param name="FirstStep">The first step to import, or null if the cluster is too old to track steps.</param>
+/// <param name="Unfinished">The last step of an interrupted restore, or null.</param>
+sealed record RestoreTarget(string ClusterId, bool HasData, RestoreStep? FirstStep, RestoreStep? Unfinished)
+{
+    /// <summary>The capability level from which partitions track the steps of a restore.</summary>
+    const uint ResumableLevel = 7;
+
+    /// <summary>Increment this whenever a backup is divided into other steps, so that such a tool does not resume an older tool's restore.</summary>
+    const ulong StepsVersion = 1;
+
+    /// <summary>Gets whether grains store their last changes, which needs the same capability level as steps.</summary>
+    public bool KeepsChanges => FirstStep is not null;
+
+    /// <summary>Gets whether the restore continues an interrupted one of the same backup.</summary>
+    public bool Resumes => Unfinished is not null && Unfinished.Run == FirstStep?.Run;
+
+    /// <exception cref="BackupException">The cluster is too old for the backup.</exception>
+    /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
+    public static async Task<RestoreTarget> InspectAsync(
+        PartitionCaller caller, Protocol.Admin.Members members, BackupManifest manifest, CancellationToken ct)
+    {
+        if (members.Capability < manifest.Capability)
+            throw new BackupException($"the backup needs capability level {manifest.Capability}, "
+                + $"and the cluster has level {members.Capability}; upgrade all its nodes first");
+        if (members.Capability < ResumableLevel) return new(members.ClusterId, HasData: true, null, null);
+
+        var replies = await PieceImport.SendToRangeAsync(caller, 0, ulong.MaxValue, range => new PartitionRequest("", Effect.Harmless, _ => new()
+        {
+            CutRequest = new() { Step = CutStep.Inspect, Partition = range.Partition, FirstHash = range.FirstHash, LastHash = range.LastHash },
+        }), ct);
+        var steps = replies.ConvertAll(reply => reply.CutReply.Restore ?? new RestoreStep());
+        var latest = steps.MaxBy(step => (step.Run, step.Number))!;
+        var unfinished = latest.Run == 0 || steps.TrueForAll(step => step.IsLast) ? null : latest;
+
+        // The upper half of a run's number orders the restores of a cluster, and the lower half separates concurrent ones.
+        var first = new RestoreStep { Source = StableHash.Of(manifest.ToByteArray()) + StepsVersion, TakenMs = manifest.TakenMs };
+        var newRun = (((latest.Run >> 32) + 1) << 32) | (uint)caller.DrawNumber();
+        (first.Run, first.Number) = unfinished?.Source == first.Source ? (latest.Run, latest.Number) : (newRun, 1);
+        return new(members.ClusterId, replies.Exists(reply => reply.CutReply.HasData), first, unfinished);
+    }
+}

@@ -1,0 +1,48 @@
+using ActorCluster.Protocol.Keyspace;
+
+namespace ActorCluster.Keyspace;
+
+/// <summary>
+/// Tracks the last step of a restore that a partition has imported, so that a resumed restore does not add a pending message twice. A split copies
+/// the step to both halves. These are replicated rules.
+/// </summary>
+static class RestoreSteps
+{
+    /// <summary>Returns the parts of a range that have not received a step.</summary>
+    public static List<HashRange> Remaining(RestoreStep? known, RestoreStep? step, HashRange range)
+    {
+        if (step is null || known?.Run != step.Run || known.Number < step.Number) return [range];
+        if (known.Number > step.Number) return [];
+        List<HashRange> remaining = [range];
+        foreach (var done in known.Done.Chunk(2)) remaining = [.. remaining.SelectMany(part => Without(part, new HashRange(done[0], done[1])))];
+        return remaining;
+    }
+
+    /// <summary>Returns the state after a range has received a step.</summary>
+    public static RestoreStep? After(RestoreStep? known, RestoreStep? step, HashRange range)
+    {
+        if (step is null) return known;
+        var imported = step.Clone();
+        imported.Done.Clear();
+        imported.Done.Add([range.First, range.Last]);
+        return Unite(known, imported);
+    }
+
+    /// <summary>Returns the later of two states, or their union if they are at the same step.</summary>
+    public static RestoreStep? Unite(RestoreStep? first, RestoreStep? second)
+    {
+        if (first is null || second is null) return first ?? second;
+        if (first.Run != second.Run) return first.Run > second.Run ? first : second;
+        if (first.Number != second.Number) return first.Number > second.Number ? first : second;
+        var united = first.Clone();
+        foreach (var done in second.Done.Chunk(2))
+            if (Remaining(first, second, new HashRange(done[0], done[1])).Count > 0) united.Done.Add(done);
+        return united;
+    }
+
+    static IEnumerable<HashRange> Without(HashRange range, HashRange done)
+    {
+        if (range.First < done.First) yield return range with { Last = Math.Min(range.Last, done.First - 1) };
+        if (range.Last > done.Last) yield return range with { First = Math.Max(range.First, done.Last + 1) };
+    }
+}
