@@ -13,7 +13,7 @@ static partial class PointInTime
     static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
 
     /// <exception cref="FormatException">The text is invalid or ambiguous, or names a time in the future.</exception>
-    public static DateTimeOffset Parse(string text, DateTimeOffset now)
+    public static DateTimeOffset Parse(string text, DateTimeOffset now, string option = "--at")
     {
         if (Age().Match(text) is { Success: true } age)
         {
@@ -22,9 +22,9 @@ static partial class PointInTime
         }
 
         if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
-            throw new FormatException($"--at '{text}' is not a valid time; expected {Description}");
-        if (!Instant().IsMatch(text)) throw new FormatException($"--at '{text}' is ambiguous; expected {Description}");
-        return time <= now + ClockTolerance ? time : throw new FormatException($"--at '{text}' is in the future; it is now {Format(now)}");
+            throw new FormatException($"{option} '{text}' is not a valid time; expected {Description}");
+        if (!Instant().IsMatch(text)) throw new FormatException($"{option} '{text}' is ambiguous; expected {Description}");
+        return time <= now + ClockTolerance ? time : throw new FormatException($"{option} '{text}' is in the future; it is now {Format(now)}");
     }
 
     /// <summary>Returns a time in a form that <see cref="Parse"/> accepts.</summary>

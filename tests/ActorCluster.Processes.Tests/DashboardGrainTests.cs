@@ -23,6 +23,7 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
         await using var window = await cluster.OpenAsync(browser, "grains?kind=parcel");
         var page = window.Page;
         await window.ShowsAsync("#methods", "IParcel.Deliver");
+        await window.ShowsAsync("#call-versions tbody", "%");
         await window.ShowsAsync("#largest tbody tr", Hostile);
         await window.ShowsAsync("#reminders", "1 overdue");
         await window.ShowsAsync("#hottest", Hostile);

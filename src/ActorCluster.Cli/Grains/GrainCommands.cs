@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Cli.Queries;
 using ActorCluster.Cli.Rendering;
+using ActorCluster.Cli.Rewinds;
 using ActorCluster.Cli.Transfer;
 using ActorCluster.Client;
 using Spectre.Console;
@@ -47,6 +48,7 @@ sealed class GrainCommands
             ctl.Command("kinds", "lists all kinds with their methods and parameters", KindsAsync, _httpPath),
             new GrainExportCommand(ctl).Root,
             new GrainImportCommand(ctl).Root,
+            new GrainRestoreCommand(ctl).Root,
             new OrleansImportCommand(ctl).Root,
         };
         new QueryCommands(ctl).AddTo(Root);

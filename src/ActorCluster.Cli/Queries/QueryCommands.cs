@@ -18,6 +18,8 @@ sealed class QueryCommands(ActorCtl ctl)
     readonly Argument<string> _kind = new("kind") { Description = "kind of the grains, e.g. counter" };
     readonly Option<string?> _prefix = new("--prefix") { Description = "only identities that start with this text", HelpName = "TEXT" };
     readonly Option<string?> _filter = new("--filter") { Description = "conditions, e.g. \"status = Open and total >= 100\"", HelpName = "FILTER" };
+    readonly Option<string?> _by = new("--changed-by") { Description = "only grains that this application version changed", HelpName = "VERSION" };
+    readonly Option<string?> _since = new("--changed-since") { Description = $"only changes since {PointInTime.Description}", HelpName = "TIME" };
     readonly Option<bool> _scan = new("--scan") { Description = "read every state if the filter can use no index" };
     readonly Option<string?> _order = new("--order-by") { Description = "indexed properties, separated by commas", HelpName = "PROPERTIES" };
     readonly Option<bool> _reverse = new("--reverse") { Description = "descending order" };
@@ -34,8 +36,8 @@ sealed class QueryCommands(ActorCtl ctl)
         });
         grain.Add(ctl.Command(
             "list", "lists or queries the stored grains of a kind, one per line", ListAsync,
-            _kind, _prefix, _filter, _scan, _order, _reverse, _state, _limit, _all, _after));
-        grain.Add(ctl.Command("count", "counts the stored grains of a kind", CountAsync, _kind, _prefix, _filter, _scan));
+            _kind, _prefix, _filter, _by, _since, _scan, _order, _reverse, _state, _limit, _all, _after));
+        grain.Add(ctl.Command("count", "counts the stored grains of a kind", CountAsync, _kind, _prefix, _filter, _by, _since, _scan));
         grain.Add(ctl.Command("indexes", "lists the indexes of a kind, and how far each one is built", ListIndexesAsync, _kind));
     }
 
@@ -75,8 +77,13 @@ sealed class QueryCommands(ActorCtl ctl)
         return ActorCtl.Done;
     }
 
-    GrainQuery Filtered(ActorClusterClient client, ParseResult parsed) => client.ListGrains(parsed.GetRequiredValue(_kind))
-        .WithPrefix(parsed.GetValue(_prefix) ?? "").Where(parsed.GetValue(_filter) ?? "").AllowScan(parsed.GetValue(_scan));
+    GrainQuery Filtered(ActorClusterClient client, ParseResult parsed)
+    {
+        var query = client.ListGrains(parsed.GetRequiredValue(_kind)).WithPrefix(parsed.GetValue(_prefix) ?? "");
+        if (parsed.GetValue(_by) is { } version) query = query.ChangedBy(version);
+        if (parsed.GetValue(_since) is { } time) query = query.ChangedSince(PointInTime.Parse(time, TimeProvider.System.GetUtcNow(), _since.Name));
+        return query.Where(parsed.GetValue(_filter) ?? "").AllowScan(parsed.GetValue(_scan));
+    }
 
     static FittingTable TableOf(GrainIndexesView view)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using ActorCluster.Cli.Tests.Deploying.Version2;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol.Access;
@@ -25,6 +26,17 @@ public sealed class MixedClusterTests(MixedCluster cluster) : IClassFixture<Mixe
             Assert.Equal((3, 13), (await second.Add(3), await second.Add(2, times: 5)));
             Assert.Equal((2, 2), (await grains.Shelf($"s{number}").Fill(2), await grains.ShelfAudit($"s{number}").Count()));
         }
+    }
+
+    [Fact]
+    public async Task Calls_and_changes_count_for_the_version_that_ran_them_and_not_for_their_leader()
+    {
+        for (var i = 0; i < 12; i++) await cluster.Client.Shelf($"canary {i}").Fill(1);
+
+        var statistics = JsonNode.Parse((await cluster.HttpAsync(0, "/dashboard/statistics?kind=shelf")).Body);
+
+        Assert.Equal("2.0", (string?)Assert.Single(statistics!["versions"]!.AsArray())!["version"]);
+        Assert.Equal(12, await cluster.Client.ListGrains("shelf").WithPrefix("canary").ChangedBy("2.0").CountAsync());
     }
 
     [Fact]

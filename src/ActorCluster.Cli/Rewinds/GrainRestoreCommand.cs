@@ -1,0 +1,83 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using ActorCluster.Client;
+using ActorCluster.Client.Backups;
+using ActorCluster.Membership;
+
+namespace ActorCluster.Cli.Rewinds;
+
+/// <summary><c>actorctl grain restore</c> rewinds selected grains of the live cluster.</summary>
+sealed class GrainRestoreCommand
+{
+    readonly ActorCtl _ctl;
+    readonly Argument<string> _kind = new("kind") { Description = "kind of the grains" };
+    readonly Argument<string[]> _identities = new("identity") { Description = "identities of the grains", Arity = ArgumentArity.ZeroOrMore };
+    readonly Option<string> _at = new("--at") { Description = PointInTime.Description, HelpName = "TIME", Required = true };
+    readonly Option<string?> _from = new("--from") { Description = "the backup; by default, the cluster's BackupTo", HelpName = "PLACE" };
+    readonly Option<string?> _prefix = new("--prefix") { Description = "select the identities that start with this text", HelpName = "TEXT" };
+    readonly Option<string?> _filter = new("--filter") { Description = "select by conditions on the current state", HelpName = "FILTER" };
+    readonly Option<bool> _all = new("--all") { Description = "select every grain of the kind" };
+    readonly Option<bool> _deleted = new("--deleted") { Description = "also restore the grains that were deleted since, by any version" };
+    readonly Option<bool> _reminders = new("--reminders") { Description = "also restore reminders; those that are overdue fire again" };
+    readonly Option<bool> _dryRun = new("--dry-run") { Description = "show the differences, but write nothing" };
+    readonly Option<string[]> _changedBy = new("--changed-by")
+    {
+        Description = "select the grains that this application version changed since, unless another one changed them too; repeatable",
+        HelpName = "VERSION",
+    };
+
+    public GrainRestoreCommand(ActorCtl ctl)
+    {
+        _ctl = ctl;
+        Root = ctl.Command(
+            "restore", "rewinds selected grains to their state at a time, while the cluster runs", RunAsync,
+            _kind, _identities, _at, _changedBy, _prefix, _filter, _all, _deleted, _reminders, _from, _dryRun);
+        Root.Validators.Add(CheckSelection);
+    }
+
+    public Command Root { get; }
+
+    /// <summary>An empty value selects nothing, so that an unset shell variable cannot rewind a whole kind.</summary>
+    void CheckSelection(CommandResult result)
+    {
+        var selectsMany = HasValue(_prefix) || HasValue(_filter) || IsSet(_all);
+        if (HasValue(_identities) && selectsMany) result.AddError("identities cannot be combined with --prefix, --filter or --all");
+        else if (!HasValue(_identities) && !HasValue(_changedBy) && !selectsMany)
+            result.AddError("select grains by their identities, or with --changed-by, --prefix, --filter or --all");
+        else if (HasValue(_filter) && IsSet(_deleted)) result.AddError("--filter cannot select deleted grains, which have no state");
+
+        bool IsSet(Option<bool> flag) => result.GetValue(flag);
+
+        bool HasValue(Symbol symbol) => result.GetResult(symbol.Name)?.Tokens.Any(token => !string.IsNullOrWhiteSpace(token.Value)) == true;
+    }
+
+    async Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
+    {
+        var request = RequestOf(parsed);
+        var members = await client.Admin.MembersAsync(ct);
+        if (members.Capability < Capabilities.GrainChanges) throw new BackupException("Some nodes cannot rewind grains. Finish the upgrade.");
+        var from = parsed.GetValue(_from) ?? members.Backup?.Place
+            ?? throw new BackupException("The cluster has no continuous backup (BackupTo). Specify a backup with --from.");
+        var point = await BackupPoint.OpenAsync(BackupPlaces.Open(from, _ctl.VariableOf), request.At, ct);
+        await _ctl.Errors.WriteLineAsync($"The last point of the backup up to that time is {PointInTime.Format(point.Time)}.");
+
+        using var selection = new RewindSelection(client, request, ct);
+        await selection.ExamineAsync(point);
+        await _ctl.Errors.WriteLineAsync($"{selection.Count} grain(s) are selected.");
+        var report = new RewindReport(_ctl, request, _ctl.IsJson(parsed));
+        await new GrainRewind(client.Transfer.CallsFor(request.Kind), point, request, report.Add, ct).RunAsync(selection.Read());
+        return report.Complete(point.Time);
+    }
+
+    RewindRequest RequestOf(ParseResult parsed) =>
+        new(parsed.GetRequiredValue(_kind), PointInTime.Parse(parsed.GetRequiredValue(_at), TimeProvider.System.GetUtcNow()))
+        {
+            Identities = parsed.GetValue(_identities) ?? [],
+            Prefix = parsed.GetValue(_prefix) ?? "",
+            Filter = parsed.GetValue(_filter) ?? "",
+            ChangedBy = parsed.GetValue(_changedBy) ?? [],
+            RestoresReminders = parsed.GetValue(_reminders),
+            RestoresDeleted = parsed.GetValue(_deleted),
+            IsDryRun = parsed.GetValue(_dryRun),
+        };
+}

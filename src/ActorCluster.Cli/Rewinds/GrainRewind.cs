@@ -1,0 +1,93 @@
+using ActorCluster.Calls.Transfer;
+using ActorCluster.Client.Backups;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Cli.Rewinds;
+
+/// <summary>Returns grains to their state in a backup, as an import in which each write is conditional on the version that was examined.</summary>
+sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest request, Action<RewindOutcome> report, CancellationToken ct)
+{
+    /// <summary>The grains that are looked up together, so that they share the reads of the archive's blocks.</summary>
+    const int GrainsPerLookup = 10_000;
+
+    readonly List<(TransferGrain Grain, RewindOutcome Outcome)> _window = [];
+    int _windowBytes;
+
+    public async Task RunAsync(IEnumerable<FoundGrain> selected)
+    {
+        calls.RewindsToMs = (ulong)point.Time.ToUnixTimeMilliseconds();
+        foreach (var batch in selected.Chunk(GrainsPerLookup))
+        {
+            var open = batch.DistinctBy(grain => grain.Identity).ToDictionary(grain => grain.Identity, StringComparer.Ordinal);
+            await foreach (var earlier in point.ReadGrainsAsync(request.Kind, [.. open.Keys], ct))
+                if (open.Remove(earlier.State.Identity, out var live)) await AddAsync(live, earlier);
+            foreach (var live in open.Values) await AddAsync(live, earlier: null);
+            await FlushAsync();
+        }
+    }
+
+    async Task AddAsync(FoundGrain live, ArchivedGrain? earlier)
+    {
+        var outcome = RewindRules.Decide(request, live, earlier?.State);
+        var grain = ImportOf(live, earlier?.State);
+        var pieces = earlier is null ? AsyncEnumerable.Empty<TransferCollection>() : ArchivedCollections.ReadAsync(earlier, ct);
+        if (request.IsDryRun && (outcome.Writes || outcome.Status == RewindStatus.Conflict))
+            outcome = outcome with { Differences = await new GrainComparison(calls, ct).CompareAsync(grain, pieces) };
+        if (!outcome.Writes)
+        {
+            report(outcome);
+            return;
+        }
+
+        await using var rest = pieces.GetAsyncEnumerator(ct);
+        while (await rest.MoveNextAsync())
+        {
+            grain.Collections.Add(rest.Current);
+            if (TransferSizes.Of(grain) <= TransferLimits.BatchBytes) continue;
+            Report(outcome, await ImportLargeAsync(grain, rest));
+            return;
+        }
+
+        _window.Add((grain, outcome));
+        _windowBytes += TransferSizes.Of(grain);
+        if (_windowBytes >= TransferLimits.WindowBytes) await FlushAsync();
+    }
+
+    TransferGrain ImportOf(FoundGrain live, GrainState? earlier)
+    {
+        var rewind = new Rewind { Deletes = earlier is null, KeepsReminders = earlier is not null && !request.RestoresReminders };
+        var grain = new TransferGrain { Identity = live.Identity, IfVersion = live.Version, Rewind = rewind };
+        if (earlier is null) return grain;
+        grain.StateBytes = earlier.State;
+        grain.StateVersion = earlier.StateVersion;
+        grain.Changes.Add(RewindRules.ChangesOf(earlier.Changes, earlier.Version));
+        if (request.RestoresReminders) grain.Reminders.Add(earlier.Reminders);
+        return grain;
+    }
+
+    async Task<ImportVerdict> ImportLargeAsync(TransferGrain first, IAsyncEnumerator<TransferCollection> rest)
+    {
+        var part = 0u;
+        var import = new LargeGrainImport(calls, NextPartAsync, new() { DryRun = request.IsDryRun }, ct);
+        return (await import.RunAsync(PartOf(first))).Verdict;
+
+        async ValueTask<GrainLine?> NextPartAsync() => await rest.MoveNextAsync() ? PartOf(new() { Collections = { rest.Current } }) : null;
+
+        GrainLine PartOf(TransferGrain grain) => new(++part, grain, part, HasMore: true);
+    }
+
+    async Task FlushAsync()
+    {
+        var verdicts = await calls.ImportAsync(_window.ConvertAll(next => next.Grain), replaces: false, writes: !request.IsDryRun, ct);
+        foreach (var (next, verdict) in _window.Zip(verdicts)) Report(next.Outcome, verdict);
+        _window.Clear();
+        _windowBytes = 0;
+    }
+
+    void Report(RewindOutcome planned, ImportVerdict verdict) => report(verdict.Status switch
+    {
+        ImportStatus.Created or ImportStatus.Replaced => verdict.Message.Length > 0 ? planned with { Reason = verdict.Message } : planned,
+        ImportStatus.Changed => planned with { Status = RewindStatus.Conflict, Reason = "it was written during the rewind" },
+        _ => planned with { Status = RewindStatus.Rejected, Reason = verdict.Message },
+    });
+}

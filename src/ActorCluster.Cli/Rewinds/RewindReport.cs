@@ -1,0 +1,56 @@
+using ActorCluster.Cli.Rendering;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Cli.Rewinds;
+
+/// <summary>Prints one line for each grain of a rewind that has changed, and then the totals.</summary>
+sealed class RewindReport(ActorCtl ctl, RewindRequest request, bool isJson)
+{
+    readonly Dictionary<RewindStatus, long> _counts = Enum.GetValues<RewindStatus>().ToDictionary(status => status, _ => 0L);
+
+    public void Add(RewindOutcome outcome)
+    {
+        _counts[outcome.Status]++;
+        if (outcome.Status == RewindStatus.Unchanged) return;
+        foreach (var line in isJson ? [JsonOf(outcome)] : TextOf(outcome)) ctl.Output.WriteLine(Printable.Of(line));
+    }
+
+    /// <summary>Prints the totals, and returns the exit code.</summary>
+    public int Complete(DateTimeOffset point)
+    {
+        var counts = _counts.ToDictionary(count => NameOf(count.Key), count => count.Value);
+        var totals = counts.Where(count => count.Value > 0).Select(count => $"{count.Value} {count.Key}").DefaultIfEmpty("no grain was selected");
+        ctl.Output.WriteLine(isJson
+            ? JsonText.Of(new { kind = request.Kind, point, dryRun = request.IsDryRun, counts }, indented: false)
+            : $"{request.Kind}: {string.Join(", ", totals)}{(request.IsDryRun ? " (dry run; nothing was written)" : "")}");
+        var leftAlone = _counts[RewindStatus.Conflict] + _counts[RewindStatus.Rejected];
+        if (leftAlone == 0 || request.IsDryRun) return ActorCtl.Done;
+        ctl.Errors.WriteLine($"{leftAlone} grain(s) were left alone. --dry-run shows their differences, and actorctl grain replace repairs them.");
+        return ActorCtl.Failed;
+    }
+
+    static IEnumerable<string> TextOf(RewindOutcome outcome)
+    {
+        var changes = outcome.Changes.Count == 0 ? "" : $"changed by {string.Join(", ", outcome.Changes.Select(TextOf))}";
+        string[] notes = [outcome.Reason, changes];
+        yield return $"{NameOf(outcome.Status),-9} {outcome.Identity}  {string.Join("; ", notes.Where(note => note.Length > 0))}".TrimEnd();
+        foreach (var difference in outcome.Differences) yield return $"    {difference}";
+    }
+
+    static string TextOf(GrainChange change) =>
+        change.AtMs == 0 ? change.By : $"{change.By} at {PointInTime.Format(DateTimeOffset.FromUnixTimeMilliseconds((long)change.AtMs))}";
+
+    static string JsonOf(RewindOutcome outcome) => JsonText.Of(
+        new
+        {
+            identity = outcome.Identity,
+            status = NameOf(outcome.Status),
+            reason = outcome.Reason,
+            changes = outcome.Changes.Select(change => new { by = change.By, atMs = change.AtMs }),
+            differences = outcome.Differences,
+        },
+        indented: false);
+
+    static string NameOf(RewindStatus status) => status.ToString().ToLowerInvariant();
+}

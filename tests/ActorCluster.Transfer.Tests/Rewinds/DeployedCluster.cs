@@ -1,0 +1,78 @@
+using ActorCluster.Cli;
+using ActorCluster.Client;
+using ActorCluster.Grains;
+using Spectre.Console;
+
+namespace ActorCluster.Transfer.Tests.Rewinds;
+
+/// <summary>A cluster with a continuous backup, to which a test deploys versions of its application.</summary>
+sealed class DeployedCluster : IAsyncDisposable
+{
+    readonly string _archive = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+    InProcessCluster _cluster = null!;
+    string _version = "1.0";
+
+    public ActorClusterClient Client { get; private set; } = null!;
+
+    public static async Task<DeployedCluster> StartAsync(int nodes = 1)
+    {
+        var deployed = new DeployedCluster();
+        deployed._cluster = await InProcessCluster.StartAsync(nodes, AddKinds, deployed.Configure);
+        deployed.Client = await ActorClusterClient.ConnectAsync(deployed._cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        return deployed;
+    }
+
+    /// <summary>Restarts one node after the other with a version.</summary>
+    public async Task DeployAsync(string version)
+    {
+        _version = version;
+        for (var i = 0; i < _cluster.Nodes.Count; i++)
+        {
+            await _cluster.Nodes[i].DisposeAsync();
+            _cluster.Nodes[i] = await _cluster.StartNodeAsync(i, AddKinds);
+            await _cluster.Nodes[i].Joined.WaitAsync(WaitTimeout);
+        }
+    }
+
+    /// <summary>Waits until the archive holds everything that was written, and returns the time.</summary>
+    public async Task<string> BackedUpAsync()
+    {
+        var writtenMs = (ulong)TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        await UntilAsync(() => Client.Admin.MembersAsync(), members => members.Backup?.RestorableMs > writtenMs);
+        return PointInTime.Format(TimeProvider.System.GetUtcNow());
+    }
+
+    /// <summary>Runs <c>actorctl grain</c>. The action runs after a rewind has examined its grains, and before it writes.</summary>
+    public async Task<(int Code, string Output)> RunAsync(string command, Func<Task>? whenSelected = null)
+    {
+        using var text = new Terminal(whenSelected) { NewLine = "\n" };
+        var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(text) });
+        string[] arguments = ["--seeds", _cluster.Addresses[0], "--timeout", "120", "grain", .. command.Split(' ')];
+        return (await new ActorCtl(text, text, console, _ => null) { IsForPeople = false }.RunAsync(arguments, Soon), text.ToString());
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Client.DisposeAsync();
+        await _cluster.DisposeAsync();
+        Directory.Delete(_archive, recursive: true);
+    }
+
+    static void AddKinds(GrainKinds kinds) => kinds.Add<ShelfGrain>("shelf");
+
+    void Configure(ActorClusterOptions options)
+    {
+        options.ApplicationVersion = _version;
+        options.BackupTo = _archive;
+        options.BackupInterval = TimeSpan.FromSeconds(1);
+    }
+
+    sealed class Terminal(Func<Task>? whenSelected) : StringWriter
+    {
+        public override async Task WriteLineAsync(string? value)
+        {
+            await base.WriteLineAsync(value);
+            if (whenSelected is not null && value?.EndsWith("are selected.", StringComparison.Ordinal) == true) await whenSelected();
+        }
+    }
+}
