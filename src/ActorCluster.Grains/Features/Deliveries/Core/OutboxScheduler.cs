@@ -18,6 +18,9 @@ sealed class OutboxScheduler(DeliveryLimits limits)
     /// <summary>Gets the time at which a pause ends, or null.</summary>
     public long? WakeAtMs => _later.TryPeek(out _, out var at) ? at : null;
 
+    /// <summary>Gets or sets the maximum size of the messages in one request.</summary>
+    public long BatchBytes { get; set; }
+
     public OutboxChannel this[uint channel, uint partition] => _channels[(channel, partition)];
 
     /// <summary>Returns the channel of a message, and creates it for its first message.</summary>
@@ -115,7 +118,7 @@ sealed class OutboxScheduler(DeliveryLimits limits)
         }
     }
 
-    static OutboxCommand OrderOf(OutboxChannel channel, OutboxLine line)
+    OutboxCommand OrderOf(OutboxChannel channel, OutboxLine line)
     {
         if (line.Plan != LinePlan.Deliver)
             return new OutboxCommand.Close(channel.Partition, line.Current, SessionOf(channel, line.Current)) { Channel = channel.Number };
@@ -126,7 +129,7 @@ sealed class OutboxScheduler(DeliveryLimits limits)
         };
     }
 
-    static List<OutboxCommand.Deliver> FollowersOf(OutboxChannel channel, OutboxLine line)
+    List<OutboxCommand.Deliver> FollowersOf(OutboxChannel channel, OutboxLine line)
     {
         var followers = new List<OutboxCommand.Deliver>();
         var bytes = OutboxLine.BytesOf(line.First);
@@ -134,7 +137,7 @@ sealed class OutboxScheduler(DeliveryLimits limits)
         {
             bytes += OutboxLine.BytesOf(message);
             var isInChannel = message.Channel == channel.Number && message.Message.Partition == channel.Partition;
-            if (bytes > DeliveryLimits.BatchBytes || !isInChannel || !channel.IsInWindow(message.Sequence)) break;
+            if (bytes > BatchBytes || !isInChannel || !channel.IsInWindow(message.Sequence)) break;
             followers.Add(DeliveryOf(channel, message, line.MayBeTaken > followers.Count + 1));
         }
 

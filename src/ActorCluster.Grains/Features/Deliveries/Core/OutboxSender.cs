@@ -90,7 +90,12 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     }
 
     /// <summary>Returns the requests to send now.</summary>
-    public IReadOnlyList<OutboxCommand> Next(long nowMs) => _scheduler.Next(nowMs);
+    public IReadOnlyList<OutboxCommand> Next(long nowMs)
+    {
+        // A receiver may pass a whole batch on in one commit, which must not overfill the next backlog by much.
+        _scheduler.BatchBytes = Math.Min(DeliveryLimits.BatchBytes, Backlogs.Limit / 8);
+        return _scheduler.Next(nowMs);
+    }
 
     /// <inheritdoc cref="OutboxScheduler.Opened"/>
     public void Opened(OutboxCommand.Open order, ulong sessionId, long nowMs, ulong lowestPending = 0) =>
