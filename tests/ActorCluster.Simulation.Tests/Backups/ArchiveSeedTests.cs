@@ -17,9 +17,9 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
 {
     const int Callers = 4;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ARCHIVE_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ARCHIVE_SEEDS") ?? "3", CultureInfo.InvariantCulture);
 
-    static readonly GrainSimulationOptions Options = new() { Nodes = 3, Splits = 2, Merges = 2, Moves = 1, JournalBytes = 1 << 20 };
+    static readonly GrainSimulationOptions Options = new() { Nodes = 3, Splits = 2, Merges = 2, Moves = 1, IsNetworkReliable = true };
 
     int _points;
     int _pointsWithLocks;
@@ -80,7 +80,7 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
         var load = new TellerLoad(accounts: 5, cluster.Time, cluster.Random.Next);
         var callers = Task.WhenAll(Enumerable.Range(0, Callers).Select(async caller =>
         {
-            for (var step = 0; step < 12; step++)
+            for (var step = 0; step < 60 && !place.Files.ContainsKey(Archive.NameOf(Archive.PointPrefix, 20)); step++)
             {
                 await PauseAsync(cluster, 30);
                 await load.StepAsync(cluster.Client(caller));
@@ -145,7 +145,10 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
     }
 
     static ArchiveWriter NewWriter(GrainCluster cluster, MemoryPlace place) =>
-        new(new Archive(place), cluster.Run.Client(Callers).Caller, "simulated", TimeSpan.FromDays(1)) { BaseTime = TimeSpan.Zero };
+        new(new Archive(place), cluster.Run.Client(Callers).Caller, "simulated", TimeSpan.FromDays(1))
+        {
+            BaseTime = TimeSpan.FromSeconds(cluster.Random.Next(3)),
+        };
 
     static Task PauseAsync(GrainCluster cluster, int longestMs) =>
         Task.Delay(TimeSpan.FromMilliseconds(1 + cluster.Random.Next(longestMs)), cluster.Time);

@@ -44,7 +44,7 @@ sealed record ArchiveCheckpoint(ulong TakenMs, BackupCheckpoint? Layers, IReadOn
             if (ProblemOf(partitions, replies) is null) replies = await SendAllAsync(CutStep.Capture);
             if (ProblemOf(partitions, replies) is not { } failed) return new(takenMs, layers, [.. partitions.Zip(replies)]);
             problem = failed;
-            await layers.ForgetAsync();
+            _ = layers.ForgetAsync();
 
             Task<CutReply[]> SendAllAsync(CutStep step) =>
                 Task.WhenAll(partitions.Select(range => SendAsync(caller, leaders[range.Partition], Request(range, step), ct)));

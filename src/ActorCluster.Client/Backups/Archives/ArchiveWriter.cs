@@ -57,7 +57,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             }
             finally
             {
-                await layers.ForgetAsync();
+                _ = layers.ForgetAsync(); // A node that has stopped responding must not delay the point.
             }
 
             await CommitAsync(cut, capability, ct);
