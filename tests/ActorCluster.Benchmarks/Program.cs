@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using ActorCluster.Benchmarks;
+using ActorCluster.Benchmarks.Backups;
 using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Dashboards;
 using ActorCluster.Benchmarks.Doors;
@@ -65,6 +66,7 @@ command.Add(SteadyCommand.Make(place));
 command.Add(IdleGrainsCommand.Make(place));
 command.Add(TablesCommand.Make(place));
 command.Add(TransferCommand.Make(place));
+command.Add(BackupCommand.Make(place));
 command.Add(DashboardCommand.Make(place));
 command.Add(StatisticsCommand.Make(place));
 command.Add(DoorsCommand.Make(place));
