@@ -85,7 +85,7 @@ sealed class BackupCommands
         }
         catch (Exception) when (plan.Target.FirstStep is not null)
         {
-            await _ctl.Errors.WriteLineAsync($"The restore is incomplete. To resume it, repeat it with --at {PointInTime.Format(plan.Point.Time)}");
+            await _ctl.Errors.WriteLineAsync($"The restore is incomplete. To resume, run it again with --at {PointInTime.Format(plan.Point.Time)}");
             throw;
         }
     }

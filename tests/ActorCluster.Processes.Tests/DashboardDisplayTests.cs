@@ -10,6 +10,20 @@ public sealed class DashboardDisplayTests(DashboardDisplayTests.OpenNode node, L
     const string Large = "12345678901234567890123456789012345678";
 
     [BrowserFact]
+    public async Task The_overview_shows_the_age_of_the_backup()
+    {
+        await using (var without = await browser.OpenAsync(node.Http.BaseAddress!)) await without.ShowsAsync("#sum-backup", "Off");
+        var folder = Directory.CreateTempSubdirectory("actorcluster-archive-");
+        using (var cluster = await ProcessCluster.StartAsync(1, nodes: 1, more: _ => ["--backup-to", folder.FullName]))
+        {
+            await using var window = await browser.OpenAsync(DashboardTests.AddressOf(cluster.Nodes[0]));
+            await window.ShowsAsync("#sum-backup", " s");
+        }
+
+        folder.Delete(recursive: true);
+    }
+
+    [BrowserFact]
     public async Task The_page_opens_at_its_skip_link_and_plots_latencies_of_any_range()
     {
         await using var window = await browser.OpenAsync(new Uri(node.Http.BaseAddress!, "#main"));

@@ -80,7 +80,8 @@ sealed class WriteGate(TimeProvider time)
 
         public TaskCompletionSource Empty { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource Opened { get; } = new(isSingleThreaded ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource Opened { get; } =
+            new(isSingleThreaded ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
         public ulong? Owner { get; init; }
 

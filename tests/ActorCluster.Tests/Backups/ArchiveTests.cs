@@ -144,6 +144,23 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public async Task An_archive_that_disappears_is_reported_and_continues_from_an_older_copy()
+    {
+        await using var source = await ArchivedNode.StartAsync(partitions: 1);
+        await CountAsync(source, 1);
+        var copy = source.Place.Files.ToArray();
+        await CountAsync(source, 3);
+
+        source.Place.Files.Clear();
+        await AssertFailsAsync("has disappeared", source.Writer.WritePointAsync(Capabilities.Current, default));
+        Assert.Empty(source.Place.Files);
+        foreach (var (name, content) in copy) source.Place.Files[name] = content;
+
+        Assert.Equal(4, await RestoreCountAsync(source, await source.PointAsync()));
+        await BackupClient.VerifyAsync(source.Place);
+    }
+
+    [Fact]
     public async Task Retention_keeps_exactly_what_the_period_needs()
     {
         await using var source = await ArchivedNode.StartAsync(partitions: 1);

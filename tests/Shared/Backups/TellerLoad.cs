@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Grains;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Testing.Backups;

@@ -35,22 +35,22 @@ sealed class Archive(IArchivePlace place)
     public Task<BackupManifest> ReadOwnerAsync(CancellationToken ct) => ManifestFile.ReadAsync(place, OwnerName, [Format], ct);
 
     /// <summary>Makes a cluster the owner of an unused location, or checks that it is the owner.</summary>
-    /// <returns>Whether the location was unused.</returns>
-    /// <exception cref="BackupException">The location holds another backup.</exception>
-    public async Task<bool> ClaimAsync(string clusterId, CancellationToken ct)
+    /// <exception cref="BackupException">The location holds another backup, or has lost an archive that must exist.</exception>
+    public async Task ClaimAsync(string clusterId, bool mustExist, CancellationToken ct)
     {
         const string advice = "set BackupTo to an empty location";
         if (!await place.ExistsAsync(OwnerName, ct))
         {
+            // The mount point of a lost volume looks like an unused folder.
+            if (mustExist) throw new BackupException($"the archive in {place} has disappeared; reconnect it, or restart all nodes to begin again");
             if (await place.ExistsAsync(BackupClient.ManifestName, ct)) throw new BackupException($"{place} contains a manual backup; {advice}");
             if (await RangeAsync(ct) is not null) throw new BackupException($"{place} contains points, but {OwnerName} is missing; {advice}");
             var owner = new BackupManifest { Format = Format, ClusterId = clusterId, Version = ManifestFile.ProgramVersion };
-            if (await place.TryCreateAsync(OwnerName, ManifestFile.Encode(owner), ct)) return true;
+            if (await place.TryCreateAsync(OwnerName, ManifestFile.Encode(owner), ct)) return;
         }
 
         var ownerId = (await ReadOwnerAsync(ct)).ClusterId;
         if (ownerId != clusterId) throw new BackupException($"{place} belongs to cluster {ownerId}, not to this cluster {clusterId}; {advice}");
-        return false;
     }
 
     /// <summary>Returns the numbers of the oldest and the newest point, or null if there is no point.</summary>

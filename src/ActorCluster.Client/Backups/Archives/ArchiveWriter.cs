@@ -16,6 +16,9 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
     /// <summary>The state of each partition in the archive. It is ahead of the last point if a round has copied only some partitions.</summary>
     Dictionary<uint, ArchiveChain> _chains = [];
 
+    /// <summary>The content of the newest point, if it was readable. If that changes, the location was damaged or replaced.</summary>
+    ArchivePoint? _lastFile;
+
     ArchivePoint? _last;
     bool _isAtPoint;
     (ulong ElapsedMs, long Timestamp) _origin;
@@ -42,7 +45,8 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
     public async Task WritePointAsync(uint capability, CancellationToken ct)
     {
         // The location comes first, so that no partition pauses or captures anything during an outage.
-        if (await archive.ClaimAsync(clusterId, ct) || _last is null) await LoadAsync(ct);
+        await archive.ClaimAsync(clusterId, mustExist: RestorableMs > 0, ct);
+        if (_last is null || (_lastFile is not null && !_lastFile.Equals((await archive.ReadAsync(_last.Number, ct)).Point))) await LoadAsync(ct);
         await CheckOneFileAsync(ct);
         var renewed = _isAtPoint ? ChainRules.DueForBase(_chains.Values, ElapsedMs!.Value, retention) : [];
         var cut = await ArchiveCheckpoint.TakeAsync(
@@ -100,7 +104,8 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
         var range = await archive.RangeAsync(ct);
         var newest = range is var (first, last) ? await archive.NewestAsync(first, last, ct) : null;
         _isAtPoint = newest is not null && newest.Number == range?.Last;
-        _chains = _isAtPoint ? newest!.Chains.ToDictionary(chain => chain.Partition) : [];
+        _lastFile = _isAtPoint ? newest : null;
+        _chains = _lastFile?.Chains.ToDictionary(chain => chain.Partition) ?? [];
         _last = newest ?? new ArchivePoint();
         _last.Number = range?.Last ?? 0;
         _origin = (_last.ElapsedMs, caller.Time.GetTimestamp());
@@ -111,7 +116,6 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
     async Task CheckOneFileAsync(CancellationToken ct)
     {
         var files = _chains.Values.SelectMany(chain => chain.Layers).Select(layer => layer.File).Distinct().Order(StringComparer.Ordinal).ToList();
-        if (_isAtPoint) files.Add(Archive.NameOf(Archive.PointPrefix, _last!.Number));
         if (files.Count == 0) return;
         _checks = (_checks <= 0 ? files.Count : Math.Min(_checks, files.Count)) - 1;
         var file = files[_checks];
@@ -176,7 +180,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             Chains = { cut.Parts.Select(part => _chains[part.Range.Partition]) },
             Capability = capability,
         };
-        _last = await archive.TryWriteAsync(point, ct) ? point : null;
+        _last = _lastFile = await archive.TryWriteAsync(point, ct) ? point : null;
         if (_last is null) throw new BackupException($"another node has written point {point.Number} to {archive.Place}");
         (_chains, _isAtPoint) = (point.Chains.ToDictionary(chain => chain.Partition), true);
     }
