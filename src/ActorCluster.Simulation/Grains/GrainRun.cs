@@ -175,12 +175,23 @@ sealed class GrainRun : GroupSimulation
         var endpoint = Options.Nodes + number;
         var links = new NodeLinks(new LinkOptions(), Time)
         {
-            Carrier = (to, question, timeout, ct) => Ask(endpoint, "", Later, to, question, timeout, Time, ct),
+            Carrier = (to, question, timeout, ct) => DelayAsync(question, () => Ask(endpoint, "", Later, to, question, timeout, Time, ct)),
         };
         var caller = SimCaller.Make(links, state, new CallOptions { WaitsForRoom = true }, Time, World.RandomFor($"client{number}"));
         client = new SimProgram(caller, state, StartObservers(links, World.RandomFor($"observers{number}")));
         _clients.Add(number, client);
         return client;
+    }
+
+    ValueTask<LinkAnswer> DelayAsync(LinkMessage request, Func<ValueTask<LinkAnswer>> send)
+    {
+        return _options.MaxDelayMs?.Invoke(request) is int longestMs and > 0 ? SendLaterAsync(Random.Next(longestMs)) : send();
+
+        async ValueTask<LinkAnswer> SendLaterAsync(int delayMs)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(delayMs), Time);
+            return await send();
+        }
     }
 
     public Task HealAsync()

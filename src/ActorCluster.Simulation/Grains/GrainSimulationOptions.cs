@@ -71,6 +71,9 @@ public sealed record GrainSimulationOptions
     /// </summary>
     internal Action<LinkMessage, LinkMessage>? Tamper { get; init; }
 
+    /// <summary>Gets a function that returns the longest random delay of a client's request, in milliseconds.</summary>
+    internal Func<LinkMessage, int>? MaxDelayMs { get; init; }
+
     /// <summary>Gets a function that decides whether the response to a request is lost.</summary>
     internal Func<LinkMessage, bool>? LosesResponse { get; init; }
 

@@ -19,7 +19,17 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
 
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ARCHIVE_SEEDS") ?? "3", CultureInfo.InvariantCulture);
 
-    static readonly GrainSimulationOptions Options = new() { Nodes = 3, Splits = 2, Merges = 2, Moves = 1, IsNetworkReliable = true };
+    static readonly GrainSimulationOptions Options = new()
+    {
+        Nodes = 3,
+        Splits = 2,
+        Merges = 2,
+        Moves = 1,
+        IsNetworkReliable = true,
+
+        // Whole transactions would fit between the captures of two partitions, and some captures come too late.
+        MaxDelayMs = message => message.CutRequest?.Step == CutStep.Capture ? 55 : 0,
+    };
 
     int _points;
     int _pointsWithLocks;
@@ -58,6 +68,31 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
             Assert.InRange(await LongestWriteAsync(cluster, round), 0, usual + longestMs);
             Assert.False(await round);
         }, 1, options);
+    }
+
+    [Theory]
+    [InlineData(300, true)]
+    [InlineData(700, false)]
+    public void A_capture_succeeds_only_while_writes_are_paused(int afterMs, bool isPaused) => GrainSimulation.Check(
+        new GrainKinds(),
+        async cluster =>
+        {
+            await cluster.Keys().AddAsync("key");
+            Assert.Null((await SendAsync(cluster, CutStep.Hold)).Failure);
+            var write = cluster.Keys().AddAsync("key");
+            await Task.Delay(TimeSpan.FromMilliseconds(afterMs), cluster.Time);
+
+            Assert.Equal(isPaused, !write.IsCompleted);
+            Assert.Equal(isPaused, (await SendAsync(cluster, CutStep.Capture)).Failure is null);
+            Assert.Equal(2, await write);
+        },
+        1,
+        new() { Nodes = 1, Partitions = 1, Faults = [], IsNetworkReliable = true, JournalBytes = 1 << 20 });
+
+    static async Task<CutReply> SendAsync(GrainCluster cluster, CutStep step)
+    {
+        var request = new CutRequest { Id = 1, Step = step, LastHash = ulong.MaxValue, HoldMs = 500 };
+        return (await cluster.Run.Running(cluster.Run.Nodes[0])!.AnswerAsync("", new LinkMessage { CutRequest = request })).CutReply;
     }
 
     static async Task<double> LongestWriteAsync(GrainCluster cluster, Task during)
