@@ -129,7 +129,7 @@ static class ClusterFindings
         DeploymentFindings.Condition => DeploymentFindings.Remedy,
         "deliveries_delayed" => "see what is delayed and why: actorctl dead-letters summary",
         "time_zone_missing" => "install or update tzdata on every node",
-        "restore_unfinished" => "wait for the restore; if it was interrupted, restore into a new cluster",
+        "restore_unfinished" => "wait for the restore; if it was interrupted, run it again to resume it",
         "snapshot_failing" => "free disk space or raise the quota on the node that is to store the snapshot",
         "open_files" => "raise the limit of open files (LimitNOFILE, ulimit -n), then restart the node",
         "native_library_missing" => "publish the application for this platform with its native libraries, then restart the node",

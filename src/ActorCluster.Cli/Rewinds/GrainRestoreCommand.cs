@@ -60,6 +60,8 @@ sealed class GrainRestoreCommand
             ?? throw new BackupException("The cluster has no continuous backup (BackupTo). Specify a backup with --from.");
         var point = await BackupPoint.OpenAsync(BackupPlaces.Open(from, _ctl.VariableOf), request.At, ct);
         await _ctl.Errors.WriteLineAsync($"The last point of the backup up to that time is {PointInTime.Format(point.Time)}.");
+        if ((long)(request.At - point.Time).TotalSeconds is > 0 and var seconds)
+            await _ctl.Errors.WriteLineAsync($"That is {seconds} s earlier. A rewound grain also loses its changes of those seconds.");
 
         using var selection = new RewindSelection(client, request, ct);
         await selection.ExamineAsync(point);

@@ -24,6 +24,8 @@ sealed class RewindReport(ActorCtl ctl, RewindRequest request, bool isJson)
         ctl.Output.WriteLine(isJson
             ? JsonText.Of(new { kind = request.Kind, point, dryRun = request.IsDryRun, counts }, indented: false)
             : $"{request.Kind}: {string.Join(", ", totals)}{(request.IsDryRun ? " (dry run; nothing was written)" : "")}");
+        if (_counts[RewindStatus.Rewound] > 0)
+            ctl.Errors.WriteLine("A rewind does not undo sent messages, or the other side of a transfer with a grain that is not rewound.");
         var leftAlone = _counts[RewindStatus.Conflict] + _counts[RewindStatus.Rejected];
         if (leftAlone == 0 || request.IsDryRun) return ActorCtl.Done;
         ctl.Errors.WriteLine($"{leftAlone} grain(s) were left alone. --dry-run shows their differences, and actorctl grain replace repairs them.");

@@ -31,6 +31,8 @@ static class RewindRules
         if (since.Exists(change => !request.ChangedBy.Contains(change.By))) return Conflict("another version has changed it too");
         var isFull = live.Changes.Count == ChangeNames.MaxWriters;
         if (isFull && since.Count == now.Count) return Conflict("it has had more writers than it remembers");
+        if (then is [var restored, ..] && request.ChangedBy.Contains(restored.By))
+            outcome = outcome with { Reason = $"{restored.By} also wrote the restored state, so the time may be too late" };
         var hasLostWriter = then.Exists(old => !now.Exists(change => change.By == old.By));
         return hasLostWriter && !isFull ? Conflict("it was deleted and created again") : outcome;
 

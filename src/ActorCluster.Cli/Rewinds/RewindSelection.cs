@@ -1,4 +1,3 @@
-using ActorCluster.Calls.Queries;
 using ActorCluster.Calls.Transfer;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;

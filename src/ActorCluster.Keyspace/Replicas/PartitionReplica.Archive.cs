@@ -44,6 +44,8 @@ public sealed partial class PartitionReplica
         // The leader of a later term has not paused its writes.
         if (_gate.Release(checkpoint) != machine.AppliedTerm)
             return (new CutReply { Failure = Failures.NotExecuted(ErrorCode.Conflict, "writes resumed before the checkpoint was complete") }, null);
+        if (machine.RestoreStep is { IsLast: false })
+            return (new CutReply { Failure = Failures.NotExecuted(ErrorCode.Conflict, "a restore has not finished; wait or resume it") }, null);
         var mark = Mark;
         var continues = since?.Group == mark.Group && since.Generation == mark.Generation;
         var layer = mark.Equals(since) ? null : machine.CaptureLayer(continues ? since!.Index : null);

@@ -57,6 +57,7 @@ public sealed class ArchiveTests
         while (!await TryRestoreAsync(target.Client, source.Place, ++pieces))
         {
             Assert.True((await target.Client.Backups.PlanRestoreAsync(source.Place, null, null, default)).Target.Resumes);
+            await Assert.ThrowsAsync<BackupException>(() => target.Writer.WritePointAsync(Membership.Capabilities.Current, Soon));
             var change = pieces % 2 == 1 ? new ChangePartition { SplitAt = 0 } : new ChangePartition { MergeNext = true };
             await UntilAsync(() => Record.ExceptionAsync(() => target.Client.Admin.ChangePartitionAsync(change)), error => error is null);
             await UntilAsync(() => target.Node.Partitions().Partitions_.Count == 1 + (pieces % 2));
