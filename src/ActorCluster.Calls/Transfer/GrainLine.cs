@@ -20,7 +20,8 @@ sealed record GrainLine(long Number, TransferGrain Grain, uint Part, bool HasMor
     {
         var line = new LineObject(
             json, "the line",
-            "kind", "identity", "stateVersion", "state", "stateBase64", "orleansState", "view", "reminders", "collections", "part", "more", "ifVersion");
+            "kind", "identity", "stateVersion", "state", "stateBase64", "orleansState", "view", "reminders", "collections",
+            "part", "more", "ifVersion");
         if (line.Text("kind") is { } named && named != kind)
             throw new FormatException($"the line is for kind '{named}', not '{kind}'; remove the property 'kind' to import it into another kind");
         var grain = new TransferGrain { Identity = line.RequiredText("identity") };

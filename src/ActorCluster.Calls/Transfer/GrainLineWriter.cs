@@ -30,7 +30,7 @@ sealed class GrainLineWriter : IDisposable
         _json.WriteString("identity", grain.Identity);
         if (part > 1) _json.WriteNumber("part", part);
         else _json.WriteNumber("stateVersion", grain.StateVersion);
-        
+
         // A version can exceed 2^53, and tools such as jq would round a number.
         if (WritesVersions && part == 1) _json.WriteString("ifVersion", grain.IfVersion.ToString(CultureInfo.InvariantCulture));
         if (grain.HasStateJson) WriteJson("state", grain.StateJson);

@@ -295,7 +295,7 @@ public sealed class ActorClusterOptions
     }
 
     /// <summary>
-    /// Gets or sets where the cluster writes its continuous backup: a folder that all nodes share, or the URL of a cloud location. Null disables it.
+    /// Gets or sets where the cluster writes its continuous backup: a folder that all nodes share. Null disables it.
     /// </summary>
     public string? BackupTo { get; set; }
 

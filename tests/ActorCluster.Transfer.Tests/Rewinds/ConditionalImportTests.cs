@@ -28,7 +28,7 @@ public sealed class ConditionalImportTests(TransferNode node) : IClassFixture<Tr
         var grains = node.Client.ListGrains(kind);
         await node.Client.ImportAsync(kind, Lines.Of(kind, "a", 1) + Lines.Of(kind, "b", 2));
         var last = (await grains.ToListAsync()).Max(grain => grain.ChangedAt).GetValueOrDefault().AddMilliseconds(1);
-        await UntilAsync(() => TimeProvider.System.GetUtcNow() > last, () => "The clock stands still.");
+        await UntilAsync(() => TimeProvider.System.GetUtcNow() > last, () => "The clock has not advanced.");
         await node.Client.Shelf("b", kind).Add(1);
         await node.Client.Shelf("a", kind).Add(0);
 

@@ -1,4 +1,3 @@
-using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Transfer.Tests.Rewinds;

@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
