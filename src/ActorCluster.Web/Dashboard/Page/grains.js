@@ -79,7 +79,7 @@ export class Grains {
       error => say($('#grains-said'), error.message));
   }
 
-  #show({ missing, calls, history, kinds, versions, faults, hottest, sizes, reminders }) {
+  #show({ missing, calls, history, kinds, versions = [], faults, hottest, sizes, reminders }) {
     $('#statistics').hidden = false;
     say($('#grains-said'), missing.length > 0 ? `These figures leave out ${list(missing)}, which sent no statistics.` : '');
     sum('#sum-calls', figure(calls.rate));
