@@ -9,9 +9,12 @@ sealed class CustomersBenchmark(CustomerSettings settings, IReadOnlyList<Custome
     readonly List<CustomerLoad> _loads = [];
     readonly RowRuns _cold = new(CustomerRow.Cold.Name);
 
+    /// <inheritdoc cref="Comparison.BaselineProgram"/>
+    public string? BaselineProgram { get; init; }
+
     public async Task<RowRuns[]> RunAsync(string directory, string[] systems, Schedule schedule, CancellationToken ct)
     {
-        await using var comparison = new Comparison(directory, schedule, progress) { Customers = settings };
+        await using var comparison = new Comparison(directory, schedule, progress) { Customers = settings, BaselineProgram = BaselineProgram };
         var warm = await comparison.MeasureAsync(systems, (system, meter) => PrepareAsync(system, meter, ct), ct);
         foreach (var load in _loads) await load.VerifyAsync(progress, ct);
         return rows.Contains(CustomerRow.Cold) ? [.. warm, _cold] : warm;

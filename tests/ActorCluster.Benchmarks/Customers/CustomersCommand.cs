@@ -14,13 +14,14 @@ static class CustomersCommand
         string[] names = [.. CustomerRow.All.Select(row => row.Name)];
         var rows = new Option<string>("--rows") { Description = "rows to measure", DefaultValueFactory = _ => string.Join(',', names) };
         var systems = Comparison.SystemsOption();
+        var baseline = Comparison.BaselineOption();
         var mutable = new Option<bool>("--mutable") { Description = "use a state of mutable classes instead of immutable records" };
         var endpoints = new Option<bool>("--endpoints") { Description = "call the grains from ASP.NET Core endpoints inside the servers" };
         var rate = new Option<int>("--rate") { Description = "calls per second in the latency row", DefaultValueFactory = _ => 1000 };
         var (timing, shared) = (new ScheduleOptions(), new SharedOptions());
         var command = new Command("customers", "Compares an ordinary application with Orleans on PostgreSQL.")
         {
-            rows.ListOf(names), systems, mutable, endpoints, rate.InRange(10, 100_000),
+            rows.ListOf(names), systems, baseline, mutable, endpoints, rate.InRange(10, 100_000),
         };
         timing.AddTo(command);
         shared.AddTo(command);
@@ -30,7 +31,10 @@ static class CustomersCommand
             var schedule = timing.Read(parsed);
             var settings = new CustomerSettings(parsed.GetValue(mutable) ? StateStyle.Classes : StateStyle.Records, parsed.GetValue(endpoints));
             CustomerRow[] selected = [.. names.Intersect(parsed.GetValue(rows)!.Split(',')).Select(CustomerRow.Named)];
-            using var benchmark = new CustomersBenchmark(settings, selected, parsed.GetValue(rate), progress);
+            using var benchmark = new CustomersBenchmark(settings, selected, parsed.GetValue(rate), progress)
+            {
+                BaselineProgram = parsed.GetValue(baseline)?.FullName,
+            };
             var results = await benchmark.RunAsync(directory, parsed.GetValue(systems)!.Split(','), schedule, ct);
             return [.. CustomersReport.Of(ComparisonTables.Preface(conditions, schedule), settings, parsed.GetValue(rate), results)];
         }, ct));

@@ -27,6 +27,11 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
         DefaultValueFactory = _ => "actorcluster,orleans",
     }.ListOf(["actorcluster", "orleans", "lease-reads"]);
 
+    public static Option<FileInfo> BaselineOption() => new Option<FileInfo>("--baseline")
+    {
+        Description = "ActorCluster.Benchmarks.dll of another build, whose nodes are measured as one more system",
+    }.AcceptExistingOnly();
+
     /// <summary>Starts each selected system and immediately prepares its loads, and then measures the systems in alternating runs.</summary>
     public async Task<RowRuns[]> MeasureAsync(
         string[] selected, Func<IShapeSystem, CallMeter, Task<IReadOnlyList<CallLoad>>> prepare, CancellationToken ct)

@@ -13,16 +13,13 @@ static class ShapesCommand
         string[] names = [.. Shape.All.Select(shape => shape.Name)];
         var rows = new Option<string>("--rows") { Description = "rows to measure", DefaultValueFactory = _ => string.Join(',', names) };
         var systems = Comparison.SystemsOption();
-        var baseline = new Option<FileInfo>("--baseline")
-        {
-            Description = "ActorCluster.Benchmarks.dll of another build, whose nodes are measured as one more system",
-        };
+        var baseline = Comparison.BaselineOption();
         var (timing, shared) = (new ScheduleOptions(), new SharedOptions());
         var command = new Command("shapes", "Compares small, hot, large and read-heavy typed grains with Orleans on PostgreSQL.")
         {
             rows.ListOf(names),
             systems,
-            baseline.AcceptExistingOnly(),
+            baseline,
         };
         timing.AddTo(command);
         shared.AddTo(command);
