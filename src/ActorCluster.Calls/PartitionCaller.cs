@@ -333,7 +333,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <summary>
     /// Changes NotExecuted to Unknown after an attempt with an unknown outcome, because a later rejection does not prove that nothing happened.
     /// </summary>
-    static Failure AsUnknownIfSent(Failure failure, bool mayHaveHappened) => mayHaveHappened && failure.Outcome == OutcomeKind.NotExecuted
+    internal static Failure AsUnknownIfSent(Failure failure, bool mayHaveHappened) => mayHaveHappened && failure.Outcome == OutcomeKind.NotExecuted
         ? new Failure(failure) { Outcome = OutcomeKind.Unknown, Message = $"{failure.Message}; an earlier attempt may have been executed" }
         : failure;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using ActorCluster.Calls;
 using ActorCluster.Client.Membership;
 using ActorCluster.Client.Routing;
 using ActorCluster.Protocol.Admin;
@@ -58,6 +59,7 @@ public sealed class AdminClient
     /// <see cref="PartitionsAsync"/> to follow its progress.
     /// </summary>
     /// <exception cref="ClusterRequestException">The change was rejected, or the coordinator has no quorum.</exception>
+    /// <exception cref="OutcomeUnknownException">The response was lost. Check the partition map before you retry.</exception>
     public Task<PartitionChanged> ChangePartitionAsync(ChangePartition change, CancellationToken ct = default) =>
         AskAsync<PartitionChanged>(change, ct);
 
@@ -78,7 +80,7 @@ public sealed class AdminClient
         AskAsync<Quarantine>(new GetQuarantine(), ct, address);
 
     /// <summary>Ends the quarantine of an address early, on the node at <paramref name="node"/>, or on any node if it is null.</summary>
-    /// <exception cref="NotExecutedException">The node did not respond in time.</exception>
+    /// <exception cref="ClusterRequestException">The node did not respond in time.</exception>
     public Task<QuarantineLifted> LiftQuarantineAsync(string address, string? node = null, CancellationToken ct = default) =>
         AskAsync<QuarantineLifted>(new LiftQuarantine { Address = address }, ct, node);
 
@@ -161,6 +163,13 @@ public sealed class AdminClient
             calls = calls.WithAttemptTimeout(_options.RequestTimeout);
         }
 
-        return await calls.AskAsync<T>(Actor, question, deadline.Token);
+        return await calls.AskAsync<T>(Actor, question, deadline.Token, EffectOf(question));
     }
+
+    static Effect EffectOf(object request) => request switch
+    {
+        ChangePartition { HasLeadOn: false } => Effect.Once,
+        ChangePartition or ResetPartitionTime or Remove or Drain or LiftQuarantine => Effect.Harmless,
+        _ => Effect.None,
+    };
 }

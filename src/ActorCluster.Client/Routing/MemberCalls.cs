@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Calls;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -24,8 +25,10 @@ sealed class MemberCalls(IRootContext root, MemberDirectory directory, TimeSpan 
         new(root, new MemberDirectory(new SeedList([address], time, NullLogger.Instance)), attemptTimeout, time);
 
     /// <exception cref="NotExecutedException">No node responded before the deadline. The message gives the result for each node.</exception>
-    public async Task<T> AskAsync<T>(string actor, object message, CancellationToken deadline)
+    /// <exception cref="OutcomeUnknownException">The request has an effect, and the response to an attempt was lost.</exception>
+    public async Task<T> AskAsync<T>(string actor, object message, CancellationToken deadline, Effect effect = Effect.None)
     {
+        var mayHaveHappened = false;
         var pause = FirstPause;
         var troubles = new Dictionary<string, string>(StringComparer.Ordinal);
         try
@@ -41,8 +44,13 @@ sealed class MemberCalls(IRootContext root, MemberDirectory directory, TimeSpan 
                             directory.Answered(address);
                             return reply;
                         case AdminFailure { Failure: { } failure }:
-                            throw ClusterRequestException.From(failure);
+                            throw ClusterRequestException.From(PartitionCaller.AsUnknownIfSent(failure, mayHaveHappened));
+                        case TimeoutException lost when effect == Effect.Once:
+                            throw new OutcomeUnknownException(
+                                ErrorCode.DeadlineExceeded, $"{address}: {lost.Message}; the request may have been executed, so it is not retried");
                         case Exception trouble:
+                            mayHaveHappened |= effect != Effect.None && trouble is TimeoutException;
+                            deadline.ThrowIfCancellationRequested();
                             directory.Failed(address);
                             troubles[address] = trouble.Message;
                             break;
@@ -59,7 +67,8 @@ sealed class MemberCalls(IRootContext root, MemberDirectory directory, TimeSpan 
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            throw new NotExecutedException(ErrorCode.DeadlineExceeded, Describe(actor, troubles));
+            var late = Failures.NotExecuted(ErrorCode.DeadlineExceeded, Describe(actor, troubles));
+            throw ClusterRequestException.From(PartitionCaller.AsUnknownIfSent(late, mayHaveHappened));
         }
     }
 
@@ -77,7 +86,7 @@ sealed class MemberCalls(IRootContext root, MemberDirectory directory, TimeSpan 
         }
         catch (TimeoutException e)
         {
-            deadline.ThrowIfCancellationRequested();
+            if (deadline.IsCancellationRequested) return new TimeoutException("no response before the deadline");
             return new TimeoutException(
                 e is UnknownOutcomeException ? "connection lost" : $"no response within {attemptTimeout.TotalMilliseconds:0} ms");
         }

@@ -176,13 +176,20 @@ public sealed class GrainLifetimeTests : IAsyncLifetime
             options.Partitions = 1;
             configure?.Invoke(options);
         }));
-        _running.Push(_client = await ActorClusterClient.ConnectAsync([.. _cluster.Addresses], new() { RequestTimeout = WaitTimeout }));
+        await ConnectAsync();
     }
+
+    async Task ConnectAsync() =>
+        _running.Push(_client = await ActorClusterClient.ConnectAsync([.. _cluster.Addresses], new() { RequestTimeout = WaitTimeout }));
 
     async Task DeployAsync(Action<GrainKinds> kinds)
     {
         await _cluster.Nodes[0].StopAsync();
         _cluster.Nodes[0] = await _cluster.StartNodeAsync(0, kinds);
+
+        // A client that notices the restart only during a split reports its outcome as unknown.
+        await _cluster.Nodes[0].Joined.WaitAsync(WaitTimeout);
+        await ConnectAsync();
     }
 
     sealed class WallClock : TimeProvider
