@@ -82,7 +82,10 @@ sealed class Leading(
         if (!roleState.IsLeader) return;
         from.Hear(clock.Now);
         if (from.NoteInquiry(response.Inquiry)) appendsDue.Want();
-        if (from.AnswerHeartbeat(log.LastIndex, (int)response.Priority - 1)) appendsDue.Want();
+        // Reads cause many heartbeats per tick, and most of them overtake an append that is not lost.
+        var checksForLoss = response.ReadContext == 0 || from.CheckedAtTick != clock.Now;
+        from.AnswerHeartbeat((int)response.Priority - 1);
+        if (checksForLoss && from.CheckForLoss(log.LastIndex, clock.Now)) appendsDue.Want();
         if (response.SentAt != 0) from.Echo(Math.Min(response.SentAt, lease.Now));
         reads.Confirm(response.ReadContext, from);
         sleep.NoteAsleep(response.Asleep, from);

@@ -77,6 +77,9 @@ sealed class Progress(NodeUid uid, Inflights inflights)
     /// </summary>
     public bool Nudge { get; private set; }
 
+    /// <summary>Gets the tick of the last <see cref="CheckForLoss"/>.</summary>
+    public long CheckedAtTick { get; private set; } = Never;
+
     /// <summary>Gets the index of the snapshot that is being sent.</summary>
     public ulong SnapshotIndex { get; private set; }
 
@@ -132,10 +135,13 @@ sealed class Progress(NodeUid uid, Inflights inflights)
     public void Hear(long tick) => HeardAtTick = tick;
 
     /// <summary>Records a heartbeat response.</summary>
-    /// <returns>Whether the replica may still lack entries up to the given last index, in which case an append may have been lost.</returns>
-    public bool AnswerHeartbeat(ulong lastIndex, int priority)
+    public void AnswerHeartbeat(int priority) => Priority = priority;
+
+    /// <summary>Resumes probing, and sets <see cref="Nudge"/> if an append may have been lost.</summary>
+    /// <returns>Whether the replica may still lack entries up to the given last index.</returns>
+    public bool CheckForLoss(ulong lastIndex, long tick)
     {
-        Priority = priority;
+        CheckedAtTick = tick;
         Paused = false;
         if (Match >= lastIndex && State != ProgressState.Probe) return false;
         Nudge = true;
