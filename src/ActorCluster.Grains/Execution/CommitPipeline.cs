@@ -32,10 +32,14 @@ readonly record struct BatchOutcome(CallResponse? Replacement = null, string? En
 
 /// <summary>
 /// Commits or confirms all batches of an activation. A batch that changed something is committed before its replies are sent. Any other is confirmed
-/// by a ReadIndex that began after its calls arrived. A superseded activation therefore cannot reply (guarantee G3).
+/// by a ReadIndex or a commit that began after its calls arrived.
+/// A superseded activation therefore cannot reply (guarantee G3).
 /// </summary>
 sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog log, IActivationActor actor, ExecutionServices services)
 {
+    /// <summary>The number of the first turn of the last batch that has committed. Turns are numbered after their calls have arrived.</summary>
+    ulong _lastCommittedTurn;
+
     public IGrainLog Log => log;
 
     /// <summary>Log operations have their own deadline, because a handler's external effects have happened even if its caller is gone.</summary>
@@ -162,8 +166,9 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         return await log.CommitAsync(entry, session, hash, Deadline);
     }
 
-    static bool NeedsConfirmation(Batch batch)
+    bool NeedsConfirmation(Batch batch)
     {
+        if (batch.IsRead && IsConfirmedByCommit(batch.Calls[0])) return false;
         for (var i = 0; i < batch.Reached; i++)
         {
             var call = batch.Calls[i];
@@ -174,6 +179,10 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         return false;
     }
 
+    /// <summary>The commit of a later turn shows that the activation was current after a read arrived. Only a retry needs its session.</summary>
+    bool IsConfirmedByCommit(Invocation read) =>
+        read.Request.Call is { Repeated: false } && read.Turn.Number < Volatile.Read(ref _lastCommittedTurn);
+
     /// <summary>
     /// A turn without changes saw the newest state when it began, even if turns of this activation have committed since: the applied version is then
     /// one of theirs, and each was computed from the previous one. Any other version belongs to another activation.
@@ -182,7 +191,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
     {
         var report = batch.Report;
         if (report.Failure is { } failure) return Failed(failure);
-        if (report.Applied is var (reply, index)) return Applied(batch.Changes, reply, index);
+        if (report.Applied is var (reply, index)) return Applied(batch, reply, index);
         if (report.Read is not { } read) return default;
         if (read.Stored is { } stored) return new BatchOutcome(CallResponse.Of(stored));
         if (read.IsBetween(batch.Seen, turns.Version)) return default;
@@ -191,11 +200,13 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
             $"{activation.Address} is stale: it has state version {turns.Version}, but the committed version is {read.Version}"));
     }
 
-    BatchOutcome Applied(TurnResult changes, CommandReply reply, ulong index)
+    BatchOutcome Applied(Batch batch, CommandReply reply, ulong index)
     {
         // An earlier attempt of the same call was applied, and this one changed nothing.
         if (reply.Version != index)
             return new BatchOutcome(CallResponse.Of(reply), reply.Version > turns.Version ? "another activation changed the state" : null);
+        var changes = batch.Changes;
+        if (batch.Calls is [{ IsPrepared: true } first, ..]) Volatile.Write(ref _lastCommittedTurn, first.Turn.Number);
         turns.Committed(changes, index);
         return changes.Effects is { DeleteState: true } ? new BatchOutcome(null, "it deleted its state", DeactivationReason.StateDeleted) : default;
     }
