@@ -79,11 +79,8 @@ sealed partial class NodeDeparture(
     async Task HandOverAsync() =>
         await ResignAsync().WaitAsync(options.ShutdownTimeout / 4, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    async Task ResignAsync()
-    {
-        await state.Handovers.DrainAsync(HandoverGate.AllPartitions, time).ConfigureAwait(false);
-        if (_leaves || IsPreparing) await member.Raft!.ResignAsync().ConfigureAwait(false);
-    }
+    Task ResignAsync() =>
+        state.Handovers.RunAsync(HandoverGate.AllPartitions, time, () => _leaves || IsPreparing ? member.Raft!.ResignAsync() : Task.CompletedTask);
 
     /// <summary>
     /// Waits while other nodes copy this node's replicas. During a rolling replacement, the cluster may have no other complete copy.

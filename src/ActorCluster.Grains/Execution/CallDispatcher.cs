@@ -17,6 +17,7 @@ sealed class CallDispatcher
     /// <summary>Segments and queued calls alternate.</summary>
     bool _prefersSegments;
 
+    bool _mustContinue;
     Retire? _retirement;
 
     public CallDispatcher(Activation activation, GrainTurns turns, IGrainLog log, IActivationActor actor, ExecutionServices services)
@@ -70,6 +71,8 @@ sealed class CallDispatcher
 
     public Interleaving Interleaving => new(this);
 
+    public PlannedTransfers Transfers => new(this);
+
     /// <summary>Gets whether new calls wait for the next activation. While reentrant calls are in progress, any of them may be needed here.</summary>
     bool HoldsCalls => IsRetiring && Scheduler.Interleaved is null;
 
@@ -87,7 +90,20 @@ sealed class CallDispatcher
     public void Retire(Retire request)
     {
         _retirement ??= request;
-        Post(Continue);
+        ContinueLater();
+    }
+
+    /// <summary>Has <see cref="Continue"/> run after the current message, for a caller that is in the middle of a change.</summary>
+    public void ContinueLater() => _mustContinue = true;
+
+    /// <summary>Does what was put off until the end of the current message.</summary>
+    public void EndMessage()
+    {
+        while (_mustContinue)
+        {
+            _mustContinue = false;
+            Continue();
+        }
     }
 
     public void Admit(Invocation call)
@@ -189,6 +205,7 @@ sealed class CallDispatcher
     void ContinueAlone(Batch group, Batch rest)
     {
         new BatchRules(this).Report(rest.Calls[0], "it suspends at an await");
+        if (!rest.Calls[0].HasReplied && Transfers.CanRepeat(rest.Calls[0])) Transfers.WaitFor(rest.Calls[0]);
         Runner.HandOver(group, rest);
         ConcludeUnconfirmed();
     }
@@ -222,7 +239,7 @@ sealed class CallDispatcher
                 Scheduler.Enqueue(call);
                 if (Scheduler.Waiting > Scheduler.Capacity) Replies.Displace(Scheduler.Queue.OfType<Invocation>().First());
                 NoteWaiting(call);
-                if (IsAwaitedByRead(call)) Post(Continue);
+                if (IsAwaitedByRead(call)) ContinueLater();
                 break;
             case Admission.TurnEnded:
                 Replies.Reject(call, Replies.TurnEnded());
@@ -264,6 +281,17 @@ sealed class CallDispatcher
 
     void StartAlone(Invocation call)
     {
+        if (Transfers.CanRepeat(call))
+        {
+            // In this order, a transfer either sees the call or defers it.
+            Transfers.WaitFor(call);
+            if (Transfers.Defer(call) is { } deferred)
+            {
+                Replies.Reject(call, deferred);
+                return;
+            }
+        }
+
         if (call.Mode == CallMode.InterleavedUntilChange) Interleaving.AdmitDelivery(call);
         Start(BatchKind.Single, [call]);
     }

@@ -58,7 +58,6 @@ readonly struct Interleaving(CallDispatcher calls)
     /// <summary>Releases what a call holds when it replies. The rest of its code runs outside any turn.</summary>
     public void End(Invocation call, Segments segments)
     {
-        calls.Services.State.Handovers.Leave(call);
         segments.Claim.Release();
         if (call.Phase == CallPhase.Returned)
         {
@@ -79,7 +78,7 @@ readonly struct Interleaving(CallDispatcher calls)
         calls.Prepare(call);
         call.Turn.IsInterleaved = true;
         calls.Scheduler.BeginInterleaving(call);
-        calls.Services.State.Handovers.Enter(call, calls.Activation.Partition);
+        calls.Transfers.WaitFor(call);
         calls.Services.Scheduler.Watch?.Invoke(call.HandlerEndedAsync());
     }
 
@@ -98,9 +97,7 @@ readonly struct Interleaving(CallDispatcher calls)
                 ErrorCode.Overloaded,
                 $"{calls.Activation.Address} has reached its limit of {calls.Scheduler.Capacity} reentrant calls or " +
                 $"{GrainLimits.ReentrantBytes} bytes of their arguments; retry later or raise MaxWaiting");
-        // A call from another turn is not deferred, because the leadership transfer may be waiting for that turn.
-        if (call.Request.Session is not null && !call.HasChain && services.State.Handovers.IsClosed(calls.Activation.Partition, services.Time))
-            return calls.Replies.NotStarted("its partition is getting another leader");
+        if (calls.Transfers.Defer(call) is { } deferred) return deferred;
         // A call in progress may be queued behind the calling turn.
         if (calls.RetiresWhenIdle && call.HasChain && calls.Scheduler.Interleaved is not null) return null;
         // A grain that moves lets its calls finish, and one of them may be waiting for this one.

@@ -95,6 +95,9 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     /// <summary>Gets or sets whether its own turn has committed, as opposed to that of an earlier attempt.</summary>
     public bool HasCommitted { get; set; }
 
+    /// <summary>Gets or sets whether <see cref="PlannedTransfers"/> wait for it.</summary>
+    public bool DelaysTransfers { get; set; }
+
     /// <summary>Gets the token of a caller in this process.</summary>
     public CancellationToken Cancellation { get; init; }
 

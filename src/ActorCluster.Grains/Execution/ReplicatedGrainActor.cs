@@ -110,6 +110,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
                 break;
         }
 
+        _calls.EndMessage();
         CountMemory();
         Activation.HasLongQueue = _calls.Scheduler.Waiting >= LongQueue;
         if (_calls.Scheduler.IsIdle) Activation.AwaitsOverloaded = false;

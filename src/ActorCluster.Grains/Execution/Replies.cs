@@ -25,9 +25,10 @@ readonly struct Replies(CallDispatcher calls)
         var isNested = calls.Scheduler.Remove(call);
         var isFromHandler = response.Reply.Failure is null or { Code: ErrorCode.GrainFailed };
         if (!isNested && isFromHandler) UnloggedReplies.Remember(calls, call, response.Reply);
+        calls.Transfers.Release(call);
         if (call.Segments is { } segments) calls.Interleaving.End(call, segments);
         if (call is { IsPrepared: true, Turn.EndsActivation: true }) calls.Retire(Retire.OnRequest);
-        else if (calls.IsRetiring) calls.Post(calls.Continue);
+        else if (calls.IsRetiring) calls.ContinueLater();
         call.Reply(response);
     }
 

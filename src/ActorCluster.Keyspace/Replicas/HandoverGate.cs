@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace ActorCluster.Keyspace.Actors;
 
 /// <summary>
-/// Lets the calls that commit in several steps finish before a planned transfer of leadership, which would leave them half done. This class is
+/// Lets the calls that await finish before a planned transfer of leadership, which would run them again or leave them half done. This class is
 /// thread-safe.
 /// </summary>
 sealed class HandoverGate
@@ -11,7 +11,7 @@ sealed class HandoverGate
     /// <summary>Stands for all partitions of the node.</summary>
     public const long AllPartitions = -1;
 
-    /// <summary>How long a transfer waits for the calls. New calls are deferred for twice as long, in case the transfer does not happen.</summary>
+    /// <summary>How long a transfer waits for the calls. New calls are deferred for at most twice as long.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
     static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(10);
@@ -28,11 +28,13 @@ sealed class HandoverGate
         (_closedAt.TryGetValue(partition, out var closedAt) && time.GetElapsedTime(closedAt) < 2 * LongestWait)
         || (partition != AllPartitions && IsClosed(AllPartitions, time));
 
-    /// <summary>Defers new calls, and waits for those in progress. It completes synchronously if there are none.</summary>
-    public async Task DrainAsync(long partition, TimeProvider time)
+    /// <summary>Waits for the calls in progress, and then runs a transfer. New calls are deferred until it has ended.</summary>
+    public async Task RunAsync(long partition, TimeProvider time, Func<Task> transfer)
     {
         var began = _closedAt[partition] = time.GetTimestamp();
         while (_calls.Any(call => partition == AllPartitions || call.Value == partition) && time.GetElapsedTime(began) < LongestWait)
             await Task.Delay(CheckInterval, time).ConfigureAwait(false);
+        await transfer().ConfigureAwait(false);
+        _closedAt.TryRemove(KeyValuePair.Create(partition, began));
     }
 }

@@ -1,0 +1,33 @@
+using ActorCluster.Protocol;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Keeps a planned transfer of leadership from running a call again or interrupting it, while that call awaits.</summary>
+/// <remarks>It has no state of its own, so it is a struct that an idle activation does not keep.</remarks>
+readonly struct PlannedTransfers(CallDispatcher calls)
+{
+    ExecutionServices Services => calls.Services;
+
+    /// <summary>Returns whether a call that is not reentrant could await and then lose its turn. A survivor or a worker keeps it.</summary>
+    public bool CanRepeat(Invocation call) =>
+        call is { Mode: CallMode.Turn, Handler: { MayAwait: true, IsReadOnly: false }, IsOwn: false }
+        && calls is { Survivor: null, Turns.Grain.Options.Workers: 0 };
+
+    /// <summary>Returns the failure that sends a call to the next leader, or null. The transfer may be waiting for a call with a chain.</summary>
+    public Failure? Defer(Invocation call) =>
+        call.Request.Session is not null && !call.HasChain && Services.State.Handovers.IsClosed(calls.Activation.Partition, Services.Time)
+            ? calls.Replies.NotStarted("its partition is getting another leader")
+            : null;
+
+    /// <summary>Has transfers wait until a call has replied.</summary>
+    public void WaitFor(Invocation call)
+    {
+        call.DelaysTransfers = true;
+        Services.State.Handovers.Enter(call, calls.Activation.Partition);
+    }
+
+    public void Release(Invocation call)
+    {
+        if (call.DelaysTransfers) Services.State.Handovers.Leave(call);
+    }
+}
