@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -101,6 +102,8 @@ public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvid
 
         // The callback is synchronous, so it has to block. Proto.Remote starts its own server the same way.
         _server.StartAsync().GetAwaiter().GetResult();
+        // Waiting would save an idle connection a buffer of 4 KB, but cost each frame a system call.
+        listen.ApplicationServices.GetRequiredService<IOptions<SocketTransportOptions>>().Value.WaitForDataBeforeAllocatingBuffer = false;
         listen.Protocols = HttpProtocols.Http2;
         listen.Use(_ => connections.TakeAsync);
     }

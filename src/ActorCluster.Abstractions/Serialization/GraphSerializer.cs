@@ -24,6 +24,9 @@ readonly record struct Decoded(object? Value, UnknownProperties? Unknown)
 
     /// <summary>Gets the plan that can copy the value, or null if the value is not plain.</summary>
     public Plan? Plan { get; init; }
+
+    /// <summary>Gets the JSON of its immutable objects, if a plan has written it as a state.</summary>
+    public WrittenObjects? Written { get; init; }
 }
 
 /// <summary>

@@ -53,8 +53,11 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
 
     public Purpose Purpose => catalog.Purpose;
 
-    /// <summary>Gets whether a computed property was evaluated, which may have changed the graph.</summary>
-    public bool HasRunGetters { get; private set; }
+    /// <summary>Gets how many computed properties were evaluated. Each of them may have changed the graph.</summary>
+    public int GettersRun { get; private set; }
+
+    /// <summary>Gets what lets plans copy the JSON of immutable objects, or null.</summary>
+    public ObjectCopier? Copier { get; init; }
 
     /// <summary>Gets the source of unknown properties, or null if there are none.</summary>
     public OriginMatcher? Origins => origins;
@@ -115,7 +118,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
 
     public void WriteComputed(StoredMember member, object owner)
     {
-        HasRunGetters = true;
+        GettersRun++;
         MemberWriter.WriteComputed(catalog, this, member, owner);
     }
 

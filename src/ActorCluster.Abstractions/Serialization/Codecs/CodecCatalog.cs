@@ -38,12 +38,13 @@ sealed class CodecCatalog
             CommentHandling = options.ReadCommentHandling,
         };
         WriterOptions = new() { Encoder = options.Encoder, SkipValidation = true, MaxDepth = MaxDepth + NoteLevels };
+        Plans = new PlanCatalog(this, options);
         HasDefaultPrimitives = PrimitiveJson.IsDefaultIn(Options);
     }
 
     public int Generation { get; }
 
-    public PlanCatalog Plans => field ??= new(this);
+    public PlanCatalog Plans { get; }
 
     public Purpose Purpose { get; }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
@@ -15,7 +14,7 @@ sealed class MemberDiscovery
 {
     const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    static readonly ConcurrentDictionary<(Type, int Generation), FieldInfo[]> KnownDataFields = new();
+    static readonly TypeCache<FieldInfo[]> KnownDataFields = new(FindDataFields);
 
     readonly CodecCatalog _catalog;
     readonly JsonTypeInfo? _info;
@@ -71,13 +70,15 @@ sealed class MemberDiscovery
     public bool IsOpaque { get; }
 
     /// <summary>Returns the instance fields that hold data: all except excluded members, events, locks and caches.</summary>
-    public static FieldInfo[] DataFields(Type type) => KnownDataFields.GetOrAdd((type, HotReload.Generation), static key =>
+    public static FieldInfo[] DataFields(Type type) => KnownDataFields.Of(type);
+
+    static FieldInfo[] FindDataFields(Type type)
     {
-        var fields = FieldsOf(key.Item1).ToList();
+        var fields = FieldsOf(type).ToList();
         var excluded = fields.Where(field => IsIgnored(field) || TypeRules.IsInfrastructure(field.FieldType)
             || (field.FieldType == typeof(object) && field is { IsInitOnly: true, IsPublic: false } && field.Name[0] != '<' && IsLock(field))
             || field.DeclaringType!.GetEvent(field.Name, Declared) is not null).ToHashSet();
-        foreach (var property in PropertiesOf(key.Item1))
+        foreach (var property in PropertiesOf(type))
         {
             var getter = new FieldUsage(property.GetMethod, fields);
             if (IsIgnored(property))
@@ -89,9 +90,9 @@ sealed class MemberDiscovery
         return [.. fields.Where(field => !excluded.Contains(field) || field.IsDefined(typeof(JsonIncludeAttribute)))];
 
         bool IsExposed(FieldInfo field) => field.IsPublic
-            || PropertiesOf(key.Item1)
+            || PropertiesOf(type)
                 .Any(p => !IsIgnored(p) && p.GetMethod?.IsPublic == true && new FieldUsage(p.GetMethod, fields).Returned == field);
-    });
+    }
 
     /// <summary>
     /// Returns the name of a field in the source code: that of the property or constructor parameter if the compiler generated the field.

@@ -37,12 +37,19 @@ sealed class ObjectPlan<T> : Plan<T>
 
     protected override bool TryWriteValue(GraphWriter writer, T value)
     {
-        if (IsDerived(value)) return false;
+        var copier = IsImmutable && !typeof(T).IsValueType ? writer.Copier : null;
         writer.CheckLimits();
+        if (copier?.TryCopy(writer, value, _type) == true) return true;
+        if (IsDerived(value)) return false;
         writer.Json.WriteStartObject();
+        var start = writer.Position - 1;
+        var getters = writer.GettersRun;
         foreach (var member in _members)
             if (!member.TryWrite(writer, ref value)) return false;
         writer.Json.WriteEndObject();
+
+        // A computed property can have another value next time.
+        if (writer.GettersRun == getters) copier?.Record(writer, value, _type, start);
         return true;
     }
 

@@ -7,7 +7,7 @@ namespace ActorCluster.Serialization;
 /// Serializes the plain values of one <see cref="CodecCatalog"/> with their plans. It reports no errors: the codecs then meet the same fault, and
 /// they know its location.
 /// </summary>
-sealed class PlanCatalog(CodecCatalog codecs)
+sealed class PlanCatalog(CodecCatalog codecs, JsonSerializerOptions declared)
 {
     /// <summary>A type that is nested more deeply has no plan. That includes every recursive type, so a plan never meets a cycle.</summary>
     const int MaxLevels = 16;
@@ -25,11 +25,13 @@ sealed class PlanCatalog(CodecCatalog codecs)
             // No other code can change the copy, so it equals the JSON even if the value changes meanwhile.
             var copy = plan.CopyRoot(value);
             using var output = JsonOutput.Rent(codecs.WriterOptions);
-            var writer = new GraphWriter(codecs, output.Json, walk, null);
+            var writer = new GraphWriter(codecs, output.Json, walk, null) { Copier = NewCopier() };
             if (!plan.TryWriteRoot(writer, copy)) return null;
-            if (writer.HasRunGetters && !plan.SameRoot(copy, value, new WalkFindings())) return null;
+            if (writer.GettersRun > 0 && !plan.SameRoot(copy, value, new WalkFindings())) return null;
             output.Json.Flush();
-            return new Encoded(type, value, output.ToArray(), walk) { Copy = new Decoded(copy, null) { Plan = plan } };
+            var json = output.ToArray();
+            var written = writer.Copier?.Entries is { } entries ? new WrittenObjects(declared, json, entries) : null;
+            return new Encoded(type, value, json, walk) { Copy = new Decoded(copy, null) { Plan = plan, Written = written } };
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -50,6 +52,13 @@ sealed class PlanCatalog(CodecCatalog codecs)
         {
             return null;
         }
+    }
+
+    ObjectCopier? NewCopier()
+    {
+        var earlier = WrittenObjects.Current is { } current && current.Options == declared ? current : null;
+        var records = codecs.Purpose == Purpose.State;
+        return records || earlier is not null ? new ObjectCopier(earlier, records) : null;
     }
 
     Plan? PlanOf(Type type) => _plans.GetOrAdd(type, static (type, catalog) => catalog.Create(type), this);

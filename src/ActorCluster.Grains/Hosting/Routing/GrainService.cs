@@ -174,10 +174,11 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
 
             if (shared.Transactions.Methods.StartsOne(request)) return reply = await shared.Transactions.Methods.RunAsync(request, isRemote);
             var timeout = default(CancellationTokenRegistration);
-            reply = await (isReplicated && (isRemote || request.Call.Transaction is not null)
+            reply = await (isReplicated
                 ? AskDirectlyAsync(activation, request.Call, confirmed, deadline, out timeout)
-                : AskAsync(system, activation, isReplicated ? new CheckedCall(request.Call, confirmed) : request.Call, deadline));
+                : AskAsync(system, activation, request.Call, deadline));
             timeout.Unregister();
+            if (!isRemote && request.Call.Transaction is null) await shared.Execution.Scheduler.YieldAsync();
             if (mayMove && GrainMover.LacksCode(reply.Failure)) return reply = await MoveAsync(question, from, reply, activation, deadline);
             if (reply.Failure?.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping) await ForgetAsync(request, activation);
             if (reply.Failure is { NeedsTransaction: true }) reply = await shared.Transactions.Methods.RunAsync(request);

@@ -27,8 +27,8 @@ static class GrainRowHeader
         return at;
     }
 
-    /// <returns>False if the metadata has more fields, such as reminders, and needs the protobuf parser.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> header, out Epoch epoch, out ulong version, out uint stateVersion, out Range changes)
+    /// <returns>The number of bytes read, or 0 if they have another form. Further fields, such as reminders, need the protobuf parser.</returns>
+    public static int Read(ReadOnlySpan<byte> header, out Epoch epoch, out ulong version, out uint stateVersion, out Range changes)
     {
         var at = 2;
         epoch = new Epoch((uint)Read(header, ref at, GenerationTag), Read(header, ref at, TermTag), Read(header, ref at, ActivationTag));
@@ -37,7 +37,7 @@ static class GrainRowHeader
         stateVersion = (uint)Read(header, ref at, StateVersionTag);
         var listBytes = (int)Read(header, ref at, ChangesTag);
         changes = listBytes == 0 ? default : at..(at + listBytes);
-        return hasEpoch && at + listBytes == header.Length;
+        return hasEpoch ? at + listBytes : 0;
     }
 
     static void Write(Span<byte> header, ref int at, byte tag, ulong value)

@@ -88,16 +88,12 @@ static class GrainRows
 
     static StoredGrain GrainOf(ReadOnlyMemory<byte> metadata, ByteString state)
     {
-        if (GrainRowHeader.TryRead(metadata.Span, out var epoch, out var version, out var stateVersion, out var changes))
-            return new StoredGrain(state, epoch, version) { StateVersion = stateVersion, Changes = new(metadata[changes]) };
-        var known = GrainState.Parser.ParseFrom(metadata.Span);
-        return new StoredGrain(state, Epoch.From(known.Epoch), known.Version)
-        {
-            Changes = new(metadata[changes]),
-            IdleSinceMs = known.IdleSinceMs,
-            StateVersion = known.StateVersion,
-            Reminders = ReminderSet.Of(known.Reminders),
-        };
+        var length = GrainRowHeader.Read(metadata.Span, out var epoch, out var version, out var stateVersion, out var changes);
+        var grain = new StoredGrain(state, epoch, version) { StateVersion = stateVersion, Changes = new(metadata[changes]) };
+        if (length == metadata.Length) return grain;
+        var rest = GrainState.Parser.ParseFrom(metadata.Span[length..]);
+        if (length == 0) grain = grain with { Epoch = Epoch.From(rest.Epoch), Version = rest.Version, StateVersion = rest.StateVersion };
+        return grain with { IdleSinceMs = rest.IdleSinceMs, Reminders = ReminderSet.Of(rest.Reminders) };
     }
 
     /// <summary>Returns the row key of a pending reminder tick. These keys sort by due time.</summary>

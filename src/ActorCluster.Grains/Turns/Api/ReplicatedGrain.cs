@@ -119,7 +119,7 @@ public abstract partial class ReplicatedGrain : IAddressable
 
     /// <summary>The methods of the grain's class.</summary>
     /// <exception cref="InvalidOperationException">The class does not implement all methods. The message names the missing ones.</exception>
-    internal GrainMethods Methods => MethodsOfClasses.TryGetValue(GetType(), out var known)
+    internal GrainMethods Methods => field ??= MethodsOfClasses.TryGetValue(GetType(), out var known)
         ? known
         : MethodsOfClasses.GetOrAdd(GetType(), ReadMethods());
 

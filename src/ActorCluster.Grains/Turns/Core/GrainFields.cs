@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Reflection;
 using ActorCluster.Serialization;
 
@@ -13,14 +12,14 @@ static class GrainFields
     /// <summary>Each kept copy costs one comparison per turn.</summary>
     const int MaxStates = 4, MaxValues = 16;
 
-    static readonly ConcurrentDictionary<(Type Grain, int Generation), (FieldInfo Field, string Name)[]> Known = new();
+    static readonly TypeCache<(FieldInfo Field, string Name)[]> Known = new(FieldsOf);
 
     /// <exception cref="InvalidOperationException">A kept copy has changed.</exception>
     public static void Check(UnitOfWork work, ref KeptCopies? copies)
     {
         if (!work.HasCopies && copies is null) return;
         var grain = work.Grain;
-        var fields = Known.GetOrAdd((grain.GetType(), HotReload.Generation), static key => FieldsOf(key.Grain));
+        var fields = Known.Of(grain.GetType());
         if (fields.Length == 0) return;
 
         if (copies is null && RefersOnlyToServices(work, fields)) return;
@@ -83,6 +82,7 @@ static class GrainFields
            where field.DeclaringType?.Assembly != typeof(ReplicatedGrain).Assembly && !MemberDiscovery.IsIgnored(field)
            where type != typeof(string) && (!type.IsValueType || type.IsGenericType)
            where !TypeRules.IsInfrastructure(type) && TypeRules.WhyUnsupported(type) is null
+           where !(field.IsInitOnly && type.IsSealed && !ObjectLayout.OfType(type).IsContainer)
            select (field, MemberDiscovery.SourceName(field)),
     ];
 }

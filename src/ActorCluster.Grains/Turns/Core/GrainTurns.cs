@@ -4,6 +4,7 @@ using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Serialization;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;
@@ -18,6 +19,7 @@ public sealed class GrainTurns
 {
     readonly ReplicatedGrain _grain;
     readonly uint _stateVersion;
+    readonly KindIndexes? _indexes;
     ulong _turns;
     SharedObjects? _shared;
     KeptCopies? _keptByFields;
@@ -40,6 +42,7 @@ public sealed class GrainTurns
         grain.Committed = new GrainBasis(stored.State, stored.Reminders, stored.Collections ?? CollectionBasis.Unavailable);
         Version = stored.Version;
         _stateVersion = stored.StateVersion;
+        _indexes = KindIndexes.Of(grain.GetType(), kind, _stateVersion);
     }
 
     /// <summary>Gets the version of the last change, or 0 before the first change.</summary>
@@ -125,6 +128,7 @@ public sealed class GrainTurns
             var reply = outcome.Reply ?? throw new InvalidOperationException($"the handler of {method} returned null");
             // A reply can be a deferred query that reads State when it is enumerated.
             using var current = Turn.Enter(turn);
+            using var stored = WrittenObjects.Use((turn.Work?.UsedState as JsonCopy)?.Original?.Written);
             var written = turn.Request.Handler.Write(reply);
             if (RequestValidation.CheckValue("reply", written.Bytes.Length) is { } tooLarge) return TurnResult.Of(tooLarge);
             return new TurnResult(null, reply as IMessage, written.Bytes, null)
@@ -200,7 +204,7 @@ public sealed class GrainTurns
         {
             NewState = storesState ? state : null,
             Collections = collections,
-            IndexValues = storesState || createsGrain ? KindIndexes.ValuesOf(work, state, _stateVersion) : null,
+            IndexValues = (storesState || createsGrain) && !work.DeletesState ? _indexes?.ValuesOf(_grain.Model.Show(state)) : null,
             Effects = effects,
             Notifications = work.Notifications,
             WroteNothing = reply.WroteNothing && !storesState && effects is null,
@@ -259,6 +263,7 @@ public sealed class GrainTurns
         Raft.Invariant.Check(version > Version, $"{_grain.Kind}/{_grain.Identity}: version {version} after {Version}");
         _grain.Committed = _grain.Committed.After(turn);
         _grain.Committed.Collections.Trim();
+        _grain.Live?.Spare?.ReleaseEarlier(_grain.Applied);
         if (turn.NewState is not null) (IsMigrated, HasNewStateVersion) = (false, false);
         Version = version;
         _grain.OnCommitted();

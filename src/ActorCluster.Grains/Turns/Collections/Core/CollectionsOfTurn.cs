@@ -205,7 +205,8 @@ sealed class CollectionsOfTurn
     /// <returns>The basis of the next turn, or null if nothing has changed.</returns>
     public CollectionBasis? Write() => _changes is null && _dropped is null ? null : Record(_work.Effects.Recorded);
 
-    CollectionInfo? StoredInfoOf(string name) => View.Find(CollectionKeys.InfoOf(name)) is { } bytes ? CollectionInfo.Parser.ParseFrom(bytes) : null;
+    CollectionInfo? StoredInfoOf(string name) =>
+        View.Find(CollectionKeys.InfoOf(name)) is { } bytes ? CollectionInfo.Parser.ParseFrom(bytes.Span) : null;
 
     CollectionBasis Record(TurnEffects effects)
     {
@@ -219,7 +220,7 @@ sealed class CollectionsOfTurn
             LastId = _lastId,
             Collections = _collections,
         };
-        effects.RowsHeader = header.ToByteString();
+        effects.RowsHeader = header.Serialize();
         return _basis.After(_work.Grain.Address, _began, View, header, effects.RowsHeader);
     }
 

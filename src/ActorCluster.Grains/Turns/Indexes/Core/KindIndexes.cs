@@ -30,13 +30,6 @@ sealed class KindIndexes
         ? OfKinds.GetOrAdd((grain, kind, stateVersion), static (key, indexes) => new(indexes, key.Kind, key.StateVersion), declared)
         : null;
 
-    /// <summary>Returns the values that a turn's log entry carries, or null if the kind has no index or the turn deletes the grain.</summary>
-    /// <param name="work">The turn, after its state was saved.</param>
-    /// <param name="state">The state that the turn leaves.</param>
-    /// <param name="stateVersion">The kind's state version.</param>
-    public static ByteString? ValuesOf(UnitOfWork work, ByteString state, uint stateVersion) =>
-        work.DeletesState ? null : Of(work.Grain.GetType(), work.Grain.Kind, stateVersion)?.ValuesOf(work.Grain.Model.Show(state));
-
     /// <summary>Returns the values of all indexes, in the format of <see cref="IndexValueList"/>.</summary>
     /// <exception cref="InvalidDataException">A value is too large.</exception>
     public ByteString ValuesOf(object state)

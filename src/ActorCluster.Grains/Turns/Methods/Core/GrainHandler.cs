@@ -55,7 +55,7 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     {
         public static readonly GrainHandler Handler = Make(new TMessage().Descriptor);
 
-        static GrainHandler Make(MessageDescriptor descriptor) => new(descriptor.FullName, descriptor.Parser.ParseFrom, Written)
+        static GrainHandler Make(MessageDescriptor descriptor) => new(descriptor.FullName, GrainFormat.Protobuf<TMessage>().Read, Written)
         {
             Shape = new MethodShape(typeof(TMessage)) { Files = [descriptor.File] },
         };

@@ -59,6 +59,7 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
 
     Encoded Encode()
     {
+        using var earlier = WrittenObjects.Use(Original?.Written);
         var encoded = codec.Encode(new Decoded(Value, Unknown));
         _parts = encoded.Findings.Seen;
         return encoded;

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -10,7 +9,7 @@ namespace ActorCluster.Grains;
 /// <summary>Describes the fields of a type, for code that walks, compares and restores objects.</summary>
 sealed class ObjectLayout
 {
-    static readonly ConcurrentDictionary<(Type Type, int Generation), ObjectLayout> Known = new();
+    static readonly TypeCache<ObjectLayout> Known = new(static type => new ObjectLayout(type));
 
     static readonly Type[] ImmutableTypes =
     [
@@ -66,8 +65,9 @@ sealed class ObjectLayout
     /// <summary>Gets a function that compares the fields or items of two objects, without following references.</summary>
     public Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);
 
-    public static ObjectLayout Of(object value) =>
-        Known.GetOrAdd((value.GetType(), HotReload.Generation), static key => new ObjectLayout(key.Type));
+    public static ObjectLayout Of(object value) => OfType(value.GetType());
+
+    public static ObjectLayout OfType(Type type) => Known.Of(type);
 
     static bool IsIn(Type type, string prefix) => type.Namespace?.StartsWith(prefix, StringComparison.Ordinal) == true;
 

@@ -26,6 +26,12 @@ sealed class SpareState(ByteString bytes, Decoded state)
     public SpareState? Find(ByteString wanted) =>
         !_isTaken && ReferenceEquals(bytes, wanted) && _generation == HotReload.Generation ? this : Committed?.Find(wanted);
 
+    /// <summary>Stops keeping the previous state if this one has committed, so that a grain does not hold two until its next change.</summary>
+    public void ReleaseEarlier(ByteString committed)
+    {
+        if (ReferenceEquals(bytes, committed)) Committed = null;
+    }
+
     /// <summary>Returns a value that belongs to the caller alone, or null if another turn was faster.</summary>
     public object? TryTake()
     {

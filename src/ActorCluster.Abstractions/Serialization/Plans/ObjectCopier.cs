@@ -1,0 +1,43 @@
+using System.Runtime.InteropServices;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>Copies and records the <see cref="WrittenObjects"/> of one pass of a writer.</summary>
+/// <param name="earlier">The objects that can be copied, or null.</param>
+/// <param name="records">Whether this pass records its own objects.</param>
+sealed class ObjectCopier(WrittenObjects? earlier, bool records)
+{
+    /// <summary>Most changes keep the order, so an object is only looked for among this many entries after the last one that was found.</summary>
+    const int Lookahead = 8;
+
+    int _next;
+
+    /// <summary>Gets the recorded objects, or null if there are none.</summary>
+    public List<WrittenObject>? Entries { get; private set; }
+
+    /// <summary>Copies an object that was written as the same type and at least as deeply, so that it passes the same checks.</summary>
+    public bool TryCopy(GraphWriter writer, object value, Type type)
+    {
+        if (earlier is null) return false;
+        var entries = CollectionsMarshal.AsSpan(earlier.Entries);
+        for (var i = _next; i < entries.Length && i < _next + Lookahead; i++)
+        {
+            ref readonly var entry = ref entries[i];
+            if (entry.Value != value || entry.Type != type || entry.Depth < writer.Json.CurrentDepth) continue;
+            writer.Json.WriteRawValue(earlier.Json.AsSpan(entry.Start, entry.Length), skipInputValidation: true);
+            Record(writer, value, type, start: writer.Position - entry.Length);
+            _next = i + 1;
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Records the object that was just written, unless it contains a recorded one.</summary>
+    public void Record(GraphWriter writer, object value, Type type, int start)
+    {
+        if (!records || Entries?[^1].Start > start) return;
+        Entries ??= new(1 + (earlier?.Entries.Count ?? 0));
+        Entries.Add(new WrittenObject(value, type, writer.Json.CurrentDepth, start, writer.Position - start));
+    }
+}

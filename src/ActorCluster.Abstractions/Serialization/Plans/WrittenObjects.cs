@@ -1,0 +1,35 @@
+using System.Text.Json;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>
+/// Records where the immutable objects of a state are in its JSON, so that its next version and the replies that contain them copy those bytes. It
+/// has only the innermost objects, so its entries never overlap.
+/// </summary>
+/// <param name="Options">The options that the JSON was written with.</param>
+/// <param name="Json">The JSON.</param>
+/// <param name="Entries">The objects, in the order of the JSON. The list must not change.</param>
+sealed record WrittenObjects(JsonSerializerOptions Options, byte[] Json, List<WrittenObject> Entries)
+{
+    [ThreadStatic]
+    static WrittenObjects? _current;
+
+    /// <summary>Gets the objects that this thread's writers can copy, or null.</summary>
+    public static WrittenObjects? Current => _current;
+
+    /// <summary>Sets <see cref="Current"/> until the scope is disposed. A <see cref="GrainFormat{T}"/> has no parameter for it.</summary>
+    public static Scope Use(WrittenObjects? objects)
+    {
+        var scope = new Scope(_current);
+        _current = objects;
+        return scope;
+    }
+
+    public readonly ref struct Scope(WrittenObjects? before)
+    {
+        public void Dispose() => _current = before;
+    }
+}
+
+/// <summary>An object of exactly its declared type, and the position of its JSON.</summary>
+readonly record struct WrittenObject(object Value, Type Type, int Depth, int Start, int Length);

@@ -1,0 +1,105 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json;
+using ActorCluster.Serialization;
+
+namespace ActorCluster.Calls.Tests.Serialization;
+
+/// <summary>Copying the JSON of an unchanged immutable object gives the same bytes as writing it.</summary>
+public sealed class WrittenObjectsTests
+{
+    static readonly GraphSerializer Messages = GrainJsonAttribute.SerializerOf(null);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Random_changes_give_the_json_of_the_codecs(int seed)
+    {
+        var random = new Random(seed);
+        var shelf = new Shelf([], [], null);
+        WrittenObjects? written = null;
+        for (var step = 0; step < 400; step++)
+        {
+            shelf = Change(shelf, random);
+            using var earlier = WrittenObjects.Use(written);
+            var encoded = Trip.States.Encode(typeof(Shelf), shelf);
+            Assert.Equal(JsonOf(Trip.Unplanned, shelf), Encoding.UTF8.GetString(encoded.Json));
+            Assert.Equal(JsonOf(Trip.Unplanned, shelf.Items), JsonOf(Messages, shelf.Items));
+            written = encoded.Copy?.Written;
+        }
+    }
+
+    [Fact]
+    public void The_next_state_and_a_reply_copy_the_objects_that_remain()
+    {
+        List<Item> items = [new("a"), new("b"), new("c")];
+        using var earlier = WrittenObjects.Use(Marked(items));
+        items.RemoveAt(0);
+        items.Insert(1, new Item("c"));
+
+        const string Expected = """[{"NAME":"B"},{"Name":"c"},{"NAME":"C"}]""";
+        Assert.Equal(Expected, JsonOf(Trip.States, items));
+        Assert.Equal(Expected, JsonOf(Messages, items));
+    }
+
+    [Fact]
+    public void An_object_is_written_again_with_other_options_as_another_type_or_more_deeply()
+    {
+        var gift = new Gift();
+        using var earlier = WrittenObjects.Use(Marked(gift));
+
+        Assert.Equal("""{"NAME":"GIFT"}""", JsonOf(Messages, gift));
+        Assert.Equal("""{"name":"gift"}""", JsonOf(new GraphSerializer(JsonSerializerOptions.Web, Purpose.Message), gift));
+        Assert.Equal(JsonOf<Item>(Trip.Unplanned, gift), JsonOf<Item>(Trip.States, gift));
+        Assert.Equal("""[{"Name":"gift"}]""", JsonOf<List<Gift>>(Messages, [gift]));
+    }
+
+    [Fact]
+    public void Mutable_objects_and_computed_properties_are_not_recorded()
+    {
+        Assert.Null(Trip.States.Encode(typeof(Counter), new Counter()).Copy!.Value.Written);
+        Assert.Null(Trip.States.Encode(typeof(Dated), new Dated(1)).Copy!.Value.Written);
+    }
+
+    static string JsonOf<T>(GraphSerializer serializer, T value) => Encoding.UTF8.GetString(serializer.Write(typeof(T), value));
+
+    /// <summary>Returns the record of a value with its JSON in capitals, which shows what is copied.</summary>
+    static WrittenObjects Marked<T>(T value)
+    {
+        var written = Trip.States.Encode(typeof(T), value).Copy!.Value.Written!;
+        Ascii.ToUpperInPlace(written.Json, out _);
+        return written;
+    }
+
+    static Shelf Change(Shelf shelf, Random random)
+    {
+        var items = shelf.Items;
+        var item = items.Count > 0 && random.Next(3) == 0 ? items[random.Next(items.Count)] : new Item(new string('é', random.Next(200)));
+        var at = random.Next(items.Count + 1);
+        return random.Next(12) switch
+        {
+            0 => shelf with { Items = items.RemoveRange(at, random.Next(items.Count - at + 1)) },
+            1 => shelf with { Items = items.Reverse() },
+            2 => shelf with { Featured = random.Next(2) == 0 ? null : new Holder<Item>(item) },
+            3 => shelf with { ByPlace = new(shelf.ByPlace) { [random.Next(5)] = item } },
+            _ => shelf with { Items = items.Insert(at, item) },
+        };
+    }
+
+    public record Item(string Name);
+
+    public sealed record Gift() : Item("gift");
+
+    public sealed record Shelf(ImmutableList<Item> Items, Dictionary<int, Item> ByPlace, Holder<Item>? Featured);
+
+    public sealed record Dated(long Ticks)
+    {
+        public long Age => Environment.TickCount64 - Ticks;
+    }
+
+    public sealed class Counter
+    {
+        public int Value { get; set; }
+    }
+}
