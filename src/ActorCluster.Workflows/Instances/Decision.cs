@@ -90,6 +90,7 @@ sealed class Decision
     void AddSignalOrTimers(SignalInbox inbox)
     {
         var waiting = Open.Where(operation => !operation.IsCanceled && operation.Body is null).ToList();
+        if (waiting.Count == 0) return;
         var oldest = inbox.FindOldest(waiting.SelectMany(operation => operation.Signals?.Keys ?? []));
         var untilMs = oldest is null ? _nowMs : Math.Min(_nowMs, oldest.Signal.TimeMs - 1);
         var due = waiting.FindAll(operation => operation.DeadlineMs(_nowMs) <= untilMs);

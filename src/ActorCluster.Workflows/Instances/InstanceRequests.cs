@@ -28,7 +28,7 @@ sealed class InstanceRequests(WorkflowGrain grain)
         if (start.Ticket is { } ticket) State.Parent = new Parent(CallingInstance()) { Ticket = ticket };
         var traceParent = State.Parent is null ? Activity.Current?.Id : start.TraceParent;
         var started = new Entry { Type = EntryType.Started, Value = input, TraceParent = traceParent ?? "" };
-        foreach (var (key, value) in RequestContext.Entries) started.Context.Add(key, value);
+        foreach (var (key, value) in RequestContext.Entries) started.Context.Add(new Pair { Key = key, Value = value });
         grain.Lifecycle.BeginRun(started, type.Version);
         return new Empty();
     }
@@ -115,7 +115,7 @@ sealed class InstanceRequests(WorkflowGrain grain)
             entry.Context.Clear();
         }
 
-        return new History { Workflow = grain.Name, Id = grain.Identity, State = State, Entries = { entries } };
+        return new History { Workflow = grain.Name, Id = grain.Identity, State = State.WithoutJournal(), Entries = { entries } };
     }
 
     static Parent CallingInstance() => Turn.Current?.Caller is { } caller && WorkflowType.NameOf(caller.Kind) is { } workflow

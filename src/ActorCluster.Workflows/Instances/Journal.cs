@@ -9,11 +9,11 @@ namespace ActorCluster.Workflows;
 /// <param name="grain">The instance.</param>
 /// <param name="entries">The entries, whose positions begin at 1.</param>
 /// <param name="pending">The first entry of each pending operation, by its ticket.</param>
-sealed class Journal(WorkflowGrain grain, DurableList<Entry> entries, DurableDictionary<string, Entry> pending)
+sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<string, Entry> pending)
 {
     InstanceState State => grain.State;
 
-    public Entry At(int position) => entries[position - 1];
+    public Entry At(int position) => entries.After(position - 1, count: 1).First();
 
     public Ticket TicketOf(int position) => new() { RunId = State.RunId, Position = position };
 
@@ -22,9 +22,9 @@ sealed class Journal(WorkflowGrain grain, DurableList<Entry> entries, DurableDic
     {
         var page = new List<Entry>();
         var bytes = 0;
-        foreach (var entry in entries.Range(position, WorkflowLimits.BatchEntries))
+        foreach (var entry in entries.After(position, WorkflowLimits.BatchEntries))
         {
-            page.Add(entry.Clone());
+            page.Add(entry);
             bytes += entry.CalculateSize();
             if (bytes >= WorkflowLimits.BatchBytes) break;
         }

@@ -30,6 +30,9 @@ sealed class RunnerTurns(WorkflowGrain grain)
         return ProgressOf(State.Status == Status.Running ? grain.Journal.PageAfter(0) : []);
     }
 
+    /// <summary>Returns the first entry if this activation has just started the instance, or null.</summary>
+    public Progress? OpenIfNew() => State.Entries == 1 && State.RunnerEpoch == grain.Epoch.ToString() ? Open() : null;
+
     /// <summary>Returns the entries that an execution has not seen. If there are none, it appends what has happened since.</summary>
     public Progress Advance(Execution execution)
     {
@@ -65,11 +68,12 @@ sealed class RunnerTurns(WorkflowGrain grain)
         var wasBusy = State.RunnerEpoch.Length > 0;
         if (decision.Entries.Count > 0 || wasBusy != decision.IsBusy) State.Processed = execution.Position;
         var latestMs = (grain.Now + LongestSleep).ToUnixTimeMilliseconds();
-        var due = DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(decision.NextDueMs ?? latestMs, latestMs));
+        var nextDueMs = decision.NextDueMs;
+        var due = DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(nextDueMs ?? latestMs, latestMs));
         if (decision.IsBusy)
         {
             grain.MarkBusy();
-            grain.WakeBy(due);
+            if (nextDueMs is not null) grain.WakeBy(due);
         }
         else if (wasBusy || decision.Entries.Count > 0)
         {

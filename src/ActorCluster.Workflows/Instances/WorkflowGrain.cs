@@ -28,7 +28,7 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     {
         Host = host;
         Name = name;
-        Journal = new Journal(this, GetList<Entry>("journal"), GetDictionary<string, Entry>("pending"));
+        Journal = new Journal(this, new EntryStore(this, GetList<Entry>("journal")), GetDictionary<string, Entry>("pending"));
         Lifecycle = new Lifecycle(this);
         _signals = GetDictionary<string, SignalWorkflow>("signals");
         _runner = new Runner(this);
@@ -95,7 +95,11 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
         WakeBy(Now + (_runner.IsQueued ? 6 * Heartbeat : Heartbeat));
     }
 
-    public void NotifyRunner() => RunInBackground(_runner.RunAsync);
+    public void NotifyRunner()
+    {
+        _runner.NoteRequest();
+        RunInBackground(_runner.RunAsync);
+    }
 
     public void WakeBy(DateTimeOffset time)
     {
@@ -123,7 +127,7 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     public void StartChild(Child child, StartWorkflow start)
     {
         var started = Journal.At(1);
-        foreach (var (key, value) in started.Context) RequestContext.Set(key, value);
+        foreach (var pair in started.Context) RequestContext.Set(pair.Key, pair.Value);
         start.TraceParent = started.TraceParent;
         Send(to => to.CallAsync(WorkflowMethods.Start(child.Version), WorkflowType.KindOf(child.Workflow), child.Id, start));
     }
@@ -156,8 +160,13 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
 
     async Task<IMessage> DescribeAsync(DescribeWorkflow describe)
     {
-        if (describe.Wait) await WaitUntilAsync(() => State.HasEnded || State.Status == Status.Paused);
-        return new Description { State = State, End = State.HasEnded ? Journal.At(State.EndPosition) : null };
+        if (describe.Wait && !State.HasEnded)
+        {
+            await WaitUntilAsync(() => State.HasEnded || State.Status == Status.Paused);
+            if (State.HasEnded) DeactivateOnIdle();
+        }
+
+        return new Description { State = State.WithoutJournal(), End = State.HasEnded ? Journal.At(State.EndPosition) : null };
     }
 }
 

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using static System.FormattableString;
 
 namespace ActorCluster.Workflows.Wire;
@@ -18,6 +19,8 @@ sealed partial class InstanceState
 
     /// <summary>Gets whether the code has yet to learn that it is canceled.</summary>
     public bool IsCancelPending => IsCancelRequested && CancelPosition == 0;
+
+    public InstanceState WithoutJournal() => new(this) { ShortJournal = ByteString.Empty };
 
     public bool Discards(Entry entry) => Restarts.Count > 0 && Restarts.Any(restart => restart.Discards(entry));
 }

@@ -15,7 +15,7 @@ sealed class Execution
     readonly InstanceState _state;
     readonly ReplayScheduler _scheduler;
     readonly WorkflowContext _context;
-    readonly SortedDictionary<int, Operation> _open = [];
+    readonly SortedList<int, Operation> _open = [];
     readonly Dictionary<string, int> _occurrences = new(StringComparer.Ordinal);
     readonly Dictionary<string, bool> _patches = new(StringComparer.Ordinal);
     readonly List<string> _newPatches = [];
@@ -52,7 +52,7 @@ sealed class Execution
     public bool IsReplaying => _scheduler.IsCurrent && Position <= _state.Processed;
 
     /// <summary>Gets the operations without an outcome, in the order in which they began.</summary>
-    public IReadOnlyCollection<Operation> Open => _open.Values;
+    public IEnumerable<Operation> Open => _open.Values;
 
     /// <summary>Gets the patches that the code has taken, and that the journal does not have yet.</summary>
     public IReadOnlyList<string> NewPatches => _newPatches;

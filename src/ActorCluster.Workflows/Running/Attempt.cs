@@ -35,7 +35,7 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
         {
             slot = await grain.Host.Steps.AcquireAsync(_cancellation.Token);
             _outcome.AttemptMs = NowMs;
-            foreach (var (key, value) in started.Context) RequestContext.Set(key, value);
+            foreach (var pair in started.Context) RequestContext.Set(pair.Key, pair.Value);
             span = WorkflowTelemetry.StartAttempt(grain, _outcome, started.TraceParent);
             running = InvokeAsync();
             var result = await WithTimeoutAsync(running);

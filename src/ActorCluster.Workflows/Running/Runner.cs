@@ -23,9 +23,21 @@ sealed class Runner(WorkflowGrain grain)
     int _requests;
     int _seenRequests;
     volatile bool _isQueued;
+    bool _wasRequested;
+    Progress? _newInstance;
 
     /// <summary>Gets whether the node has no capacity for this runner at present.</summary>
     public bool IsQueued => _isQueued;
+
+    /// <summary>
+    /// Notes that the current turn will call <see cref="RunAsync"/>. If that turn starts the instance, and no other follows it, the runner can
+    /// begin without reading the journal.
+    /// </summary>
+    public void NoteRequest()
+    {
+        Volatile.Write(ref _newInstance, _wasRequested ? null : _turns.OpenIfNew());
+        _wasRequested = true;
+    }
 
     /// <summary>Runs until the instance has nothing to do. If an earlier call is still running, this one only notifies it.</summary>
     public async Task RunAsync(BackgroundWork work)
@@ -56,7 +68,8 @@ sealed class Runner(WorkflowGrain grain)
         if (slots.Waiting >= grain.Host.Options.MaxRunners) return false;
         using var slot = await slots.AcquireAsync(work.CancellationToken);
         _isQueued = false;
-        var progress = await TurnAsync(work, _turns.Open);
+        _events.Reset();
+        var progress = Interlocked.Exchange(ref _newInstance, null) ?? await TurnAsync(work, _turns.Open);
         var code = grain.Versions.FirstOrDefault(version => version.Type.Version == progress.State.Version);
         return progress.State.Status == Status.Running && code is not null && await DriveAsync(work, code, progress);
     }
