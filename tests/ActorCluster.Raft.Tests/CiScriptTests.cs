@@ -23,6 +23,14 @@ public sealed class CiScriptTests : IDisposable
         Assert.Matches(@"\d+ passed, \d+ failed\s*$", run.Output);
     }
 
+    [Fact]
+    public void The_failed_tests_are_listed_again_after_all_other_output()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        var run = Run("echo '  Failed Some.Test(seed: 3) [2 s]'; echo '  its message'; seq 100; exit 1", "run");
+        Assert.Matches(@"(?s)\n100\n.*Failed Some.Test\(seed: 3\).*its message", run.Output);
+    }
+
     [Theory]
     [InlineData("leases locks", 1, @"\n\nbuild +ok .*\nleases +FAILED .*\nlocks +ok .*\n\n.*Failed steps: 1")]
     [InlineData("locks 10 7", 0, @"\n\nbuild +ok .*\nlocks +ok .*\n\nFirst seed: 7\. Failed steps: 0")]
