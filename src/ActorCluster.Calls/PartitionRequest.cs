@@ -159,7 +159,7 @@ public enum Effect
     /// <summary>A request that is safe to execute twice.</summary>
     Harmless,
 
-    /// <summary>A request that must take effect once. It uses a session of this process.</summary>
+    /// <summary>A request that must take effect once. A partition recognizes its retries by their session, and a member gets no retry.</summary>
     Once,
 
     /// <summary>A request that must take effect once, with a sequence number or an idempotency key that the caller provided.</summary>

@@ -57,7 +57,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     public int GettersRun { get; private set; }
 
     /// <summary>Gets what lets plans copy the JSON of immutable objects, or null.</summary>
-    public ObjectCopier? Copier { get; init; }
+    public WrittenJsonCopier? Copier { get; init; }
 
     /// <summary>Gets the source of unknown properties, or null if there are none.</summary>
     public OriginMatcher? Origins => origins;

@@ -82,9 +82,9 @@ sealed class Leading(
         if (!roleState.IsLeader) return;
         from.Hear(clock.Now);
         if (from.NoteInquiry(response.Inquiry)) appendsDue.Want();
+        from.SetPriority((int)response.Priority - 1);
         // Reads cause many heartbeats per tick, and most of them overtake an append that is not lost.
         var checksForLoss = response.ReadContext == 0 || from.CheckedAtTick != clock.Now;
-        from.AnswerHeartbeat((int)response.Priority - 1);
         if (checksForLoss && from.CheckForLoss(log.LastIndex, clock.Now)) appendsDue.Want();
         if (response.SentAt != 0) from.Echo(Math.Min(response.SentAt, lease.Now));
         reads.Confirm(response.ReadContext, from);

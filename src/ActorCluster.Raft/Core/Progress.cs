@@ -134,8 +134,8 @@ sealed class Progress(NodeUid uid, Inflights inflights)
     /// <summary>Records that the replica was active at the given tick.</summary>
     public void Hear(long tick) => HeardAtTick = tick;
 
-    /// <summary>Records a heartbeat response.</summary>
-    public void AnswerHeartbeat(int priority) => Priority = priority;
+    /// <summary>Records the priority that a heartbeat response reports.</summary>
+    public void SetPriority(int priority) => Priority = priority;
 
     /// <summary>Resumes probing, and sets <see cref="Nudge"/> if an append may have been lost.</summary>
     /// <returns>Whether the replica may still lack entries up to the given last index.</returns>

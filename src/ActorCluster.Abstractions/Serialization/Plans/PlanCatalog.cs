@@ -54,11 +54,11 @@ sealed class PlanCatalog(CodecCatalog codecs, JsonSerializerOptions declared)
         }
     }
 
-    ObjectCopier? NewCopier()
+    WrittenJsonCopier? NewCopier()
     {
         var earlier = WrittenObjects.Current is { } current && current.Options == declared ? current : null;
         var records = codecs.Purpose == Purpose.State;
-        return records || earlier is not null ? new ObjectCopier(earlier, records) : null;
+        return records || earlier is not null ? new WrittenJsonCopier(earlier, records) : null;
     }
 
     Plan? PlanOf(Type type) => _plans.GetOrAdd(type, static (type, catalog) => catalog.Create(type), this);

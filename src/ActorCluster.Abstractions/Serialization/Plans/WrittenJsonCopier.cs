@@ -5,7 +5,7 @@ namespace ActorCluster.Serialization;
 /// <summary>Copies and records the <see cref="WrittenObjects"/> of one pass of a writer.</summary>
 /// <param name="earlier">The objects that can be copied, or null.</param>
 /// <param name="records">Whether this pass records its own objects.</param>
-sealed class ObjectCopier(WrittenObjects? earlier, bool records)
+sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records)
 {
     /// <summary>Most changes keep the order, so an object is only looked for among this many entries after the last one that was found.</summary>
     const int Lookahead = 8;
