@@ -30,6 +30,7 @@ readonly struct BatchRules(CallDispatcher calls)
                 break;
             }
 
+            if (calls.Transfers.Admit(call) is not null) break;
             group.Add(call);
         }
 

@@ -205,7 +205,6 @@ sealed class CallDispatcher
     void ContinueAlone(Batch group, Batch rest)
     {
         new BatchRules(this).Report(rest.Calls[0], "it suspends at an await");
-        if (!rest.Calls[0].HasReplied && Transfers.CanRepeat(rest.Calls[0])) Transfers.WaitFor(rest.Calls[0]);
         Runner.HandOver(group, rest);
         ConcludeUnconfirmed();
     }
@@ -281,15 +280,10 @@ sealed class CallDispatcher
 
     void StartAlone(Invocation call)
     {
-        if (Transfers.CanRepeat(call))
+        if (Transfers.Admit(call) is { } deferred)
         {
-            // In this order, a transfer either sees the call or defers it.
-            Transfers.WaitFor(call);
-            if (Transfers.Defer(call) is { } deferred)
-            {
-                Replies.Reject(call, deferred);
-                return;
-            }
+            Replies.Reject(call, deferred);
+            return;
         }
 
         if (call.Mode == CallMode.InterleavedUntilChange) Interleaving.AdmitDelivery(call);

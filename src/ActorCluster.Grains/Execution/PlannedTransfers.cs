@@ -8,10 +8,16 @@ readonly struct PlannedTransfers(CallDispatcher calls)
 {
     ExecutionServices Services => calls.Services;
 
-    /// <summary>Returns whether a call that is not reentrant could await and then lose its turn. A survivor or a worker keeps it.</summary>
-    public bool CanRepeat(Invocation call) =>
-        call is { Mode: CallMode.Turn, Handler: { MayAwait: true, IsReadOnly: false }, IsOwn: false }
-        && calls is { Survivor: null, Turns.Grain.Options.Workers: 0 };
+    /// <summary>Has transfers wait for a call that is about to start, if they could repeat it.</summary>
+    /// <returns>The result of <see cref="Defer"/> for such a call, and otherwise null.</returns>
+    public Failure? Admit(Invocation call)
+    {
+        if (!CanRepeat(call)) return null;
+
+        // In this order, a transfer either sees the call or defers it.
+        WaitFor(call);
+        return Defer(call);
+    }
 
     /// <summary>Returns the failure that sends a call to the next leader, or null. The transfer may be waiting for a call with a chain.</summary>
     public Failure? Defer(Invocation call) =>
@@ -22,6 +28,7 @@ readonly struct PlannedTransfers(CallDispatcher calls)
     /// <summary>Has transfers wait until a call has replied.</summary>
     public void WaitFor(Invocation call)
     {
+        if (call.DelaysTransfers) return;
         call.DelaysTransfers = true;
         Services.State.Handovers.Enter(call, calls.Activation.Partition);
     }
@@ -30,4 +37,9 @@ readonly struct PlannedTransfers(CallDispatcher calls)
     {
         if (call.DelaysTransfers) Services.State.Handovers.Leave(call);
     }
+
+    /// <summary>Returns whether a call that is not reentrant could await and then lose its turn. A survivor or a worker keeps it.</summary>
+    bool CanRepeat(Invocation call) =>
+        call is { Mode: CallMode.Turn, Handler: { MayAwait: true, IsReadOnly: false }, IsOwn: false }
+        && calls is { Survivor: null, Turns.Grain.Options.Workers: 0 };
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Keyspace.Actors;
 
@@ -16,6 +17,9 @@ sealed class HandoverGate
 
     static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>Activations learn of a transfer through several mailboxes, and must not start a call in the meantime.</summary>
+    static readonly TimeSpan NotificationTime = TimeSpan.FromMilliseconds(200);
+
     readonly ConcurrentDictionary<object, uint> _calls = new();
     readonly ConcurrentDictionary<long, long> _closedAt = new();
 
@@ -27,6 +31,13 @@ sealed class HandoverGate
     public bool IsClosed(long partition, TimeProvider time) =>
         (_closedAt.TryGetValue(partition, out var closedAt) && time.GetElapsedTime(closedAt) < 2 * LongestWait)
         || (partition != AllPartitions && IsClosed(AllPartitions, time));
+
+    /// <summary>Transfers the leadership of one partition to a node, after the calls in progress.</summary>
+    public Task TransferAsync(PartitionReplica replica, NodeUid to, TimeProvider time) => RunAsync(replica.Partition.Id, time, async () =>
+    {
+        await replica.Group.TransferLeadershipAsync(to).ConfigureAwait(false);
+        if (!replica.Group.Status.LeaderReady) await Task.Delay(NotificationTime, time).ConfigureAwait(false);
+    });
 
     /// <summary>Waits for the calls in progress, and then runs a transfer. New calls are deferred until it has ended.</summary>
     public async Task RunAsync(long partition, TimeProvider time, Func<Task> transfer)

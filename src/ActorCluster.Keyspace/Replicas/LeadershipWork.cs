@@ -22,9 +22,6 @@ public sealed record PartitionLeadership(PartitionView Partition, ulong Term, bo
 /// <summary>Performs a node's duties for the partitions that it leads. Used only on the thread of <see cref="PartitionHost"/>.</summary>
 sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
 {
-    /// <summary>The group declines a transfer to a replica that is behind. Otherwise, it takes one round trip, and so much less than this.</summary>
-    static readonly TimeSpan TransferTime = TimeSpan.FromMilliseconds(200);
-
     readonly Dictionary<GroupId, (PID Grain, ulong Term)> _led = [];
     readonly Dictionary<GroupId, (bool Leads, ulong Term)> _heard = [];
     readonly LeaderBalance _balance = new(services.Options.LeaderBalance);
@@ -76,12 +73,8 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         var led = _led.Keys.Select(map.ByGroup).OfType<PartitionView>();
         foreach (var (partition, to) in _balance.Decide(
             now, services.State.Self, led, uid => services.State.Members.Find(uid) is { State: MemberState.Up }))
-            _ = services.State.Handovers.RunAsync(partition.Id, services.Time, () => TransferAsync(partition, to));
-
-        Task TransferAsync(PartitionView partition, NodeUid to)
         {
-            services.State.Replica(partition.Group)?.Group.HandLeadershipTo(to);
-            return Task.Delay(TransferTime, services.Time);
+            if (services.State.Replica(partition.Group) is { } replica) _ = services.State.Handovers.TransferAsync(replica, to, services.Time);
         }
     }
 

@@ -312,12 +312,7 @@ public sealed partial class RaftHost : IAsyncDisposable
 
     async Task HandOverAsync()
     {
-        var handedOver = _groups.Select(group =>
-        {
-            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _system.Root.Send(group.Pid!, new HandOver(done));
-            return done.Task;
-        }).ToList();
+        var handedOver = _groups.Select(group => group.HandOverAsync(NodeUid.None)).ToList();
 
         // A group that cannot reply because its actor has already stopped must not block the others.
         var bound = Options.Tick * (2 * Options.ElectionTicks);

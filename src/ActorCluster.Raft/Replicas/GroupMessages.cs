@@ -43,9 +43,6 @@ sealed record StandFirst
 /// <summary>Requests a description of the group's logs.</summary>
 sealed record DescribeLog(TaskCompletionSource<LogPicture?> Answer);
 
-/// <summary>Requests a leadership transfer to another voter.</summary>
-sealed record HandLeadershipTo(NodeUid Voter);
-
 /// <summary>
 /// Shuts down a replica that was removed from its group. The actor completes <paramref name="Done"/> with the hard state once the replica has no disk
 /// writes in flight other than those to the log.
@@ -109,10 +106,10 @@ sealed record SnapshotRefused(DiskFullException Reason);
 /// <summary>Reports that background work failed. The node must stop.</summary>
 sealed record WorkFailed(Exception Error);
 
-/// <summary>
-/// Requests a leadership transfer to any other replica. <paramref name="Done"/> completes when the transfer finishes or cannot succeed.
-/// </summary>
-sealed record HandOver(TaskCompletionSource Done);
+/// <summary>Requests a leadership transfer.</summary>
+/// <param name="To">A voter, which must have caught up, or None for the most up-to-date one.</param>
+/// <param name="Done">Completes when the transfer finishes or cannot succeed.</param>
+sealed record HandOver(NodeUid To, TaskCompletionSource Done);
 
 /// <summary>Reports that the node's leader priority has changed.</summary>
 sealed record ChangePriority(int Priority);

@@ -1,14 +1,12 @@
-using ActorCluster.Protocol;
-
 namespace ActorCluster.Raft.Actors.Replicas;
 
-/// <summary>Tracks a pending leadership transfer request and its timeout.</summary>
+/// <summary>Tracks the pending leadership transfer requests and their timeout.</summary>
 sealed class HandoverWaiters(RaftOptions options, RaftNode core, Proposals proposals)
 {
-    TaskCompletionSource? _done;
+    readonly List<TaskCompletionSource> _waiting = [];
     int _ticks;
 
-    public bool IsInProgress => _done is not null;
+    public bool IsInProgress => _waiting.Count > 0;
 
     /// <summary>
     /// Starts a leadership transfer. The request completes when this replica is no longer the leader and all local proposals have an outcome, or when
@@ -16,11 +14,15 @@ sealed class HandoverWaiters(RaftOptions options, RaftNode core, Proposals propo
     /// </summary>
     public void Begin(HandOver request)
     {
-        End(); // complete any previous request
+        if (!TryBegin(request))
+        {
+            request.Done.TrySetResult();
+            return;
+        }
+
         _ticks = 0;
-        _done = request.Done;
-        if (core.Role == RaftRole.Leader && !core.TransferLeadership(NodeUid.None)) End(); // no successor is available
-        else EndIfDone();
+        _waiting.Add(request.Done);
+        EndIfDone();
     }
 
     public void EndIfDone()
@@ -35,7 +37,10 @@ sealed class HandoverWaiters(RaftOptions options, RaftNode core, Proposals propo
 
     public void End()
     {
-        _done?.TrySetResult();
-        _done = null;
+        foreach (var done in _waiting) done.TrySetResult();
+        _waiting.Clear();
     }
+
+    bool TryBegin(HandOver request) =>
+        request.To.IsNone ? core.Role != RaftRole.Leader || core.TransferLeadership(request.To) : core.TransferIfCaughtUp(request.To);
 }

@@ -74,6 +74,13 @@ public interface IReplicaGroup
     /// briefly during the transfer.
     /// </summary>
     void HandLeadershipTo(NodeUid voter);
+
+    /// <summary>Does the same as <see cref="HandLeadershipTo"/>, and waits until the transfer has finished, was declined or has timed out.</summary>
+    Task TransferLeadershipAsync(NodeUid voter)
+    {
+        HandLeadershipTo(voter);
+        return Task.CompletedTask;
+    }
 }
 
 /// <summary>The outcome of a proposal (guarantee G6).</summary>

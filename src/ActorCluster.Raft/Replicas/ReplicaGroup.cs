@@ -170,7 +170,17 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Gr
 
     public void StandFirst() => root.Send(Pid!, Actors.StandFirst.Instance);
 
-    public void HandLeadershipTo(NodeUid voter) => root.Send(Pid!, new HandLeadershipTo(voter));
+    public void HandLeadershipTo(NodeUid voter) => _ = TransferLeadershipAsync(voter);
+
+    public Task TransferLeadershipAsync(NodeUid voter) => voter.IsNone || IsClosed ? Task.CompletedTask : HandOverAsync(voter);
+
+    /// <summary>Sends a <see cref="HandOver"/>. The task never completes if the actor has already stopped.</summary>
+    public Task HandOverAsync(NodeUid to)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        root.Send(Pid!, new HandOver(to, done));
+        return done.Task;
+    }
 
     public void TickTaken() => Interlocked.Exchange(ref _tickSent, 0);
 

@@ -180,6 +180,12 @@ sealed class GrainNode : IDisposable
     /// <summary>Returns a replica that is in service, or null.</summary>
     public PartitionReplica? Replica(GroupId group) => _state.Replica(group);
 
+    /// <summary>Transfers a leadership as a node does when it balances its load.</summary>
+    public void PlanTransfer(GroupId group, NodeUid to)
+    {
+        if (Replica(group) is { } replica) _ = _state.Handovers.TransferAsync(replica, to, _time);
+    }
+
     /// <summary>Takes a replica out of service.</summary>
     public void Remove(GroupId group)
     {

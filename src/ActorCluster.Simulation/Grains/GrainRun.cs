@@ -168,6 +168,12 @@ sealed class GrainRun : GroupSimulation
         if (LeaderOf(key) is { } leader) leader.After(0, () => GroupOf(leader, leader.Replica(GroupOfGrain(key))!).HandLeadershipTo(to.Uid));
     }
 
+    /// <summary>Does the same as <see cref="TransferLeadership"/>, after the calls in progress.</summary>
+    public void PlanTransfer(string key, SimNode to)
+    {
+        if (LeaderOf(key) is { } leader) leader.After(0, () => Running(leader)?.PlanTransfer(GroupOfGrain(key), to.Uid));
+    }
+
     public SimGroup GroupOf(SimNode node, SimReplica replica) => new(node, replica, _options);
 
     /// <summary>Returns a client outside the cluster.</summary>

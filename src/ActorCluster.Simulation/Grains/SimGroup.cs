@@ -75,6 +75,20 @@ sealed class SimGroup(SimNode node, SimReplica replica, GrainSimulationOptions o
         node.After(0, replica.Pump);
     }
 
+    public Task TransferLeadershipAsync(NodeUid voter)
+    {
+        var ended = new TaskCompletionSource();
+        HandLeadershipTo(voter);
+        Check(remainingMs: 1000);
+        return ended.Task;
+
+        void Check(int remainingMs)
+        {
+            if (replica.Core.Role != RaftRole.Leader || remainingMs == 0) ended.SetResult();
+            else node.After(1000, () => Check(remainingMs - 1));
+        }
+    }
+
     ProposalResult Result(OperationOutcome outcome, Entry? entry, ulong term, object? value) => outcome switch
     {
         OperationOutcome.Ok =>

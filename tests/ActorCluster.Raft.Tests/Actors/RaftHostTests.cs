@@ -29,6 +29,27 @@ public sealed class RaftHostTests
     }
 
     [Fact]
+    public async Task A_transfer_completes_when_it_is_declined_and_otherwise_when_the_leader_has_stepped_down()
+    {
+        // The election timeout, which also ends a transfer, is longer than the test.
+        await using var cluster = await TestCluster.StartAsync(2, new RaftOptions { ElectionTicks = 10_000 });
+        var (first, second) = (cluster.Nodes.First(), cluster.Nodes.Last());
+        await Wait.UntilAsync(() => StandAndLead(first.Replica), () => $"{first.Replica.Status}");
+
+        await first.Replica.TransferLeadershipAsync(new NodeUid(9)).WaitAsync(TestCluster.Soon());
+        Assert.Equal(RaftRole.Leader, first.Replica.Status.Role);
+
+        await first.Replica.TransferLeadershipAsync(second.Uid).WaitAsync(TestCluster.Soon());
+        Assert.Equal(RaftRole.Follower, first.Replica.Status.Role);
+
+        static bool StandAndLead(IReplicaGroup replica)
+        {
+            replica.StandFirst();
+            return replica.Status.LeaderReady;
+        }
+    }
+
+    [Fact]
     public async Task A_group_of_one_commits_and_keeps_what_it_committed_over_a_restart()
     {
         await using var cluster = new TestCluster(1);

@@ -67,7 +67,7 @@ public sealed class ReplicaCheckTests
         var ct = TestCluster.Soon();
         for (var i = 0; first.Replica.Status.Divergence is not null; i++)
         {
-            if (await cluster.LeaderAsync() == first) first.Post(new HandOver(new TaskCompletionSource()));
+            if (await cluster.LeaderAsync() == first) first.Post(new HandOver(default, new TaskCompletionSource()));
             await cluster.WriteAsync($"more-{i}");
             await Task.Delay(TimeSpan.FromMilliseconds(20), TimeProvider.System, ct);
         }
@@ -143,7 +143,7 @@ public sealed class ReplicaCheckTests
         {
             var leader = await cluster.LeaderAsync();
             if (leader != flawed) return leader;
-            flawed.Post(new HandOver(new TaskCompletionSource()));
+            flawed.Post(new HandOver(default, new TaskCompletionSource()));
             await flawed.WhenAsync(s => s.Role != RaftRole.Leader);
         }
     }

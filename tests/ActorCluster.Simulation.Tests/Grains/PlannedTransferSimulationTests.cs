@@ -1,0 +1,81 @@
+using ActorCluster.Grains;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Raft;
+using ActorCluster.Simulation.Grains;
+
+namespace ActorCluster.Simulation.Tests.Grains;
+
+public interface ITill : IGrain
+{
+    Task Sell();
+
+    [GroupCommit]
+    Task SellInBatch();
+
+    /// <summary>Sends a sale to another till.</summary>
+    Task Order(string till);
+}
+
+/// <summary>Counts each sale twice: in another grain, which a repeated handler calls again, and in its own state.</summary>
+public sealed class TillGrain : ReplicatedGrain<CounterState>, ITill
+{
+    public async Task Sell()
+    {
+        await Grains.CallAsync<CounterValue>("counter", Identity, new CounterAdd { Amount = 1 });
+        State.Value++;
+    }
+
+    public Task SellInBatch() => Sell();
+
+    public Task Order(string till)
+    {
+        Send(to => to.Till(till).Sell());
+        return Task.CompletedTask;
+    }
+}
+
+/// <summary>Tests that the transfers with which a healthy cluster balances its leaders run no handler twice.</summary>
+public sealed class PlannedTransferSimulationTests
+{
+    static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 2, Faults = [], IsNetworkReliable = true };
+
+    [Fact]
+    public void A_handler_that_runs_alone_calls_another_grain_once() => Check(grains => grains.Till("a").Sell());
+
+    [Fact]
+    public void A_handler_in_a_batch_calls_another_grain_once() => Check(grains => grains.Till("a").SellInBatch());
+
+    [Fact]
+    public void The_handler_of_a_sent_message_calls_another_grain_once() => Check(grains => grains.Till("b").Order("a"));
+
+    static void Check(Func<IGrainCaller, Task> sell) => GrainSimulation.Check(_ => new GrainKinds().Add<TillGrain>("till"), async cluster =>
+    {
+        await sell(cluster.Client(0));
+        var sales = 1;
+        var transfers = TransferRepeatedlyAsync(cluster);
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(async client =>
+        {
+            while (!transfers.IsCompleted)
+            {
+                await sell(cluster.Client(client));
+                sales++;
+            }
+        }));
+
+        await transfers;
+        await cluster.HealAsync();
+        Assert.Equal(sales, cluster.State<CounterState>("till", "a").Value);
+        Assert.Equal(sales, cluster.State<CounterState>("counter", "a").Value);
+    }, 2, Calm);
+
+    static async Task TransferRepeatedlyAsync(GrainCluster cluster)
+    {
+        for (var round = 0; round < 5; round++)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(300 + cluster.Random.Next(50)), cluster.Time);
+            var next = cluster.Run.Nodes.First(node => node != cluster.Run.LeaderOf("a"));
+            cluster.Run.PlanTransfer("a", next);
+            while (cluster.Run.LeaderOf("a") != next) await Task.Delay(TimeSpan.FromMilliseconds(10), cluster.Time);
+        }
+    }
+}
