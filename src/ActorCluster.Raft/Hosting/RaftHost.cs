@@ -314,7 +314,7 @@ public sealed partial class RaftHost : IAsyncDisposable
     {
         var handedOver = _groups.Select(group => group.HandOverAsync(NodeUid.None)).ToList();
 
-        // A group that cannot reply because its actor has already stopped must not block the others.
+        // A group that cannot reply because its actor is stopping must not block the others.
         var bound = Options.Tick * (2 * Options.ElectionTicks);
         await Task.WhenAny(Task.WhenAll(handedOver), Task.Delay(bound, _time)).ConfigureAwait(false);
     }

@@ -172,11 +172,12 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Gr
 
     public void HandLeadershipTo(NodeUid voter) => _ = TransferLeadershipAsync(voter);
 
-    public Task TransferLeadershipAsync(NodeUid voter) => voter.IsNone || IsClosed ? Task.CompletedTask : HandOverAsync(voter);
+    public Task TransferLeadershipAsync(NodeUid voter) => voter.IsNone ? Task.CompletedTask : HandOverAsync(voter);
 
-    /// <summary>Sends a <see cref="HandOver"/>. The task never completes if the actor has already stopped.</summary>
+    /// <summary>Sends a <see cref="HandOver"/>. The task never completes if the actor stops before it receives that.</summary>
     public Task HandOverAsync(NodeUid to)
     {
+        if (IsClosed) return Task.CompletedTask;
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         root.Send(Pid!, new HandOver(to, done));
         return done.Task;
