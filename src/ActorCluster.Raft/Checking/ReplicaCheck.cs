@@ -180,7 +180,9 @@ sealed class ReplicaCheck(
         _reportedOdd = finding.OddOnes.Count;
         RaftLogging.Diverged(logger, core.Group, finding);
         RaftMetrics.Divergences.Add(1);
-        surroundings.Publish(new ReplicaDiverged(core.Group, finding));
+
+        // The actor publishes the event after it has updated the status, which subscribers may read.
+        surroundings.SendSelf(new ReplicaDiverged(core.Group, finding));
     }
 
     void Send(NodeUid to, ulong index, ulong hash, bool agreed) => host.Links.Send(new RaftMessage

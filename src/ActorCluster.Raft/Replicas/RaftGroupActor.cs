@@ -164,6 +164,7 @@ sealed class RaftGroupActor : IActor
 
             // The replica consistency check.
             case StateHashed hashed: _check.Answer(hashed); _status.Update(); break;
+            case ReplicaDiverged diverged: _status.Update(); _surroundings.Publish(diverged); break;
             case EvidenceKept: _snapshots.FinishKeepingEvidence(); break;
 
             case DescribeLog describe: describe.Answer.TrySetResult(_core.DescribeLog()); break;

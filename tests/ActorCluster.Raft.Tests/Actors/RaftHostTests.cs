@@ -35,6 +35,7 @@ public sealed class RaftHostTests
         await using var cluster = await TestCluster.StartAsync(2, new RaftOptions { ElectionTicks = 10_000 });
         var (first, second) = (cluster.Nodes.First(), cluster.Nodes.Last());
         await Wait.UntilAsync(() => StandAndLead(first.Replica), () => $"{first.Replica.Status}");
+        await first.ReadAsync(); // The heartbeats of a read report the follower's priority, which a transfer needs.
 
         await first.Replica.TransferLeadershipAsync(new NodeUid(9)).WaitAsync(TestCluster.Soon());
         Assert.Equal(RaftRole.Leader, first.Replica.Status.Role);

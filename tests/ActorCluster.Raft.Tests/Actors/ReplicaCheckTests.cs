@@ -14,9 +14,10 @@ public sealed class ReplicaCheckTests
     [Fact]
     public async Task E10_A_diverged_follower_is_detected_rejects_reads_never_leads_and_is_repaired_by_replaying_the_log()
     {
+        // Only the last word diverges, so that a check between the writes finds nothing that a later check would replace.
         const ulong odd = 3;
         await using var cluster = await TestCluster.StartAsync(
-            3, Often, machines: uid => uid == odd ? new WordList { Flaw = FlipABit } : new WordList());
+            3, Often, machines: uid => new WordList { Flaw = word => uid == odd && word == "word-4" ? FlipABit(word) : word });
         var flawed = cluster.Nodes.Single(n => n.Uid.Value == odd);
         await LeadAnyBut(cluster, flawed);
         var found = cluster.Nodes.Select(n => (Node: n, Event: n.NextAsync<ReplicaDiverged>())).ToDictionary(n => n.Node, n => n.Event);
@@ -49,6 +50,18 @@ public sealed class ReplicaCheckTests
         Assert.False(flawed.Replica.Status.IsDiverged);
     }
 
+    [Fact]
+    public async Task A_subscriber_finds_the_divergence_in_the_status()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, Often, machines: uid => new WordList { Flaw = uid == 3 ? FlipABit : null });
+        var flawed = cluster.Nodes.Last();
+        var status = flawed.NextAsync((ReplicaDiverged _) => flawed.Replica.Status);
+
+        await cluster.WriteAsync("word");
+
+        Assert.True((await status).IsDiverged);
+    }
+
     /// <summary>Otherwise a former leader would be reported as degraded, until it leads again, for a divergence that was resolved long ago.</summary>
     [Fact]
     public async Task A_finding_of_a_former_leader_is_cleared_by_the_next_check_of_the_new_leader()
@@ -67,14 +80,14 @@ public sealed class ReplicaCheckTests
         var ct = TestCluster.Soon();
         for (var i = 0; first.Replica.Status.Divergence is not null; i++)
         {
-            if (await cluster.LeaderAsync() == first) first.Post(new HandOver(default, new TaskCompletionSource()));
+            if (await cluster.LeaderAsync() == first) first.Post(new HandOver(NodeUid.None, new TaskCompletionSource()));
             await cluster.WriteAsync($"more-{i}");
             await Task.Delay(TimeSpan.FromMilliseconds(20), TimeProvider.System, ct);
         }
 
         var next = await cluster.LeaderAsync();
         Assert.NotEqual(first.Uid, next.Uid);
-        await next.WhenAsync(s => s.Divergence is not null); // two matching replicas get the agreed hash before the third has responded
+        await next.UntilAsync(s => s.Divergence is not null); // two matching replicas get the agreed hash before the third has responded
         Assert.Equal([flawed.Uid], next.Replica.Status.Divergence!.OddOnes);
     }
 
@@ -109,11 +122,11 @@ public sealed class ReplicaCheckTests
         var flawed = cluster.Nodes.Single(n => n.Uid.Value == odd);
         await LeadAnyBut(cluster, flawed);
         await cluster.WriteAsync("word");
-        await flawed.WhenAsync(s => s.IsDiverged);
+        await flawed.UntilAsync(s => s.IsDiverged);
         var before = flawed.Replica.Status.SnapshotIndex;
 
         for (var i = 0; i < 10 * every; i++) await cluster.WriteAsync($"more-{i}");
-        await flawed.WhenAsync(s => s.SnapshotIndex > before);
+        await flawed.UntilAsync(s => s.SnapshotIndex > before);
         Assert.InRange(flawed.Replica.Status.SnapshotIndex, before + (8 * every), ulong.MaxValue);
         Assert.True(flawed.Replica.Status.IsDiverged);
     }
@@ -143,7 +156,7 @@ public sealed class ReplicaCheckTests
         {
             var leader = await cluster.LeaderAsync();
             if (leader != flawed) return leader;
-            flawed.Post(new HandOver(default, new TaskCompletionSource()));
+            flawed.Post(new HandOver(NodeUid.None, new TaskCompletionSource()));
             await flawed.WhenAsync(s => s.Role != RaftRole.Leader);
         }
     }
