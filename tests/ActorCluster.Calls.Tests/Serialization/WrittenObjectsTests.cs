@@ -8,6 +8,9 @@ namespace ActorCluster.Calls.Tests.Serialization;
 /// <summary>Copying the JSON of an unchanged immutable object gives the same bytes as writing it.</summary>
 public sealed class WrittenObjectsTests
 {
+    /// <summary>Makes an object long enough to be recorded. The comparisons omit it.</summary>
+    const string Padding = "................................";
+
     static readonly GraphSerializer Messages = GrainJsonAttribute.SerializerOf(null);
 
     [Theory]
@@ -33,10 +36,10 @@ public sealed class WrittenObjectsTests
     [Fact]
     public void The_next_state_and_a_reply_copy_the_objects_that_remain()
     {
-        List<Item> items = [new("a"), new("b"), new("c")];
+        List<Item> items = [new(Padding + "a"), new(Padding + "b"), new(Padding + "c")];
         using var earlier = WrittenObjects.Use(Marked(items));
         items.RemoveAt(0);
-        items.Insert(1, new Item("c"));
+        items.Insert(1, new Item(Padding + "c"));
 
         const string Expected = """[{"NAME":"B"},{"Name":"c"},{"NAME":"C"}]""";
         Assert.Equal(Expected, JsonOf(Trip.States, items));
@@ -56,13 +59,15 @@ public sealed class WrittenObjectsTests
     }
 
     [Fact]
-    public void Mutable_objects_and_computed_properties_are_not_recorded()
+    public void Short_or_mutable_objects_and_computed_properties_are_not_recorded()
     {
-        Assert.Null(Trip.States.Encode(typeof(Counter), new Counter()).Copy!.Value.Written);
-        Assert.Null(Trip.States.Encode(typeof(Dated), new Dated(1)).Copy!.Value.Written);
+        Assert.Null(Trip.States.Encode(typeof(Item), new Item("a")).Copy!.Value.Written);
+        Assert.Null(Trip.States.Encode(typeof(Label), new Label()).Copy!.Value.Written);
+        Assert.Null(Trip.States.Encode(typeof(Dated), new Dated(long.MaxValue)).Copy!.Value.Written);
     }
 
-    static string JsonOf<T>(GraphSerializer serializer, T value) => Encoding.UTF8.GetString(serializer.Write(typeof(T), value));
+    static string JsonOf<T>(GraphSerializer serializer, T value) =>
+        Encoding.UTF8.GetString(serializer.Write(typeof(T), value)).Replace(Padding, "", StringComparison.Ordinal);
 
     /// <summary>Returns the record of a value with its JSON in capitals, which shows what is copied.</summary>
     static WrittenObjects Marked<T>(T value)
@@ -89,7 +94,7 @@ public sealed class WrittenObjectsTests
 
     public record Item(string Name);
 
-    public sealed record Gift() : Item("gift");
+    public sealed record Gift() : Item(Padding + "gift");
 
     public sealed record Shelf(ImmutableList<Item> Items, Dictionary<int, Item> ByPlace, Holder<Item>? Featured);
 
@@ -98,8 +103,8 @@ public sealed class WrittenObjectsTests
         public long Age => Environment.TickCount64 - Ticks;
     }
 
-    public sealed class Counter
+    public sealed class Label
     {
-        public int Value { get; set; }
+        public string Value { get; set; } = Padding;
     }
 }

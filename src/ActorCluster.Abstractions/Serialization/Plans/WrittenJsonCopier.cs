@@ -10,6 +10,9 @@ sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records)
     /// <summary>Most changes keep the order, so an object is only looked for among this many entries after the last one that was found.</summary>
     const int Lookahead = 8;
 
+    /// <summary>The size of an entry. Shorter objects get none, so the entries grow no faster than the JSON, which the memory limits count.</summary>
+    const int ShortestBytes = 32;
+
     int _next;
 
     /// <summary>Gets the recorded objects, or null if there are none.</summary>
@@ -36,7 +39,7 @@ sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records)
     /// <summary>Records the object that was just written, unless it contains a recorded one.</summary>
     public void Record(GraphWriter writer, object value, Type type, int start)
     {
-        if (!records || Entries?[^1].Start > start) return;
+        if (!records || writer.Position - start < ShortestBytes || Entries?[^1].Start > start) return;
         Entries ??= new(1 + (earlier?.Entries.Count ?? 0));
         Entries.Add(new WrittenObject(value, type, writer.Json.CurrentDepth, start, writer.Position - start));
     }
