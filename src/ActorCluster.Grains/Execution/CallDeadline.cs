@@ -19,8 +19,8 @@ sealed class CallDeadline
     /// <summary>The time before the deadline at which the shared token is due. It may fire one slice late.</summary>
     const int LeadMs = 2 * DeadlineTokens.GranularityMs;
 
-    readonly ExecutionServices _services;
-    readonly Action<Lateness> _report;
+    readonly CallDispatcher _calls;
+    readonly Invocation _call;
     readonly CancellationTokenSource _signal = new();
     readonly CancellationTokenSource _expired = new();
     readonly CancellationTokenRegistration _approach;
@@ -31,17 +31,17 @@ sealed class CallDeadline
     bool _hasExpired;
     bool _isStopped;
 
-    /// <param name="services">The node's time and options.</param>
+    /// <param name="calls">The dispatcher, which a timer notifies when the call becomes late.</param>
+    /// <param name="call">The call.</param>
     /// <param name="expiresMs">The deadline, by the node's own clock.</param>
-    /// <param name="report">Called from a timer when the call becomes late.</param>
-    public CallDeadline(ExecutionServices services, long expiresMs, Action<Lateness> report)
+    public CallDeadline(CallDispatcher calls, Invocation call, long expiresMs)
     {
-        var nowMs = services.NowMs;
-        (_services, _report, _expiresMs) = (services, report, expiresMs);
+        (_calls, _call, _expiresMs) = (calls, call, expiresMs);
+        var nowMs = Services.NowMs;
         _latestMs = nowMs + (long)CallTimeouts.Longest.TotalMilliseconds;
         if (expiresMs - nowMs > LeadMs)
         {
-            _approach = services.TurnDeadlines.After(Until(expiresMs - LeadMs, nowMs))
+            _approach = Services.TurnDeadlines.After(Until(expiresMs - LeadMs, nowMs))
                 .UnsafeRegister(static self => ((CallDeadline)self!).Approach(), this);
             return;
         }
@@ -58,6 +58,8 @@ sealed class CallDeadline
     /// <summary>Whether the caller canceled the call.</summary>
     public bool IsCanceled { get; private set; }
 
+    ExecutionServices Services => _calls.Services;
+
     /// <summary>
     /// Moves the deadline because a retry shows that the caller still waits. No handler gets more than <see cref="CallTimeouts.Longest"/>.
     /// </summary>
@@ -73,16 +75,16 @@ sealed class CallDeadline
         {
             if (_isStopped) return;
             IsCanceled = true;
-            if (!_hasExpired && expiresMs < _expiresMs) CheckAfter(Until(_expiresMs = expiresMs, _services.NowMs));
+            if (!_hasExpired && expiresMs < _expiresMs) CheckAfter(Until(_expiresMs = expiresMs, Services.NowMs));
         }
 
-        _services.Scheduler.Schedule(() => Trigger(_signal));
+        Services.Scheduler.Schedule(() => Trigger(_signal));
     }
 
     /// <summary>Follows the token of a local caller. That token is also its deadline, so the grace period must start at some time after it.</summary>
     public void CancelWith(CancellationToken caller)
     {
-        var expiresMs = _services.NowMs + (long)_services.Options.RequestTimeout.TotalMilliseconds;
+        var expiresMs = Services.NowMs + (long)Services.Options.RequestTimeout.TotalMilliseconds;
         _cancellation = caller.UnsafeRegister(_ => Cancel(expiresMs), null);
     }
 
@@ -90,7 +92,7 @@ sealed class CallDeadline
     public void Abort()
     {
         Stop();
-        _services.Scheduler.Schedule(TriggerBoth);
+        Services.Scheduler.Schedule(TriggerBoth);
     }
 
     public void Stop()
@@ -106,7 +108,7 @@ sealed class CallDeadline
 
     void CheckAfter(TimeSpan delay)
     {
-        if (_timer is null) _timer = _services.Time.CreateTimer(static self => ((CallDeadline)self!).Check(), this, delay, Timeout.InfiniteTimeSpan);
+        if (_timer is null) _timer = Services.Time.CreateTimer(static self => ((CallDeadline)self!).Check(), this, delay, Timeout.InfiniteTimeSpan);
         else _timer.Change(delay, Timeout.InfiniteTimeSpan);
     }
 
@@ -114,7 +116,7 @@ sealed class CallDeadline
     void Approach()
     {
         lock (this)
-            if (!_isStopped && _timer is null) CheckAfter(TimeSpan.FromMilliseconds(Math.Max(0, _expiresMs - _services.NowMs)));
+            if (!_isStopped && _timer is null) CheckAfter(TimeSpan.FromMilliseconds(Math.Max(0, _expiresMs - Services.NowMs)));
     }
 
     void Check()
@@ -123,18 +125,18 @@ sealed class CallDeadline
         lock (this)
         {
             if (_isStopped) return;
-            if (!_hasExpired && _services.NowMs is var nowMs && nowMs < _expiresMs)
+            if (!_hasExpired && Services.NowMs is var nowMs && nowMs < _expiresMs)
             {
                 CheckAfter(Until(_expiresMs, nowMs));
                 return;
             }
 
             lateness = _hasExpired ? Lateness.Overdue : Lateness.Expired;
-            if (!_hasExpired) CheckAfter(_services.Options.HandlerGrace);
+            if (!_hasExpired) CheckAfter(Services.Options.HandlerGrace);
             _hasExpired = true;
         }
 
-        _report(lateness);
+        _calls.ReportLate(_call, lateness);
         if (lateness == Lateness.Expired) TriggerBoth();
     }
 
@@ -152,7 +154,7 @@ sealed class CallDeadline
         }
         catch (AggregateException e)
         {
-            _services.FaultLog.CancellationCallbackThrew(e);
+            Services.FaultLog.CancellationCallbackThrew(e);
         }
     }
 

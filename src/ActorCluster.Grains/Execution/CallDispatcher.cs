@@ -190,7 +190,11 @@ sealed class CallDispatcher
         if (!batch.IsRead) Continue();
     }
 
-    public void Prepare(Invocation call) => call.Prepare(Turns, Services, OnLate);
+    /// <summary>Has the mailbox handle a call whose deadline has passed. This is safe from any thread.</summary>
+    public void ReportLate(Invocation call, Lateness lateness)
+    {
+        if (call.Phase is CallPhase.Queued or CallPhase.Running) Post(() => new LateCalls(this).Handle(call, lateness));
+    }
 
     /// <summary>Logs why a call waits, and watches for a deadlock if other turns wait for the call.</summary>
     public void NoteWaiting(Invocation call)
@@ -295,7 +299,7 @@ sealed class CallDispatcher
         for (var i = 0; i < calls.Count; i++)
         {
             Scheduler.Dequeue(calls[i]);
-            if (!calls[i].IsPrepared) Prepare(calls[i]);
+            if (!calls[i].IsPrepared) calls[i].Prepare(this);
         }
 
         var batch = new Batch(kind, calls, Turns) { BlocksReads = calls[0].Request.Origin == CallOrigin.Lifecycle };
@@ -333,7 +337,7 @@ sealed class CallDispatcher
                 continue;
             }
 
-            Prepare(call);
+            call.Prepare(this);
             stack.Start(call);
             Services.Scheduler.Watch?.Invoke(call.HandlerEndedAsync());
             Runner.StartNested(writer, call, () => Post(() =>
@@ -380,10 +384,5 @@ sealed class CallDispatcher
             if (HasEnded) Replies.Reject(call, Replies.TurnEnded());
             else Follow(Scheduler.DecideOwnTurn(call), call);
         }
-    }
-
-    void OnLate(Invocation call, Lateness lateness)
-    {
-        if (call.Phase is CallPhase.Queued or CallPhase.Running) Post(() => new LateCalls(this).Handle(call, lateness));
     }
 }

@@ -68,7 +68,7 @@ sealed class Deactivation
     {
         var request = HandlerDelegates.RequestOf("OnDeactivateAsync", ct => Grain.RunDeactivationAsync(_calls.Activation.Reason, ct));
         var call = new Invocation(request, default, 0) { Timeout = timeout, DiscardsChanges = true };
-        _calls.Prepare(call);
+        call.Prepare(_calls);
         call.Turn.Stop(); // Its calls must not name this activation in their chains.
         var batch = new Batch(BatchKind.Single, [call], _calls.Turns);
         _calls.Runner.Start(batch);

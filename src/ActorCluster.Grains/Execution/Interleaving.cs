@@ -75,7 +75,7 @@ readonly struct Interleaving(CallDispatcher calls)
     void Begin(Invocation call)
     {
         call.Segments = new Segments();
-        calls.Prepare(call);
+        call.Prepare(calls);
         call.Turn.IsInterleaved = true;
         calls.Scheduler.BeginInterleaving(call);
         calls.Transfers.WaitFor(call);

@@ -143,11 +143,12 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     }
 
     /// <summary>Starts its deadline and creates its turn, because its handler is about to run.</summary>
-    public void Prepare(GrainTurns turns, ExecutionServices services, Action<Invocation, Lateness> onLate)
+    public void Prepare(CallDispatcher calls)
     {
-        var nowMs = services.NowMs;
+        var turns = calls.Turns;
+        var nowMs = calls.Services.NowMs;
         var timeout = Timeout ?? TimeSpan.FromMilliseconds(_expiresMs - nowMs);
-        Deadline = new CallDeadline(services, nowMs + (long)timeout.TotalMilliseconds, lateness => onLate(this, lateness));
+        Deadline = new CallDeadline(calls, this, nowMs + (long)timeout.TotalMilliseconds);
         if (Cancellation.CanBeCanceled) Deadline.CancelWith(Cancellation);
         Turn = turns.NewTurn(request, Deadline.Signal);
         Turn.Expired = Deadline.Expired;
