@@ -20,7 +20,7 @@ static class WorkflowScaleCommand
         command.SetAction((parsed, ct) => shared.RunAsync(parsed, place, async (directory, progress) =>
         {
             var conditions = Conditions.Of(place.Root);
-            await using var system = new ActorClusterShapes(directory, host: new() { HasWorkflows = true, GrainsOnDisk = true });
+            await using var system = NewCluster(Path.Combine(directory, "full"));
             await system.StartAsync(ct);
             var grains = system.Client;
             var run = grains.Workflow<LongRun>("long");
@@ -28,24 +28,29 @@ static class WorkflowScaleCommand
             var (earlyMs, lateMs) = await run.GetResultAsync(ct);
             progress(Invariant($"a step takes {earlyMs:N2} ms early, and {lateMs:N2} ms late"));
 
-            // The window includes one round of each periodic check.
-            var meter = new CallMeter(Comparison.Ours, system.UsageAsync, new Schedule(default, TimeSpan.FromSeconds(15), Runs: 4), progress);
-            var emptyCpu = await meter.IdleCpuAsync(system.Servers, ct);
+            await using var empty = NewCluster(Path.Combine(directory, "empty"));
+            await empty.StartAsync(ct);
             var parallel = new ParallelOptions { MaxDegreeOfParallelism = 64, CancellationToken = ct };
             await Parallel.ForAsync(0, Sleepers, parallel, (i, _) => new(grains.Workflow<Sleeper>(Invariant($"{i}")).StartAsync(30, ct)));
             var active = grains.ListGrains("workflow-sleeper").Active();
             for (var seconds = 0; seconds < 120 && await active.CountAsync(ct) > 0; seconds += 5) await Task.Delay(TimeSpan.FromSeconds(5), ct);
-            var fullCpu = await meter.IdleCpuAsync(system.Servers, ct);
+
+            // Both clusters share one window, because the machine's speed drifts. It includes one round of each periodic check.
+            var meter = new CallMeter(Comparison.Ours, system.UsageAsync, new Schedule(default, TimeSpan.FromSeconds(15), Runs: 4), progress);
+            var idleCpu = await Task.WhenAll(meter.IdleCpuAsync(empty.Servers, ct), meter.IdleCpuAsync(system.Servers, ct));
             var activations = await active.CountAsync(ct);
             var asleep = await grains.ListWorkflows("sleeper", WorkflowStatus.Running).CountAsync(info => info.HistoryLength > 1, ct);
             string[][] rows =
             [
                 [Invariant($"step {LongRun.EarlyStep}; step {LongRun.LateStep:N0}, ms"), Invariant($"{earlyMs:N2}; {lateMs:N2}")],
                 ["sleeping workflows; their activations", Invariant($"{asleep:N0}; {activations:N0}")],
-                ["CPU of an idle node without; with them, ms/s", Invariant($"{emptyCpu:N1}; {fullCpu:N1}")],
+                ["CPU of an idle node without; with them, ms/s", Invariant($"{idleCpu[0]:N1}; {idleCpu[1]:N1}")],
             ];
             return [new Report([conditions.Text, Invariant($"a step's time is the mean of {LongRun.MeasuredSteps}")], ["figure", "value"], rows)];
         }, ct));
         return command;
     }
+
+    static ActorClusterShapes NewCluster(string directory) =>
+        new(Directory.CreateDirectory(directory).FullName, host: new() { HasWorkflows = true, GrainsOnDisk = true });
 }
