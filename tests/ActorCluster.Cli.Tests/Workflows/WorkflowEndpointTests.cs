@@ -51,6 +51,12 @@ public sealed class WorkflowEndpointTests(WorkflowCluster cluster) : IClassFixtu
     }
 
     [Fact]
+    public async Task Every_status_can_be_listed()
+    {
+        foreach (var status in Enum.GetNames<WorkflowStatus>()) await GetAsync($"/shipment?status={status}").ReturnsAsync(200);
+    }
+
+    [Fact]
     public async Task A_signal_with_an_idempotency_key_is_buffered_once()
     {
         foreach (var key in new[] { "a", "a", "b" })
