@@ -8,7 +8,7 @@ readonly struct PlannedTransfers(CallDispatcher calls)
 {
     ExecutionServices Services => calls.Services;
 
-    /// <summary>Has transfers wait for a call that is about to start, if they could repeat it.</summary>
+    /// <summary>Has transfers wait for a call that is about to start, if they could cause it to run again.</summary>
     /// <returns>The result of <see cref="Defer"/> for such a call, and otherwise null.</returns>
     public Failure? Admit(Invocation call)
     {

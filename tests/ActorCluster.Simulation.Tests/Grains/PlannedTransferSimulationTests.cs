@@ -16,7 +16,7 @@ public interface ITill : IGrain
     Task Order(string till);
 }
 
-/// <summary>Counts each sale twice: in another grain, which a repeated handler calls again, and in its own state.</summary>
+/// <summary>Counts each sale twice: in another grain, which a retried handler calls again, and in its own state.</summary>
 public sealed class TillGrain : ReplicatedGrain<CounterState>, ITill
 {
     public async Task Sell()
