@@ -27,6 +27,10 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
     /// <summary>For how long the next turn is kept for the retry of an attempt that was aborted to break a cycle.</summary>
     long _reserveMs;
 
+    /// <summary>When the holder got the grain, and for how long the previous one had it.</summary>
+    long _grantedMs;
+    long _lastHoldMs;
+
     ReplicatedGrain Grain => calls.Turns.Grain;
 
     long NowMs => calls.Services.NowMs;
@@ -80,8 +84,7 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
     public override void BreakCycle(ulong attempt)
     {
         if (_turn is not null || _waiting.Find(waiter => waiter.Context.Attempt == attempt) is not { } victim) return;
-        var ageMs = (calls.Services.Time.GetUtcNow().UtcTicks - victim.Context.BeganTicks) / TimeSpan.TicksPerMillisecond;
-        _reserveMs = Math.Min(TransactionLimits.ReservedMs + (2 * Math.Max(0, ageMs)), victim.Context.PatienceMs);
+        _reserveMs = Math.Min(TransactionLimits.ReservedMs + (2 * AgeMsOf(victim)), victim.Context.PatienceMs);
         calls.Scheduler.Enqueue(this, atFront: true);
         node.Attempts.Abort(attempt);
     }
@@ -153,8 +156,10 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
     void ChooseHolder(Batch turn)
     {
         // A waiter that holds other grains goes first, because it blocks those too, and a new transaction would often deadlock with it.
-        var next = _overtakes < TransactionLimits.Overtakes ? Math.Max(0, _waiting.FindIndex(static waiter => !waiter.Context.HoldsNothing)) : 0;
-        _overtakes = next == 0 ? 0 : _overtakes + 1;
+        var oldest = Math.Max(0, _waiting.FindIndex(waiter => !IsTooLate(waiter)));
+        var next = _overtakes < TransactionLimits.Overtakes ? Math.Max(oldest, _waiting.FindIndex(HasPriority)) : oldest;
+        _overtakes = next == oldest ? 0 : _overtakes + 1;
+        _grantedMs = NowMs;
         var holder = _holder = _waiting[next];
         _waiting.RemoveAt(next);
         holder.Turn = turn;
@@ -162,6 +167,20 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
         holder.Queued.Clear();
         WatchForCycles(holder);
     }
+
+    bool HasPriority(Hold waiter) => !waiter.Context.HoldsNothing && !IsTooLate(waiter);
+
+    /// <summary>
+    /// Returns whether a waiter has used half of its time, and would probably expire while it holds the grain. Under overload, that is always true
+    /// of the oldest one, so nothing would commit if it went first.
+    /// </summary>
+    bool IsTooLate(Hold waiter)
+    {
+        var remainingMs = waiter.ExpiresMs - NowMs;
+        return remainingMs < (2 * _lastHoldMs) + TransactionLimits.DeadlineMarginMs && remainingMs < AgeMsOf(waiter);
+    }
+
+    long AgeMsOf(Hold hold) => Math.Max(0, calls.Services.Time.GetUtcNow().UtcTicks - hold.Context.BeganTicks) / TimeSpan.TicksPerMillisecond;
 
     void ReleaseAfterReservation(Batch turn) => calls.PostAfter(TimeSpan.FromMilliseconds(_reserveMs), () =>
     {
@@ -178,6 +197,7 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
         Forget(holder);
         if (holder.IsIdle)
         {
+            _lastHoldMs = NowMs - _grantedMs;
             Release(turn, ReportOf(turn, holder.Version));
         }
         else if (turn.Stack is { } stack)
@@ -189,7 +209,7 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
 
     bool MustYield(Hold holder)
     {
-        if (_waiting.Find(static waiter => !waiter.Context.HoldsNothing)?.Context.IsOlderThan(holder.Context) == true) return true;
+        if (_waiting.Find(HasPriority)?.Context.IsOlderThan(holder.Context) == true) return true;
         var isContended = _waiting.Count + calls.Scheduler.Waiting > 0 || calls.Scheduler.Interleaved?.HasReady == true;
         return isContended && holder.IsIdle && holder.IsStalled(NowMs);
     }
@@ -231,10 +251,11 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
     /// <summary>A waiter that has stalled is aborted, in case it is in a cycle that no search can see.</summary>
     void DropEnded()
     {
+        var nowMs = NowMs;
         for (var i = _waiting.Count - 1; i >= 0; i--)
         {
             var waiter = _waiting[i];
-            if (waiter.Phase == HoldPhase.Open && !waiter.Context.HoldsNothing && waiter.IsStalled(NowMs))
+            if (waiter.Phase == HoldPhase.Open && !waiter.Context.HoldsNothing && waiter.IsStalled(nowMs))
                 node.Attempts.Abort(waiter.Context.Attempt);
             if (waiter.Phase != HoldPhase.Ended) continue;
             _waiting.RemoveAt(i);
