@@ -56,7 +56,7 @@ public sealed class HostingTests
         isFixed = true;
         await RunOf(host).ResumeAsync();
 
-        await UntilAsync(() => !Warns("are paused") && Warns("need ContinueAsNew: 1 of 'hosted'"));
+        await UntilAsync(() => !Warns("are paused") && Warns("pause if they reach it: 1 of 'hosted'"));
         Assert.Single(_log, "began");
         await host.StopAsync(Soon);
 

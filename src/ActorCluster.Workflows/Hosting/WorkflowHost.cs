@@ -38,6 +38,7 @@ sealed class WorkflowHost
         Runners = new Slots(Options.MaxRunners);
         Memory = new RunnerMemory(Options.MaxRunnerBytes);
         Steps = new Slots(Options.MaxSteps);
+        Calls = new CallSlots(Options.MaxCallsPerName);
         Telemetry = new WorkflowTelemetry(loggers.CreateLogger(WorkflowTelemetry.Name));
     }
 
@@ -50,6 +51,10 @@ sealed class WorkflowHost
     public RunnerMemory Memory { get; }
 
     public Slots Steps { get; }
+
+    public CallSlots Calls { get; }
+
+    public int Queued => Runners.Waiting + Steps.Waiting + Calls.Waiting;
 
     public WorkflowTelemetry Telemetry { get; }
 

@@ -11,7 +11,7 @@ sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains) : Backgroun
     static readonly TimeSpan ShortestInterval = TimeSpan.FromSeconds(2);
 
     readonly Warning _paused = new("workflows_paused", "workflows are paused until a deployment or an operator resumes them");
-    readonly Warning _long = new("workflow_history_long", "workflows have used a fifth of their history's limit, and need ContinueAsNew");
+    readonly Warning _long = new("workflow_history_long", "workflows have used a fifth of their history's limit, and pause if they reach it");
 
     public INodeWarning Paused => _paused;
 
@@ -31,8 +31,7 @@ sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains) : Backgroun
         using var meter = new Meter(WorkflowTelemetry.Name);
         meter.CreateObservableGauge("actorcluster.workflows.paused", _paused.Measure, description: "Paused instances in the cluster, by `workflow`");
         meter.CreateObservableGauge("actorcluster.workflows.runners", () => host.Runners.Used, description: "Instances whose code is in memory");
-        meter.CreateObservableGauge(
-            "actorcluster.workflows.queued", () => host.Runners.Waiting + host.Steps.Waiting, description: "Instances and steps that await capacity");
+        meter.CreateObservableGauge("actorcluster.workflows.queued", () => host.Queued, description: "Instances, steps and calls that await capacity");
         while (true)
         {
             await Task.Delay(ShortestInterval, time, stoppingToken);

@@ -24,6 +24,9 @@ public sealed class WorkflowOptions
     /// <summary>Gets or sets how many steps of one instance can run. Further ones wait. The default is 100.</summary>
     public int MaxStepsPerInstance { get; set; } = 100;
 
+    /// <summary>Gets or sets how many calls with one name can run, in all instances of a workflow. Further ones wait. The default is 32.</summary>
+    public int MaxCallsPerName { get; set; } = 32;
+
     /// <summary>Gets or sets how often an instance can lose its node without making progress, before it pauses. The default is 20.</summary>
     public int MaxRecoveries { get; set; } = 20;
 
@@ -41,6 +44,7 @@ public sealed class WorkflowOptions
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxRunnerBytes);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxSteps);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxStepsPerInstance);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxCallsPerName);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxRecoveries);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxHistoryEntries);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxHistoryEntries, 1_000_000);

@@ -28,11 +28,13 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
     /// <summary>Completes when the application's code has returned, which is after <paramref name="notify"/> if it has timed out.</summary>
     public async Task RunAsync(Entry started, Action notify)
     {
+        IDisposable? callSlot = null;
         IDisposable? slot = null;
         Activity? span = null;
         Task<object?>? running = null;
         try
         {
+            if (operation.Kind == OperationKind.Call) callSlot = await grain.Host.Calls.AcquireAsync(grain.Name, operation.Name, _cancellation.Token);
             slot = await grain.Host.Steps.AcquireAsync(_cancellation.Token);
             _outcome.AttemptMs = NowMs;
             foreach (var pair in started.Context) RequestContext.Set(pair.Key, pair.Value);
@@ -52,6 +54,7 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
         if (slot is not null) WorkflowTelemetry.EndAttempt(grain, _result ?? _outcome, IsDeferred, span, NowMs);
         if (running is not null) await Task.WhenAny(running);
         slot?.Dispose();
+        callSlot?.Dispose();
     }
 
     /// <summary>Without a context, the step's continuations are posted to theirs, instead of running inside the caller.</summary>
