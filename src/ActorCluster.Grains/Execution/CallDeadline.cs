@@ -13,11 +13,14 @@ enum Lateness
 }
 
 /// <summary>The deadline of a call that has its turn, with the tokens that its handler sees. It is safe to use from any thread.</summary>
-/// <remarks>Almost every call ends long before its deadline, so a call gets its own timer only shortly before that.</remarks>
+/// <remarks>Almost every call ends long before its deadline, so a call gets its own timer only shortly before that, or after 10 s.</remarks>
 sealed class CallDeadline
 {
     /// <summary>The time before the deadline at which the shared token is due. It may fire one slice late.</summary>
     const int LeadMs = 2 * DeadlineTokens.GranularityMs;
+
+    /// <summary>The timer of a shared token stays until it is due, and the .NET runtime scans all timers several times a second.</summary>
+    const int LongestSharedMs = 10_000;
 
     readonly CallDispatcher _calls;
     readonly Invocation _call;
@@ -41,7 +44,7 @@ sealed class CallDeadline
         _latestMs = nowMs + (long)CallTimeouts.Longest.TotalMilliseconds;
         if (expiresMs - nowMs > LeadMs)
         {
-            _approach = Services.TurnDeadlines.After(Until(expiresMs - LeadMs, nowMs))
+            _approach = Services.TurnDeadlines.After(Until(Math.Min(expiresMs - LeadMs, nowMs + LongestSharedMs), nowMs))
                 .UnsafeRegister(static self => ((CallDeadline)self!).Approach(), this);
             return;
         }

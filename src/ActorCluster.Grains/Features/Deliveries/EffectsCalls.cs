@@ -18,6 +18,11 @@ sealed class EffectsCalls(EffectsActor.Services services)
     /// </summary>
     TimeSpan HandlerOutcomeTimeout => services.Options.RequestTimeout + services.Options.HandlerGrace + TimeSpan.FromSeconds(2);
 
+    /// <summary>This outlasts every handler. The ticks of one minute get the same deadline, so that they share its timer.</summary>
+    TimeSpan TickTimeout => GrainLimits.LongestCall + HandlerOutcomeTimeout + RestOfMinute;
+
+    TimeSpan RestOfMinute => TimeSpan.FromTicks(TimeSpan.TicksPerMinute - (services.Time.GetUtcNow().UtcTicks % TimeSpan.TicksPerMinute));
+
     public async Task<(ChannelReply? Reply, Failure? Failure)> CallChannelAsync(ChannelRequest request)
     {
         var call = new PartitionRequest(request.Key, Effect.Harmless, _ => new LinkMessage { ChannelRequest = request.Clone() });
@@ -51,7 +56,7 @@ sealed class EffectsCalls(EffectsActor.Services services)
         if (activity is not null) GrainTracing.Inject(null)?.Invoke(call);
         var reply = await services.Grains.CallAsync(new LinkMessage
         {
-            TimeLeftMs = (uint)(GrainLimits.LongestCall + HandlerOutcomeTimeout).TotalMilliseconds,
+            TimeLeftMs = (uint)TickTimeout.TotalMilliseconds,
             GrainRequest = new CallGrain { Kind = due.Kind, Identity = due.Identity, Call = call },
         });
         activity?.End(reply.Failure);
