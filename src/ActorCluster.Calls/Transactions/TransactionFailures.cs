@@ -19,7 +19,8 @@ static class TransactionFailures
     /// <summary>Returns the failure of a transaction none of whose attempts committed in time.</summary>
     public static Failure TimedOut(int attempts, Failure? last) => Failures.NotExecuted(
         last?.Code is ErrorCode.NoQuorum or ErrorCode.Overloaded or ErrorCode.Restoring ? last.Code : ErrorCode.DeadlineExceeded,
-        $"the transaction did not commit in {attempts} attempts before its deadline or its cancellation: {last?.Message ?? "it did not start"}");
+        $"the transaction did not commit in {attempts} attempts before its deadline or its cancellation, and had no effect"
+        + (last is null ? "" : $"; a grain may be slow, contended or unavailable; the last attempt reported: {last.Message}"));
 
     /// <summary>Returns whether another attempt may avoid a failure of the runtime.</summary>
     public static bool IsRetryable(Failure failure) => Failures.IsTransient(failure.Code)
