@@ -94,8 +94,13 @@ public sealed class WorkflowFaultTests : IDisposable
         var claims = Enumerable.Range(0, _started).ToArray();
         var results = new int[_started][];
         await Parallel.ForEachAsync(claims.Where(claim => !IsSignaledEarly(claim)), Callers, (claim, _) => new(SignalAsync(grains, claim)));
-        await Parallel.ForEachAsync(
-            claims, Callers, async (claim, _) => results[claim] = await grains.Workflow<Claim>($"{claim}").GetResultAsync(deadline.Token));
+        await Parallel.ForEachAsync(claims, Callers, async (claim, _) =>
+        {
+            // Awaiting the result would wake an interrupted instance, which must also finish without a caller.
+            var run = grains.Workflow<Claim>($"{claim}");
+            while ((await run.GetInfoAsync(deadline.Token)).Status == WorkflowStatus.Running) await Task.Delay(200, deadline.Token);
+            results[claim] = await run.GetResultAsync(deadline.Token);
+        });
 
         var registers = await Task.WhenAll(Enumerable.Range(0, Claim.Registers).Select(number => grains.ClaimRegister($"{number}").Claims()));
         Assert.Equal(claims, registers.SelectMany(register => register).Order());

@@ -3,6 +3,22 @@ namespace ActorCluster.Workflows.Tests;
 public sealed class StepTests : WorkflowTest
 {
     [Fact]
+    public async Task An_interrupted_instance_continues_immediately_if_a_caller_awaits_it()
+    {
+        await StartAsync((flow, _) => flow.Step("convert", async step =>
+        {
+            await NoteAsync("began");
+            if (Effects.Count == 1) await SleepAsync(60, step.CancellationToken);
+            return "done";
+        }));
+        var began = Test.Time.GetUtcNow();
+        Test.Restart();
+
+        Assert.Equal(("done", 2), (await Run.GetResultAsync(), Effects.Count));
+        Assert.InRange((Test.Time.GetUtcNow() - began).TotalSeconds, 0, 1);
+    }
+
+    [Fact]
     public async Task A_step_is_retried_with_one_key_and_growing_delays_even_on_another_node()
     {
         var attempts = new List<(StepContext Step, double Hours)>();

@@ -19,10 +19,9 @@ sealed class RunnerTurns(WorkflowGrain grain)
     /// <summary>Returns the first entries. If an earlier activation was lost at work, that is committed before any code can crash this one.</summary>
     public Progress Open()
     {
-        var epoch = grain.Epoch.ToString();
-        if (State.RunnerEpoch.Length > 0 && State.RunnerEpoch != epoch)
+        if (grain.IsInterrupted)
         {
-            State.RunnerEpoch = epoch;
+            State.RunnerEpoch = grain.Epoch.ToString();
             if (++State.Recoveries <= Options.MaxRecoveries) grain.Journal.Append(new Entry { Type = EntryType.Recovered });
             else grain.Lifecycle.Pause($"The instance has lost its node {State.Recoveries} times without progress, in the {LastOperation()}");
         }

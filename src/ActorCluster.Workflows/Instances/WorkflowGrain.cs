@@ -74,6 +74,9 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     /// <summary>Gets the code of the instance's version, or null if this node lacks it.</summary>
     public HostedWorkflow? Code => Versions.FirstOrDefault(version => version.Type.Version == State.Version);
 
+    /// <summary>Gets whether an earlier activation ended while it had work in progress.</summary>
+    public bool IsInterrupted => State.RunnerEpoch.Length > 0 && State.RunnerEpoch != Epoch.ToString();
+
     /// <summary>Has the runner check the instance after this turn, on a node that has its version.</summary>
     public void Wake()
     {
@@ -162,6 +165,8 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     {
         if (describe.Wait && !State.HasEnded)
         {
+            // The reminder would keep the caller waiting for seconds after every change of leader.
+            if (IsInterrupted && Code is not null) StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, Wake);
             await WaitUntilAsync(() => State.HasEnded || State.Status == Status.Paused);
             if (State.HasEnded) DeactivateOnIdle();
         }

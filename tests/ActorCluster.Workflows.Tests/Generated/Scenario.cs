@@ -43,7 +43,7 @@ sealed class Scenario
             _cluster = cluster;
             if (KillsAfterEveryEntry) KillAfterEveryEntry();
             await Task.WhenAll(StartAsync(client: 0), StartAsync(client: 1), SignalAsync(), CancelAsync(), HealLaterAsync());
-            result = await Cluster.Client().Workflow<Scripted>("generated").GetResultAsync();
+            result = await ResultOfAsync("generated");
             await CheckAsync(result);
         }, options);
         return result;
@@ -111,10 +111,24 @@ sealed class Scenario
         await Cluster.HealAsync();
     }
 
+    /// <summary>Awaiting a result wakes an interrupted instance, so every other seed leaves that to its reminder.</summary>
+    async Task<string> ResultOfAsync(string id)
+    {
+        var run = Cluster.Client().Workflow<Scripted>(id);
+        var polls = _seed % 2 == 1;
+        while (polls)
+        {
+            await PauseAsync(2_000);
+            await RetryAsync(async () => polls = (await run.GetInfoAsync()).Status == WorkflowStatus.Running);
+        }
+
+        return await run.GetResultAsync();
+    }
+
     async Task CheckAsync(string result)
     {
         var grains = Cluster.Client();
-        var calls = await grains.Workflow<Scripted>("canceled").GetResultAsync();
+        var calls = await ResultOfAsync("canceled");
         await Cluster.HealAsync();
         Assert.True(Witness.Violations.Count == 0, Witness.Violations.FirstOrDefault());
         Assert.True(result == string.Concat(_runs.Select(run => run.Predict())), $"The result is wrong: {result}");
