@@ -31,7 +31,8 @@ sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains) : Backgroun
         using var meter = new Meter(WorkflowTelemetry.Name);
         meter.CreateObservableGauge("actorcluster.workflows.paused", _paused.Measure, description: "Paused instances in the cluster, by `workflow`");
         meter.CreateObservableGauge("actorcluster.workflows.runners", () => host.Runners.Used, description: "Instances whose code is in memory");
-        meter.CreateObservableGauge("actorcluster.workflows.queued", () => host.Queued, description: "Instances, steps and calls that await capacity");
+        meter.CreateObservableGauge(
+            "actorcluster.workflows.queued", () => host.Queued, description: "Instances, steps and calls that await capacity");
         while (true)
         {
             await Task.Delay(ShortestInterval, time, stoppingToken);
