@@ -8,7 +8,8 @@ namespace ActorCluster.Grains.Transactions;
 
 /// <summary>
 /// The transactions that hold an activation or wait for it. The holder has one long turn, which all its calls join. Conflicts follow the wound-wait
-/// rule: a waiter aborts a younger holder that is not committing yet. Only the actor uses this class, except where a member says otherwise.
+/// rule: a waiter that is not about to expire aborts a younger holder that is not committing yet.
+/// Only the actor uses this class, except where a member says otherwise.
 /// </summary>
 sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : TransactionQueue
 {
