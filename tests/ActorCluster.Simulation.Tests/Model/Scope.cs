@@ -23,6 +23,9 @@ sealed record Frame(Step Call, Work Work, bool Interleaves)
     public Target Grain => Call.Target;
 
     public bool IsReadOnly => Call.Method == Method.ReadOnly;
+
+    /// <summary>Gets whether other calls wait while it awaits. A message is a turn even if its method is read-only.</summary>
+    public bool IsExclusive => !Interleaves && (!IsReadOnly || Call.IsMessage());
 }
 
 /// <summary>The context of a step: the handlers that wait for it, what they keep locked, and its transaction.</summary>

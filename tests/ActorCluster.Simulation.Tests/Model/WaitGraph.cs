@@ -12,27 +12,12 @@ sealed class WaitGraph
         var grain = frame.Grain;
         if (grain.Form == Form.Worker) return inner;
 
-        // A callback waits for its siblings.
-        var waiting = scope.Waiting(grain);
-        if (waiting is { Interleaves: false }) inner = Lock(inner, waiting);
-        if (waiting?.Work == frame.Work) return inner;
+        // A callback waits for the other callbacks of the innermost exclusive handler.
+        if (scope.Chain.FindLast(outer => outer.Grain == grain && outer.IsExclusive) is { } owner) return Queue(inner, owner);
+        if (scope.Transaction is not { } transaction) return frame.IsExclusive || frame.Interleaves ? Queue(inner, grain) : inner;
 
-        if (scope.Transaction is { } transaction)
-        {
-            Wait(inner, grain);
-            // Parallel calls can acquire the grains of a transaction in any order.
-            foreach (var held in transaction.Held.Where(held => held != grain))
-            {
-                _edges.Add(new(held, grain, frame.Call, Yields: true));
-                _edges.Add(new(grain, held, frame.Call, Yields: true));
-            }
-
-            transaction.Held.Add(grain);
-            return Lock(inner, (transaction, grain));
-        }
-
-        if (frame.Interleaves) Wait(inner, grain);
-        return frame.Interleaves || frame.IsReadOnly ? inner : Lock(inner, grain);
+        if (scope.Waiting(grain)?.Work != transaction) Hold(inner, transaction);
+        return Queue(inner, (transaction, grain));
     }
 
     /// <summary>Returns a call in a cycle of concurrent waits. A cycle of transactions alone ends with a retry.</summary>
@@ -45,10 +30,24 @@ sealed class WaitGraph
                 next.Held.Equals(wanted) && order.AreConcurrent(first.Call.Id, next.Call.Id) && Closes(first, next.Wanted, visited)));
     }
 
-    Scope Lock(Scope scope, object wanted)
+    void Hold(Scope scope, Work transaction)
+    {
+        var (grain, call) = (scope.Handler.Grain, scope.Handler.Call);
+        Wait(scope, grain);
+        // Parallel calls can acquire the grains of a transaction in any order.
+        foreach (var held in transaction.Held.Where(held => held != grain))
+        {
+            _edges.Add(new(held, grain, call, Yields: true));
+            _edges.Add(new(grain, held, call, Yields: true));
+        }
+
+        transaction.Held.Add(grain);
+    }
+
+    Scope Queue(Scope scope, object wanted)
     {
         Wait(scope, wanted);
-        return scope with { Locks = scope.Locks.Add(wanted) };
+        return scope.Handler.IsExclusive ? scope with { Locks = scope.Locks.Add(wanted) } : scope;
     }
 
     void Wait(Scope scope, object wanted) =>
