@@ -18,7 +18,6 @@ sealed class CallDispatcher
     bool _prefersSegments;
 
     bool _mustContinue;
-    Retire? _retirement;
 
     public CallDispatcher(Activation activation, GrainTurns turns, IGrainLog log, IActivationActor actor, ExecutionServices services)
     {
@@ -58,11 +57,8 @@ sealed class CallDispatcher
     /// <summary>Gets what lets an in-memory grain outlast its leader, or null for any other grain.</summary>
     public Survivor? Survivor { get; init; }
 
-    /// <summary>Gets whether the activation ends after the calls that have started.</summary>
-    public bool IsRetiring => _retirement is not null;
-
-    /// <summary>Gets whether the grain itself has requested that, so that no caller waits for it.</summary>
-    public bool RetiresWhenIdle => _retirement?.Why == DeactivationReason.Requested;
+    /// <summary>Gets what ends the activation after the calls that have started, or null.</summary>
+    public Retirement? Retirement { get; private set; }
 
     /// <summary>Gets or sets whether the activation has ended, so that nothing starts anymore.</summary>
     public bool HasEnded { get; set; }
@@ -73,11 +69,7 @@ sealed class CallDispatcher
 
     public PlannedTransfers Transfers => new(this);
 
-    /// <summary>Gets whether new calls wait for the next activation. While reentrant calls are in progress, any of them may be needed here.</summary>
-    bool HoldsCalls => IsRetiring && Scheduler.Interleaved is null;
-
-    /// <summary>Gets whether read-only calls delay a requested deactivation, which would otherwise make them call other grains again.</summary>
-    bool AwaitsReads => RetiresWhenIdle && Scheduler.HasReads;
+    bool HoldsCalls => Retirement is { HoldsCalls: true };
 
     GrainKindOptions Options => Turns.Grain.Options;
 
@@ -89,7 +81,9 @@ sealed class CallDispatcher
     /// <summary>Ends the activation after the writing calls that have started, and also the reads if the grain requested it.</summary>
     public void Retire(Retire request)
     {
-        _retirement ??= request;
+        // Reads can postpone the grain's own request, but not a move.
+        var overrides = Retirement is { IsVoluntary: true } && request.Why != DeactivationReason.Requested;
+        if (Retirement is null || overrides) Retirement = new(this, request);
         ContinueLater();
     }
 
@@ -146,7 +140,7 @@ sealed class CallDispatcher
         if (Scheduler.Writer is not null) return;
 
         ConcludeUnconfirmed();
-        if (_retirement is { } retire && HoldsCalls && !AwaitsReads) Actor.End(retire.Why, retire.Reason);
+        Retirement?.Advance();
 
         while (!HasEnded && Scheduler.Writer is null && Survivor?.IsOrphaned != true)
         {
@@ -220,7 +214,7 @@ sealed class CallDispatcher
         for (var i = 0; i < reads?.Count && !HasEnded; i++) Conclude(reads[i]);
     }
 
-    bool IsAwaitedByRead(Waiter waiter) => AwaitsReads && waiter is Invocation call && Scheduler.ParentOf(call) is not null;
+    bool IsAwaitedByRead(Waiter waiter) => Retirement?.IsCallbackOfRead(waiter) == true;
 
     void Follow(Admission admission, Invocation call)
     {
@@ -267,6 +261,7 @@ sealed class CallDispatcher
         {
             if (call.HasExpired(Services.NowMs)) Replies.Expire(call);
             else if (!call.IsInOrder(previous: null)) Replies.Reject(call, Replies.NotStarted("the message before it has not committed"));
+            else if (call.Mode == CallMode.Interleaved) Interleaving.Admit(call);
             else if (HoldsCalls) StartAlone(call);
             else if (Scheduler.Waiting > 1 && new BatchRules(this).Select(_batchSize) is { Count: > 1 } group) Start(BatchKind.Group, group);
             else StartAlone(call);

@@ -10,6 +10,7 @@ readonly struct Interleaving(CallDispatcher calls)
     /// <summary>Accepts a call. It starts when its session is known to have no record of an earlier attempt.</summary>
     public void Admit(Invocation call)
     {
+        calls.Scheduler.Dequeue(call);
         if (WhyNot(call) is { } failure)
         {
             calls.Replies.Reject(call, failure);
@@ -98,11 +99,7 @@ readonly struct Interleaving(CallDispatcher calls)
                 $"{calls.Activation.Address} has reached its limit of {calls.Scheduler.Capacity} reentrant calls or " +
                 $"{GrainLimits.ReentrantBytes} bytes of their arguments; retry later or raise MaxWaiting");
         if (calls.Transfers.Defer(call) is { } deferred) return deferred;
-        // A call in progress may be queued behind the calling turn.
-        if (calls.RetiresWhenIdle && call.HasChain && calls.Scheduler.Interleaved is not null) return null;
-        // A grain that moves lets its calls finish, and one of them may be waiting for this one.
-        var isMoving = calls.IsRetiring && calls.Scheduler.ParentOf(call) is null;
-        return isMoving ? calls.Replies.NotStarted("it is moving to another node") : null;
+        return calls.Retirement?.AdmitsReentrant(call) == false ? calls.Replies.NotStarted("its activation is ending") : null;
     }
 
     static async Task ResumeUnlessCommittedAsync(CallDispatcher calls, Invocation call)

@@ -28,7 +28,7 @@ readonly struct Replies(CallDispatcher calls)
         calls.Transfers.Release(call);
         if (call.Segments is { } segments) calls.Interleaving.End(call, segments);
         if (call is { IsPrepared: true, Turn.EndsActivation: true }) calls.Retire(Retire.OnRequest);
-        else if (calls.IsRetiring) calls.ContinueLater();
+        else if (calls.Retirement is not null) calls.ContinueLater();
         call.Reply(response);
     }
 
