@@ -100,6 +100,28 @@ public sealed class StepTests : WorkflowTest
         Assert.Equal(["began"], Effects);
     }
 
+    [Theory]
+    [InlineData(WorkflowStatus.Completed)]
+    [InlineData(WorkflowStatus.Canceled)]
+    [InlineData(WorkflowStatus.Terminated)]
+    public async Task A_long_step_ends_without_waiting_for_the_next_heartbeat(WorkflowStatus status)
+    {
+        await StartAsync((flow, _) => flow.Step("render", async step =>
+        {
+            await SleepAsync(status == WorkflowStatus.Completed ? 12 : 100, step.CancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            return await NoteAsync("ended");
+        }));
+        Advance(12);
+
+        if (status == WorkflowStatus.Canceled) await Run.CancelAsync();
+        if (status == WorkflowStatus.Terminated) await Run.TerminateAsync();
+        Test.Advance(TimeSpan.FromMilliseconds(100));
+
+        Assert.Equal(["ended"], Effects);
+        Assert.Equal(status, (await Run.GetInfoAsync()).Status);
+    }
+
     [Fact]
     public async Task A_month_passes_without_an_activation_and_without_running_finally()
     {

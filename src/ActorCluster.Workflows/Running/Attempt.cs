@@ -16,12 +16,16 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
     readonly Ticket _ticket = new() { RunId = runId, Position = operation.Scheduled?.Position ?? 0 };
     volatile Entry? _result;
     volatile bool _isDeferred;
+    volatile bool _isQueued = true;
 
     /// <summary>Gets the entry that the runner must append. It stays null for a call that succeeds, whose transaction has appended it.</summary>
     public Entry? Result => _result;
 
     /// <summary>Gets whether the code has not run, because the node had no memory for a result. Such an attempt does not count.</summary>
     public bool IsDeferred => _isDeferred;
+
+    /// <summary>Gets whether it has not got its slots.</summary>
+    public bool IsQueued => _isQueued;
 
     long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -36,6 +40,7 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
         {
             if (operation.Kind == OperationKind.Call) callSlot = await grain.Host.Calls.AcquireAsync(grain.Name, operation.Name, _cancellation.Token);
             slot = await grain.Host.Steps.AcquireAsync(_cancellation.Token);
+            _isQueued = false;
             _outcome.AttemptMs = NowMs;
             foreach (var pair in started.Context) RequestContext.Set(pair.Key, pair.Value);
             span = WorkflowTelemetry.StartAttempt(grain, _outcome, started.TraceParent);

@@ -17,6 +17,9 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, Entry started, A
     readonly RunnerMemory.Account _memory = new(grain.Host.Memory);
     AsyncServiceScope? _scope;
 
+    /// <summary>Gets whether there are attempts, and all of them wait for the node's capacity.</summary>
+    public bool AreQueued => _running.Count > 0 && _running.TrueForAll(running => running.Attempt.IsQueued);
+
     public Workflow CreateWorkflow(HostedWorkflow code)
     {
         _scope = grain.Host.Services.CreateAsyncScope();

@@ -26,7 +26,7 @@ sealed class Runner(WorkflowGrain grain)
     bool _wasRequested;
     Progress? _newInstance;
 
-    /// <summary>Gets whether the node has no capacity for this runner at present.</summary>
+    /// <summary>Gets whether the node has no capacity for this runner or its attempts at present.</summary>
     public bool IsQueued => _isQueued;
 
     /// <summary>
@@ -95,9 +95,12 @@ sealed class Runner(WorkflowGrain grain)
                 var isIdle = progress.State.RunnerEpoch.Length == 0;
                 var lingerTicks = Math.Min(LongestLingerTicks, 1 + (execution.Position / EntriesPerLingerTick));
                 if (isIdle && (quietTicks >= lingerTicks || grain.Host.Runners.Waiting > 0)) return false;
-                quietTicks = await _events.WaitAsync(Tick, work.Time, work.CancellationToken) ? 0 : quietTicks + 1;
+                _isQueued = attempts.AreQueued;
+                var timeout = !isIdle && HasNothingToPoll(execution, progress.State) ? 2 * WorkflowGrain.Heartbeat : Tick;
+                quietTicks = await _events.WaitAsync(timeout, work.Time, work.CancellationToken) ? 0 : quietTicks + 1;
             }
 
+            _isQueued = attempts.AreQueued;
             progress = await TurnAsync(work, () => _turns.Advance(execution));
         }
 
@@ -109,6 +112,10 @@ sealed class Runner(WorkflowGrain grain)
         !state.IsCancelPending
         && execution.NewPatches.Count == 0
         && execution.Open.All(operation => operation is { Attempt: { Result: null }, IsCanceled: false });
+
+    /// <summary>The journal knows all operations, and each attempt reports its own end. The reminder still wakes the runner.</summary>
+    static bool HasNothingToPoll(Execution execution, InstanceState state) =>
+        OnlyAwaitsAttempts(execution, state) && execution.Open.Any() && execution.Open.All(operation => operation.Scheduled is not null);
 
     /// <summary>Retries a turn for as long as the activation lives, so that a full node does not make steps run again.</summary>
     async Task<Progress> TurnAsync(BackgroundWork work, Func<Progress> turn)
