@@ -15,6 +15,9 @@ public sealed class MemoryShare(string content, long limit)
 
     public long Limit => limit;
 
+    /// <summary>Gets what an operator must do if a retry alone does not help, or null.</summary>
+    internal string? Remedy { get; init; }
+
     public long Used => Volatile.Read(ref _used);
 
     /// <summary>Reserves bytes, which the caller releases with <see cref="Give"/>. Returns false, and reserves nothing, if they do not fit.</summary>
@@ -38,7 +41,9 @@ public sealed class MemoryShare(string content, long limit)
     public Failure? Full() => Used < limit ? null : Refusal();
 
     /// <summary>Returns the retryable failure that names this share and its limit.</summary>
-    public Failure Refusal() => Failures.NotExecuted(ErrorCode.Overloaded, $"this node has no more memory for {content}: at most {limit} bytes");
+    public Failure Refusal() => Failures.NotExecuted(
+        ErrorCode.Overloaded,
+        $"this node has no more memory for {content}: at most {limit} bytes" + (Remedy is null ? "" : $"; {Remedy}"));
 
     /// <summary>Returns the failure for a request that needs this many bytes in total. It is permanent if the whole share is too small.</summary>
     public Failure Refusal(long bytes) => bytes <= limit ? Refusal() : Failures.NotExecuted(

@@ -187,6 +187,7 @@ public sealed class GrainKinds
     internal string WhyUnknown(string kind) =>
         _notHosted.GetValueOrDefault(kind) ?? Interfaces.Explain(kind)
         ?? "Register the grain class with AddGrain<T>(), or with AddGrains(assembly) if it is in another assembly."
+        + " If a package provides the kind, use that package's Add method instead."
         + (kind.Contains('-') ? " A generic class needs one AddGrain call for each type argument, such as AddGrain<CacheGrain<Order>>()." : "");
 
     /// <summary>
