@@ -144,7 +144,7 @@ sealed class CallDispatcher
 
         while (!HasEnded && Scheduler.Writer is null && Survivor?.IsOrphaned != true)
         {
-            var next = HoldsCalls ? Scheduler.Queue.FirstOrDefault(IsAwaitedByRead) : Scheduler.Next;
+            var next = HoldsCalls ? Scheduler.Queue.FirstOrDefault(IsCallbackOfRead) : Scheduler.Next;
             var segmentsGoFirst = next is null || (_prefersSegments && next is not Invocation { Mode: CallMode.Read });
             if (segmentsGoFirst && Scheduler.Interleaved is { HasReady: true } interleaved) StartSegments(interleaved);
             else if (next is null) return;
@@ -214,12 +214,12 @@ sealed class CallDispatcher
         for (var i = 0; i < reads?.Count && !HasEnded; i++) Conclude(reads[i]);
     }
 
-    bool IsAwaitedByRead(Waiter waiter) => Retirement?.IsCallbackOfRead(waiter) == true;
+    bool IsCallbackOfRead(Waiter waiter) => Retirement?.IsCallbackOfRead(waiter) == true;
 
     void Follow(Admission admission, Invocation call)
     {
         // The call goes to the next activation, unless a call that has started may be waiting for it.
-        var isHeld = HoldsCalls && !IsAwaitedByRead(call);
+        var isHeld = HoldsCalls && !IsCallbackOfRead(call);
         if (isHeld && Scheduler.Writer is null && admission is Admission.Start or Admission.Interleave) admission = Admission.Wait;
         switch (admission)
         {
@@ -236,7 +236,7 @@ sealed class CallDispatcher
                 Scheduler.Enqueue(call);
                 if (Scheduler.Waiting > Scheduler.Capacity) Replies.Displace(Scheduler.Queue.OfType<Invocation>().First());
                 NoteWaiting(call);
-                if (IsAwaitedByRead(call)) ContinueLater();
+                if (IsCallbackOfRead(call)) ContinueLater();
                 break;
             case Admission.TurnEnded:
                 Replies.Reject(call, Replies.TurnEnded());
