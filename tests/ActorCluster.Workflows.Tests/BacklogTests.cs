@@ -22,6 +22,24 @@ public sealed class BacklogTests : WorkflowTest
         Assert.Equal(2, await CountAsync("main", WorkflowStatus.Completed));
     }
 
+    [Fact]
+    public async Task Queued_instances_continue_within_30_seconds_of_a_deployment()
+    {
+        Options.MaxSteps = 1;
+        Code = (flow, _) => flow.Step("render", async step =>
+        {
+            await SleepAsync(1_000, step.CancellationToken);
+            return "slow";
+        });
+        for (var id = 0; id < 20; id++) await Test.Workflow<Scripted>($"{id}").StartAsync("");
+        Advance(7);
+
+        Deploy((flow, _) => Note(flow, "render"));
+        Advance(30);
+
+        Assert.Equal((20, 20), (await CountAsync("main", WorkflowStatus.Completed), Effects.Count));
+    }
+
     async Task<int> CommitsDuringAsync(int seconds)
     {
         var instance = Test.ListGrains("workflow-main").WithPrefix("b");

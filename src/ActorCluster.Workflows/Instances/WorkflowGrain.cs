@@ -18,6 +18,9 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
 
     const string ReminderName = "wake";
 
+    /// <summary>The heartbeat of an instance that waits for capacity. Each one is a commit, and a backlog has many such instances.</summary>
+    static readonly TimeSpan QueuedHeartbeat = TimeSpan.FromSeconds(30);
+
     /// <summary>The time for which an instance that has ended stays loaded, so that its caller can read the result.</summary>
     static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(500);
 
@@ -95,7 +98,7 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     public void MarkBusy()
     {
         if (State.RunnerEpoch.Length == 0) State.RunnerEpoch = Epoch.ToString();
-        WakeBy(Now + (_runner.IsQueued ? 6 * Heartbeat : Heartbeat));
+        WakeBy(Now + (_runner.IsQueued ? QueuedHeartbeat : Heartbeat));
     }
 
     public void NotifyRunner()
