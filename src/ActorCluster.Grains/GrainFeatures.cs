@@ -61,6 +61,7 @@ sealed class GrainFeatures
         shared.Execution.Memory = new ActivationMemory(environment.Keyspace.Memory.Activations);
         shared.StateMemory = environment.Keyspace.Memory.State;
         client.Caller.ThrowsOriginalExceptions = shared.Options.OriginalExceptions;
+        client.Caller.Contracts.HostedClassOf = kind => shared.Kinds.ClassOf(shared.Kinds.AliasOf(kind) ?? kind);
         client.Caller.HostedKindOf = kind => shared.Hosts.Catalog.Aliases.GetValueOrDefault(kind);
         shared.State.KindAliases = () => shared.Hosts.Catalog.Aliases;
         client.StreamBytes = environment.Keyspace.Memory.Streams;

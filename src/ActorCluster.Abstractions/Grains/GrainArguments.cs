@@ -11,6 +11,6 @@ public static class GrainArguments
     public static GrainFormat<TMessage> Format<TMessage>(Type contract, string method)
     {
         var codec = new ArgumentCodec<TMessage>(new MethodContract(contract, method));
-        return new(codec.FormatName, codec.Write, bytes => codec.Read(bytes).Message) { Method = codec.Method.Method };
+        return new(codec.FormatName, codec.Write, bytes => codec.Read(bytes).Message) { Method = codec.Method.Method, Contract = contract };
     }
 }

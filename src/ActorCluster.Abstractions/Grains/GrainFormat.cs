@@ -17,6 +17,9 @@ public sealed record GrainFormat<T>(string Name, Func<T, ByteString> Write, Func
 {
     /// <summary>Gets the interface method whose arguments have this format, or null.</summary>
     internal MethodInfo? Method { get; init; }
+
+    /// <summary>Gets the interface through which that method is called, or null.</summary>
+    internal Type? Contract { get; init; }
 }
 
 /// <summary>Provides the built-in serialization formats.</summary>

@@ -15,6 +15,9 @@ public sealed record GrainMethod<TMessage, TReply>(string Name, GrainFormat<TMes
     /// <summary>Gets the timeout that the grain interface declares, or null.</summary>
     internal TimeSpan? Timeout { get; } = Message.Method?.GetCustomAttribute<GrainTimeoutAttribute>()?.Timeout;
 
+    /// <summary>Gets the interface through which the method is called if that has type arguments, and otherwise null.</summary>
+    internal Type? GenericContract { get; } = Message.Contract is { IsGenericType: true } generic ? generic : null;
+
     /// <summary>Returns whether a reply has this method's type. The package is ignored, because the message can have moved.</summary>
     internal bool IsReply(string type) => type.AsSpan(type.LastIndexOf('.') + 1).SequenceEqual(Reply.Name.AsSpan(Reply.Name.LastIndexOf('.') + 1));
 }

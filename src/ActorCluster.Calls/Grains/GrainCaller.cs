@@ -31,6 +31,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>Returns the kind of the class that serves an interface's kind, or null if that is the same kind or is not known.</summary>
     public Func<string, string?> HostedKindOf { get; set; } = static _ => null;
 
+    /// <summary>The generic interfaces that this caller's kinds serve.</summary>
+    public GenericContracts Contracts { get; } = new();
+
     /// <summary>The one-way calls that are in flight.</summary>
     public OneWayCalls OneWay { get; } = new(partitions.Time);
 
@@ -57,6 +60,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     public Task<TReply> CallAsync<TMessage, TReply>(
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct)
     {
+        if (method.GenericContract is { } contract && Contracts.Check(target.Kind, contract) is { } conflict)
+            return method.IsOneWay ? throw Invalid(conflict) : Task.FromException<TReply>(Invalid(conflict));
         if (method.IsOneWay) return CallOneWay(target, method, message, ct);
         if (message is StreamCall step) return CallStreamAsync(target, method, message, step, ct);
         return FailTransactionWith(
@@ -110,6 +115,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             CallScope.Current = hold is null ? null : new CallScope(this) { Hold = hold };
             add += call => call.Caller = grain;
             add += call => call.OneWay = true;
+            add += TypeArgumentsOf(method.GenericContract);
             ThrowIfFailed(await SendAsync(target, method.Name, bytes, add, timing, ct).ConfigureAwait(false), ct);
             return default!;
         }
@@ -167,11 +173,13 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     {
         var role = message is TopicWait ? profile.TopicReaderToken : TokenRole.Cancellation;
         var bytes = method.Message.Write(message);
+        add += TypeArgumentsOf(method.GenericContract);
         var reply = method.Timeout is null && IsPlain(target, bytes, ct)
             ? ReplyOf(await partitions.CallAsync(PartitionRequestOf(target, method.Name, bytes, default, WithAmbient(add), ct), ct)
                 .ConfigureAwait(false))
             : await SendAsync(target, method.Name, bytes, add, new CallTiming(role, method.Timeout), ct).ConfigureAwait(false);
         ThrowIfFailed(reply, ct);
+        if (method.GenericContract is { } contract) Contracts.Remember(target.Kind, contract);
         return method.IsReply(reply.MessageType)
             ? ReferenceCodec.ReadReply(method.Reply, reply.Message, ReferenceCaller)
             : throw WrongReply(target, method.Name, reply, method.Reply.Name);
@@ -226,6 +234,14 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
         activity?.End(reply.Failure);
         return reply;
+    }
+
+    static Action<GrainCall>? TypeArgumentsOf(Type? generic)
+    {
+        return generic is null ? null : Setter(Namesakes.ArgumentsOf(generic));
+
+        // Only a generic interface allocates a closure.
+        static Action<GrainCall> Setter(string arguments) => call => call.TypeArguments = arguments;
     }
 
     static Action<GrainCall>? WithAmbient(Action<GrainCall>? add) => RequestContext.Inject(GrainTracing.Inject(add));

@@ -39,4 +39,15 @@ public sealed class KeyedTopic(string name)
 /// <summary>An event for a <see cref="KeyedTopic"/>.</summary>
 /// <param name="Key">The identity of the grains that receive it.</param>
 /// <param name="Value">The event, which is a record or a protobuf message.</param>
-public readonly record struct KeyedEvent(string Key, object Value);
+public readonly record struct KeyedEvent(string Key, object Value)
+{
+    /// <summary>Creates an event for the grains that have a <see cref="Guid"/> key.</summary>
+    public KeyedEvent(Guid key, object value) : this(GrainKeys.ToIdentity(key), value)
+    {
+    }
+
+    /// <summary>Creates an event for the grains that have an integer key.</summary>
+    public KeyedEvent(long key, object value) : this(GrainKeys.ToIdentity(key), value)
+    {
+    }
+}

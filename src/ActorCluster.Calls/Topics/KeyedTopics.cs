@@ -15,12 +15,25 @@ public static class KeyedTopics
         this IGrainCaller caller, KeyedTopic topic, string key, object message, CancellationToken ct = default) =>
         AppendAsync(caller, topic, topic.ShardOf(key), new TopicAppend { Events = { TopicShards.EventOf(topic, key, message) } }, ct);
 
+    /// <summary>Publishes an event for the grains that have a <see cref="Guid"/> key.</summary>
+    /// <inheritdoc cref="PublishAsync(IGrainCaller, KeyedTopic, string, object, CancellationToken)"/>
+    public static Task<TopicPublished> PublishAsync(
+        this IGrainCaller caller, KeyedTopic topic, Guid key, object message, CancellationToken ct = default) =>
+        caller.PublishAsync(topic, GrainKeys.ToIdentity(key), message, ct);
+
+    /// <summary>Publishes an event for the grains that have an integer key.</summary>
+    /// <inheritdoc cref="PublishAsync(IGrainCaller, KeyedTopic, string, object, CancellationToken)"/>
+    public static Task<TopicPublished> PublishAsync(
+        this IGrainCaller caller, KeyedTopic topic, long key, object message, CancellationToken ct = default) =>
+        caller.PublishAsync(topic, GrainKeys.ToIdentity(key), message, ct);
+
     /// <summary>Publishes many events with few commits, in the order of each key.</summary>
     /// <exception cref="RequestFailedException">If its outcome is <c>Unknown</c>, some of the events may have been published.</exception>
     /// <exception cref="ArgumentException">A key or an event is invalid or too large. Nothing was published.</exception>
     public static Task PublishAsync(this IGrainCaller caller, KeyedTopic topic, IEnumerable<KeyedEvent> events, CancellationToken ct = default)
     {
         var shards = events.ToLookup(e => topic.ShardOf(e.Key), e => TopicShards.EventOf(topic, e.Key, e.Value));
+        if (caller is ICallRecorder) return Record(caller, topic, shards);
         var published = 0;
         var appends = Task.WhenAll(shards.Select(async shard =>
         {
@@ -61,6 +74,12 @@ public static class KeyedTopics
         this IGrainCaller caller, KeyedTopic topic, string key, ulong from = 0, CancellationToken ct = default) =>
         ReadAsync<T>(caller, topic, topic.ShardOf(key), new TopicWait { From = from, Key = key }, ct);
 
+    /// <summary>Reads the events of one <see cref="Guid"/> key in order, each as soon as it is committed.</summary>
+    /// <inheritdoc cref="ReadTopicAsync{T}(IGrainCaller, KeyedTopic, string, ulong, CancellationToken)"/>
+    public static IAsyncEnumerable<TopicEvent<T>> ReadTopicAsync<T>(
+        this IGrainCaller caller, KeyedTopic topic, Guid key, ulong from = 0, CancellationToken ct = default) =>
+        caller.ReadTopicAsync<T>(topic, GrainKeys.ToIdentity(key), from, ct);
+
     /// <summary>Reads the events of all keys in one shard, from 0 to below <see cref="KeyedTopic.Shards"/>. Each has its own positions.</summary>
     /// <exception cref="TopicPositionException">The shard no longer retains the position, or the reader is too slow.</exception>
     /// <exception cref="InvalidDataException">An event has another type.</exception>
@@ -97,6 +116,18 @@ public static class KeyedTopics
         }
 
         return chunks;
+    }
+
+    /// <summary>The outbox delivers a shard's appends in order, so none has to wait for the reply to the previous one.</summary>
+    static Task Record(IGrainCaller recorder, KeyedTopic topic, ILookup<int, TopicEvent> shards)
+    {
+        foreach (var shard in shards)
+        {
+            foreach (var chunk in Chunks(shard))
+                _ = AppendAsync(recorder, topic, shard.Key, new TopicAppend { Events = { chunk } }, CancellationToken.None);
+        }
+
+        return Task.CompletedTask;
     }
 
     static IAsyncEnumerable<TopicEvent<T>> ReadAsync<T>(IGrainCaller caller, KeyedTopic topic, int shard, TopicWait first, CancellationToken ct)

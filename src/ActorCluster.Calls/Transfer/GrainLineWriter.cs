@@ -58,7 +58,7 @@ sealed class GrainLineWriter : IDisposable
     void Write(ReminderState reminder)
     {
         _json.WriteString("name", reminder.Name);
-        _json.WriteString("due", DateTimeOffset.FromUnixTimeMilliseconds((long)reminder.DueMs).UtcDateTime);
+        _json.WriteString("due", DueTimes.Of(reminder.DueMs).UtcDateTime);
         _json.WriteString("method", reminder.MessageType);
         var (arguments, signature) = CallSignature.Split(reminder.Message);
         if (signature is { ExpectsValue: false } && (arguments.IsEmpty || JsonLineText.Fits(arguments))

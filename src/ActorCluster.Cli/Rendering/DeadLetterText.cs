@@ -70,6 +70,6 @@ static class DeadLetterText
         letter.Reminder is { } name ? $"reminder '{name}'" : $"sent by {letter.SenderKind}/{letter.SenderIdentity}";
 
     public static string At(ulong unixMs, TimeZoneInfo zone) =>
-        TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs), zone)
+        TimeZoneInfo.ConvertTime(Calls.DueTimes.Of(unixMs), zone)
             .ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
 }

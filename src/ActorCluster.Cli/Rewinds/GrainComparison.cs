@@ -32,7 +32,7 @@ sealed class GrainComparison(TransferCalls calls, CancellationToken ct)
 
     static string? ReminderOf(TransferGrain grain, string name) => grain.Reminders
         .Where(reminder => reminder.Name == name)
-        .Select(reminder => $"{PointInTime.Format(DateTimeOffset.FromUnixTimeMilliseconds((long)reminder.DueMs))} {reminder.MessageType}")
+        .Select(reminder => $"{PointInTime.Format(Calls.DueTimes.Of(reminder.DueMs))} {reminder.MessageType}")
         .FirstOrDefault();
 
     /// <summary>Merges two sequences that are ordered by collection and key.</summary>

@@ -94,6 +94,13 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         if (IsDue(kind, method, nameof(KeyIgnored), out var suppressed)) LogKeyIgnored(logger, kind, method, reason, suppressed);
     }
 
+    /// <summary>Logs a grain whose identity is not the one that <c>GetGrain</c> derives from the same key.</summary>
+    public void MisspelledKey(string kind, string identity, string intended)
+    {
+        if (IsDue(kind, "", nameof(MisspelledKey), out var suppressed))
+            LogMisspelledKey(logger, kind, Printable.Of(identity), Printable.Of(intended), suppressed);
+    }
+
     public void Unsubscribed(string kind, string identity, string topic)
     {
         if (IsDue(kind, "", nameof(Unsubscribed), out var suppressed))
@@ -149,7 +156,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Grain {GrainKind}/{GrainIdentity} awaits the result of {Method} in the lambda of Send, Remind or StartTimer. The call is "
-            + "recorded, but code after that await never runs. Remove async and await from the lambda "
+            + "recorded, but code after that await never runs. Make the call without awaiting it "
             + "({Suppressed} similar entries were suppressed)")]
     static partial void LogAwaitedRecordedCall(ILogger logger, string grainKind, string grainIdentity, string method, int suppressed);
 
@@ -168,6 +175,12 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         Level = LogLevel.Warning,
         Message = "Kind {GrainKind} gives {Method} an idempotency key that has no effect: {Reason} ({Suppressed} similar entries were suppressed)")]
     static partial void LogKeyIgnored(ILogger logger, string grainKind, string method, string reason, int suppressed);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Grain {GrainKind}/{GrainIdentity} is not the grain that GetGrain returns for the same key, which has the identity {Intended}. "
+            + "Pass the key as a Guid or a number, or convert it with GrainKeys.ToIdentity ({Suppressed} similar entries were suppressed)")]
+    static partial void LogMisspelledKey(ILogger logger, string grainKind, string grainIdentity, string intended, int suppressed);
 
     [LoggerMessage(
         Level = LogLevel.Information,

@@ -175,7 +175,7 @@ sealed class CallDispatcher
         for (var i = 0; i < reached; i++) ConcludeCall(batch.Calls[i], batch, outcome);
         if (batch.Calls.Count > 1) _batchSize = Math.Clamp(2 * reached, reached == batch.Calls.Count ? _batchSize : 2, GrainLimits.TurnsPerBatch);
 
-        if (batch.Calls is [{ Request.Origin: CallOrigin.Lifecycle, Result.Failure: { } cause }])
+        if (batch.Calls is [{ Request.Origin: CallOrigin.Lifecycle, Result: { } result }] && CallResponse.Of(result).Reply.Failure is { } cause)
             Actor.End(DeactivationReason.Failed, cause.Message, cause);
         else if (outcome.Ends is { } reason)
             Actor.End(outcome.Why, reason);

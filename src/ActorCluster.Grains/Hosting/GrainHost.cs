@@ -223,7 +223,8 @@ public sealed class GrainHost : IActor, IActivationHost
     void Start(IContext context)
     {
         var (root, self) = (context.System.Root, context.Self);
-        var every = TimeSpan.FromMilliseconds(Math.Max(50, _shared.Kinds.ShortestIdle(_shared.Options.Idle).TotalMilliseconds / 4));
+        var idle = GrainOptions.Limited(_shared.Kinds.ShortestIdle(_shared.Options.Idle));
+        var every = TimeSpan.FromMilliseconds(Math.Max(50, idle.TotalMilliseconds / 4));
         _events = context.System.EventStream.Subscribe<PartitionLeadership>(change => root.Send(self, change));
         _removals = context.System.EventStream.Subscribe<RejoiningAfterRemoval>(removal => root.Send(self, removal));
         _sweep = _shared.Time.CreateTimer(_ => root.Send(self, Sweep.Instance), null, every, every);

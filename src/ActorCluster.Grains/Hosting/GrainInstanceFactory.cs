@@ -76,6 +76,8 @@ static class GrainInstanceFactory
             grain.Scope = shared.Effects;
             grain.LiveBudget = shared.LiveStates;
             ConnectTopics(grain, shared, activation);
+            // The identity is not rejected, because an application may use this spelling everywhere, and may have stored grains under it.
+            if (GrainKeys.IntendedIdentity(grain, identity) is { } intended) shared.FaultLog.MisspelledKey(kind, identity, intended);
             activation.HasDeactivationWork = grain.Lease is not null || grain.Methods.Deactivate is not null;
             var read = options.Read(stored, grain);
             return (new GrainTurns(grain, kind, identity, activation.Epoch, read)

@@ -3,6 +3,9 @@ namespace ActorCluster.Grains.Actors;
 /// <summary>The limits and timeouts of the virtual actors on one node.</summary>
 public sealed record GrainOptions
 {
+    /// <summary>A .NET timer cannot wait for more than 49 days, and two timeouts can add up.</summary>
+    static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(24);
+
     /// <summary>Gets how long an activation may go without a message before it is unloaded. The next request activates it again.</summary>
     public TimeSpan Idle { get; init; } = TimeSpan.FromMinutes(5);
 
@@ -20,16 +23,16 @@ public sealed record GrainOptions
     public int MaxActivations { get; init; } = 100_000;
 
     /// <summary>Gets how long a handler may keep running after its deadline before its activation is ended.</summary>
-    public TimeSpan HandlerGrace { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan HandlerGrace { get; init => field = Limited(value); } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gets the maximum number of requests that can wait for one activation.</summary>
     public int MaxWaiting { get; init; } = 10_000;
 
     /// <summary>Gets how long activating a virtual actor may take.</summary>
-    public TimeSpan ActivationTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan ActivationTimeout { get; init => field = Limited(value); } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gets the timeout of calls that specify no deadline.</summary>
-    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan RequestTimeout { get; init => field = Limited(value); } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gets how long a message or a reminder whose handler fails is retried before it moves to the dead-letter queue.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(1);
@@ -57,7 +60,7 @@ public sealed record GrainOptions
     /// Gets how long the handler of a reminder, a timer, a sent message or a one-way call may run, counted from its start. A method can declare its
     /// own limit with <see cref="GrainTimeoutAttribute"/>.
     /// </summary>
-    public TimeSpan BackgroundTimeout { get; init; } = TimeSpan.FromMinutes(5);
+    public TimeSpan BackgroundTimeout { get; init => field = Limited(value); } = TimeSpan.FromMinutes(5);
 
     /// <summary>
     /// Gets whether a grain call throws the grain's own <c>System</c> or <c>Microsoft</c> exception, and
@@ -75,4 +78,7 @@ public sealed record GrainOptions
         MaxDeadLetterBytes = MaxDeadLetterBytes,
         MaxBacklogBytes = MaxBacklogBytes,
     };
+
+    /// <summary>Returns a time that a timer can wait for.</summary>
+    internal static TimeSpan Limited(TimeSpan time) => time > LongestTimeout || time == Timeout.InfiniteTimeSpan ? LongestTimeout : time;
 }

@@ -12,7 +12,7 @@ readonly record struct HandlerOutcome(object? Reply, Exception? Error)
         try
         {
             RequestContext.Current = turn.Request.Call?.Context ?? ByteString.Empty;
-            return new HandlerOutcome(await turn.InvokeAsync(turn.Request.Handler, trace), null);
+            return new HandlerOutcome(await turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace), null);
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {

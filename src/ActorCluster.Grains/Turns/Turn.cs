@@ -129,12 +129,12 @@ public sealed class Turn : ICallingTurn
     }
 
     /// <summary>Starts a handler. All application handlers start here. The task also carries what the handler throws synchronously.</summary>
-    internal async ValueTask<object?> InvokeAsync(GrainHandler handler, Activity? trace = null)
+    internal async ValueTask<object?> InvokeAsync(GrainHandler handler, object argument, Activity? trace = null)
     {
         // Async-local changes stay inside an async method, so the turn is current in the handler but not in the caller.
         Enter(this);
         if (trace is not null) Activity.Current = trace;
-        return handler.RunAsync is { } run ? await run(_request.Argument, Deadline) : handler.Run?.Invoke(_request.Argument);
+        return handler.RunAsync is { } run ? await run(argument, Deadline) : handler.Run?.Invoke(argument);
     }
 
     /// <summary>Notes that the handler has returned. This is safe from any thread.</summary>

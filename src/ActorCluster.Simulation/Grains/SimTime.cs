@@ -6,6 +6,8 @@ namespace ActorCluster.Simulation.Grains;
 /// <param name="after">Schedules an action after a virtual delay, in microseconds.</param>
 sealed class SimTime(DateTimeOffset start, Func<long> nowMicros, Action<long, Action> after) : TimeProvider
 {
+    static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
+
     int _ofHandlers;
     int _ofApplication;
 
@@ -69,6 +71,8 @@ sealed class SimTime(DateTimeOffset start, Func<long> nowMicros, Action<long, Ac
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
+            // A real timer has the same limit, which a simulation must not hide from the runtime.
+            if (!isOfApplication) ArgumentOutOfRangeException.ThrowIfGreaterThan(Math.Max(dueTime.Ticks, period.Ticks), LongestWait.Ticks);
             int setting;
             lock (_gate)
             {

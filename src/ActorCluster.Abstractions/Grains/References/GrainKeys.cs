@@ -43,6 +43,23 @@ public static class GrainKeys
                 : throw new FormatException($"The identity '{identity}' is not an integer key; expected a decimal number without leading zeros.");
     }
 
+    /// <summary>Returns the identity that a grain's key has, if its own identity is another spelling of that key, and otherwise null.</summary>
+    internal static string? IntendedIdentity(object grain, string identity)
+    {
+        string? extension = null;
+        var key = grain is IGrainWithGuidCompoundKey or IGrainWithIntegerCompoundKey ? Split(identity, out extension) : identity;
+        var intended = grain switch
+        {
+            // A grain that also has a string key can be meant by any spelling.
+            IGrainWithStringKey => null,
+            IGrainWithGuidKey or IGrainWithGuidCompoundKey when Guid.TryParse(key, out var guid) => ToIdentity(guid, extension),
+            IGrainWithIntegerKey or IGrainWithIntegerCompoundKey when long.TryParse(key, CultureInfo.InvariantCulture, out var number) =>
+                ToIdentity(number, extension),
+            _ => null,
+        };
+        return intended == identity ? null : intended;
+    }
+
     static string Join(string key, string? extension) => string.IsNullOrEmpty(extension) ? key : $"{key}+{extension}";
 
     static ReadOnlySpan<char> Split(string identity, out string? extension)

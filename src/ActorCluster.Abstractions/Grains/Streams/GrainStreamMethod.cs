@@ -16,7 +16,8 @@ namespace ActorCluster;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GrainStreamMethod<TMessage, TItem>(string name, GrainFormat<TMessage> message, GrainFormat<TItem> item, bool isReadOnly)
 {
-    internal GrainMethod<StreamCall, StreamBatch> Step { get; } = new(name, StreamCall.Format, GrainFormat.Protobuf<StreamBatch>(), isReadOnly);
+    internal GrainMethod<StreamCall, StreamBatch> Step { get; } =
+        new(name, StreamCall.Format with { Contract = message.Contract }, GrainFormat.Protobuf<StreamBatch>(), isReadOnly);
 
     internal GrainFormat<TItem> Item => item;
 

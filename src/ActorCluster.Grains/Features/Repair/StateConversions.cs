@@ -51,7 +51,7 @@ sealed class StateConversions(GrainHost.Shared shared)
                     Result = state,
                     StateVersion = codec.StateVersion,
                     IndexValues = shared.Kinds.IndexValuesOf(request.Kind, state, codec.StateVersion),
-                    DependsOnVersion = codec.IsEventSourced,
+                    DependsOnVersion = codec.DependsOnEvents(replace.AllowUnknown),
                 },
             };
         }

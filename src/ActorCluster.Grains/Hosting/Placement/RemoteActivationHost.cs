@@ -104,7 +104,8 @@ sealed class RemoteActivationHost : IActor
         var (root, self) = (context.System.Root, context.Self);
         _removals = context.System.EventStream.Subscribe<RejoiningAfterRemoval>(removal => root.Send(self, removal));
         _evictor = new Evictor(_shared, context);
-        _sweep = _shared.Time.CreateTimer(_ => root.Send(self, Sweep.Instance), null, _shared.Options.Idle, _shared.Options.Idle);
+        var every = GrainOptions.Limited(_shared.Options.Idle);
+        _sweep = _shared.Time.CreateTimer(_ => root.Send(self, Sweep.Instance), null, every, every);
     }
 
     void Take(IContext context, PlacedGrain request)

@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
 using Cronos;
 
@@ -26,12 +27,18 @@ static class Schedules
     public static ulong Next(ReminderSchedule? schedule, ulong dueMs, ulong afterMs)
     {
         if (schedule is null) return 0;
-        if (schedule.PeriodMs > 0) return afterMs < dueMs ? dueMs : dueMs + (((afterMs - dueMs) / schedule.PeriodMs) + 1) * schedule.PeriodMs;
+        if (schedule.PeriodMs > 0) return afterMs < dueMs ? dueMs : NextOfPeriod(schedule.PeriodMs, dueMs, afterMs);
         var zone = schedule.TimeZone.Length > 0 ? TimeZoneInfo.FindSystemTimeZoneById(schedule.TimeZone) : TimeZoneInfo.Utc;
         // The expression was validated when it was set. If it cannot be parsed anyway, that must not stop the leader.
         if (!CronExpression.TryParse(schedule.Cron, FormatOf(schedule.Cron), out var cron)) return 0;
         var next = cron.GetNextOccurrence(DateTimeOffset.FromUnixTimeMilliseconds((long)afterMs), zone);
         return next is { } at ? (ulong)at.ToUnixTimeMilliseconds() : 0;
+    }
+
+    static ulong NextOfPeriod(ulong periodMs, ulong dueMs, ulong afterMs)
+    {
+        var periods = ((afterMs - dueMs) / periodMs) + 1;
+        return Math.Min(dueMs + (periods * periodMs), DueTimes.LastMs);
     }
 
     static CronFormat FormatOf(string cron) =>

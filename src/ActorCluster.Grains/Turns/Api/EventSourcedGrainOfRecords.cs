@@ -24,6 +24,8 @@ public abstract class EventSourcedGrain<TState, TEvent> : Grain<TState>
     /// <summary>Gets all events, oldest first, including those of the current turn. They are read when they are used, within the turn.</summary>
     protected IReadOnlyList<PastEvent<TEvent>> History => new Events(Journal, Codec);
 
+    internal override bool HasJournal => true;
+
     DurableList<RaisedEvent> Journal => new(this, "$journal");
 
     ValueCodec Codec => ValueCodec.Of<TEvent>(GetType());

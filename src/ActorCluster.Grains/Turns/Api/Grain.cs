@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;
@@ -34,8 +35,14 @@ public abstract class Grain<TState> : ReplicatedGrain where TState : class, new(
     /// Registers a handler for a protobuf message that no interface method accepts, such as an <see cref="Protocol.Grains.Undelivered"/> notification
     /// or a topic event. Call this method in the constructor.
     /// </summary>
+    [OverloadResolutionPriority(Overloads.Action)]
     protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
         Add(GrainHandler.Of<TMessage>().Running(handle));
+
+    /// <inheritdoc cref="On{TMessage}(Func{TMessage, Task})"/>
+    [OverloadResolutionPriority(Overloads.ValueTask)]
+    protected void On<TMessage>(Func<TMessage, ValueTask> handle) where TMessage : class, IMessage<TMessage>, new() =>
+        Add(GrainHandler.Of<TMessage>().AwaitingValueTask(handle));
 
     /// <summary>
     /// Registers an asynchronous handler for a protobuf message that no interface method accepts. Call this method in the constructor.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;
@@ -14,8 +15,14 @@ public abstract class InMemoryGrain : ReplicatedGrain
     internal bool SkipsQuorumCheck => GetType().IsDefined(typeof(SkipQuorumCheckAttribute), inherit: true);
 
     /// <summary>Registers a handler for a protobuf message, such as a topic event. Call this method in the constructor.</summary>
+    [OverloadResolutionPriority(Overloads.Action)]
     protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
         Add(GrainHandler.Of<TMessage>().Running(handle));
+
+    /// <inheritdoc cref="On{TMessage}(Func{TMessage, Task})"/>
+    [OverloadResolutionPriority(Overloads.ValueTask)]
+    protected void On<TMessage>(Func<TMessage, ValueTask> handle) where TMessage : class, IMessage<TMessage>, new() =>
+        Add(GrainHandler.Of<TMessage>().AwaitingValueTask(handle));
 
     /// <summary>Registers an asynchronous handler for a protobuf message, such as a topic event. Call this method in the constructor.</summary>
     protected void On<TMessage>(Func<TMessage, Task> handle) where TMessage : class, IMessage<TMessage>, new() =>

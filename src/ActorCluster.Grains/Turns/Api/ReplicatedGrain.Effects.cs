@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Protocol.Grains;
@@ -69,7 +70,10 @@ public abstract partial class ReplicatedGrain
     /// <param name="call">Makes one or more calls. It cannot await a result.</param>
     /// <exception cref="ArgumentException">An argument is invalid. The message names the argument and its limit.</exception>
     /// <exception cref="InvalidOperationException">The method is called outside a handler of this grain, or the turn exceeds its limits.</exception>
-    protected void Send(Action<IGrainCaller> call)
+    protected void Send(Action<IGrainCaller> call) => Send(CallRecorder.WithoutTask(call));
+
+    /// <inheritdoc cref="Send(Action{IGrainCaller})"/>
+    protected void Send(Func<IGrainCaller, Task> call)
     {
         foreach (var sent in CallRecorder.AllOf(this, call))
             EffectRecorder.Send(sent.Kind, sent.Identity, sent.Call.MessageType, sent.Call.Message, sent.IdempotencyKey);
@@ -80,19 +84,17 @@ public abstract partial class ReplicatedGrain
 
     /// <summary>Sets a reminder that sends this grain a message once, after a delay. It replaces any reminder with the same name.</summary>
     /// <exception cref="ArgumentException">An argument is invalid. The message names the argument and its limit.</exception>
-    protected void Remind(string name, TimeSpan after, IMessage message)
-    {
-        if (after == Timeout.InfiniteTimeSpan)
-            throw new ArgumentOutOfRangeException(nameof(after), "A reminder needs a finite delay. To remove one, call CancelReminder.");
-        RemindAt(name, Now + (after < TimeSpan.Zero ? TimeSpan.Zero : after), message);
-    }
+    protected void Remind(string name, TimeSpan after, IMessage message) => RemindAt(name, DueAfter(after, nameof(after)), message);
 
     /// <summary>
     /// Sets a reminder that calls this grain once, after a delay, for example <c>Remind("expire", after, me => me.Order(Identity).ExpireAsync())</c>.
     /// It replaces any reminder with the same name.
     /// </summary>
     /// <exception cref="ArgumentException">An argument is invalid or exceeds its limit, or the call targets another grain.</exception>
-    protected void Remind(string name, TimeSpan after, Action<IGrainCaller> call) => Remind(name, after, CallRecorder.OfItself(this, call));
+    protected void Remind(string name, TimeSpan after, Action<IGrainCaller> call) => Remind(name, after, CallRecorder.WithoutTask(call));
+
+    /// <inheritdoc cref="Remind(string, TimeSpan, Action{IGrainCaller})"/>
+    protected void Remind(string name, TimeSpan after, Func<IGrainCaller, Task> call) => Remind(name, after, CallRecorder.OfItself(this, call));
 
     /// <summary>
     /// Sets a reminder that sends this grain a message once, at a given time. A time in the past is due immediately. It replaces any reminder with
@@ -106,7 +108,10 @@ public abstract partial class ReplicatedGrain
     /// name.
     /// </summary>
     /// <exception cref="ArgumentException">An argument is invalid or exceeds its limit, or the call targets another grain.</exception>
-    protected void RemindAt(string name, DateTimeOffset at, Action<IGrainCaller> call) => RemindAt(name, at, CallRecorder.OfItself(this, call));
+    protected void RemindAt(string name, DateTimeOffset at, Action<IGrainCaller> call) => RemindAt(name, at, CallRecorder.WithoutTask(call));
+
+    /// <inheritdoc cref="RemindAt(string, DateTimeOffset, Action{IGrainCaller})"/>
+    protected void RemindAt(string name, DateTimeOffset at, Func<IGrainCaller, Task> call) => RemindAt(name, at, CallRecorder.OfItself(this, call));
 
     /// <summary>Sets a reminder that repeats at a fixed period. It replaces any reminder with the same name.</summary>
     /// <param name="name">The reminder's name within the grain.</param>
@@ -119,8 +124,8 @@ public abstract partial class ReplicatedGrain
     {
         if (period < MinReminderPeriod)
             throw new ArgumentOutOfRangeException(nameof(period), period, $"period must be at least {MinReminderPeriod.TotalSeconds} s");
-        EffectRecorder.Remind(
-            name, Now + (first ?? period), message, new ReminderSchedule { PeriodMs = (ulong)period.TotalMilliseconds, Missed = missed });
+        var schedule = new ReminderSchedule { PeriodMs = (ulong)period.TotalMilliseconds, Missed = missed };
+        EffectRecorder.Remind(name, DueAfter(first ?? period, nameof(first)), message, schedule);
     }
 
     /// <inheritdoc cref="RemindEvery(string, TimeSpan, IMessage, TimeSpan?, MissedTicks)"/>
@@ -131,6 +136,11 @@ public abstract partial class ReplicatedGrain
     /// <param name="missed">How to handle ticks that no node could execute when they were due.</param>
     protected void RemindEvery(
         string name, TimeSpan period, Action<IGrainCaller> call, TimeSpan? first = null, MissedTicks missed = MissedTicks.Once) =>
+        RemindEvery(name, period, CallRecorder.WithoutTask(call), first, missed);
+
+    /// <inheritdoc cref="RemindEvery(string, TimeSpan, Action{IGrainCaller}, TimeSpan?, MissedTicks)"/>
+    protected void RemindEvery(
+        string name, TimeSpan period, Func<IGrainCaller, Task> call, TimeSpan? first = null, MissedTicks missed = MissedTicks.Once) =>
         RemindEvery(name, period, CallRecorder.OfItself(this, call), first, missed);
 
     /// <summary>Sets a reminder that repeats on a cron schedule. It replaces any reminder with the same name.</summary>
@@ -153,6 +163,11 @@ public abstract partial class ReplicatedGrain
     /// <param name="call">Makes one call to this grain.</param>
     /// <param name="missed">How to handle ticks that no node could execute when they were due.</param>
     protected void RemindByCalendar(string name, string cron, string timeZone, Action<IGrainCaller> call, MissedTicks missed = MissedTicks.Once) =>
+        RemindByCalendar(name, cron, timeZone, CallRecorder.WithoutTask(call), missed);
+
+    /// <inheritdoc cref="RemindByCalendar(string, string, string, Action{IGrainCaller}, MissedTicks)"/>
+    protected void RemindByCalendar(
+        string name, string cron, string timeZone, Func<IGrainCaller, Task> call, MissedTicks missed = MissedTicks.Once) =>
         RemindByCalendar(name, cron, timeZone, CallRecorder.OfItself(this, call), missed);
 
     /// <summary>Cancels a reminder. If no reminder has that name, the method does nothing.</summary>
@@ -202,5 +217,9 @@ public abstract partial class ReplicatedGrain
 
     /// <summary>Converts reminders to the form that grains and tests see.</summary>
     internal static IReadOnlyList<GrainReminder> DescribeReminders(ReminderSet reminders) =>
-        [.. reminders.All.Select(r => new GrainReminder(r.Name, DateTimeOffset.FromUnixTimeMilliseconds((long)r.DueMs), r.Schedule is not null))];
+        [.. reminders.All.Select(r => new GrainReminder(r.Name, DueTimes.Of(r.DueMs), r.Schedule is not null))];
+
+    DateTimeOffset DueAfter(TimeSpan delay, string parameter) => delay == Timeout.InfiniteTimeSpan
+        ? throw new ArgumentOutOfRangeException(parameter, "A reminder needs a finite delay. To remove one, call CancelReminder.")
+        : DueTimes.After(Now, delay);
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ActorCluster.Grains;
 
 // Topic events that are C# records.
@@ -12,6 +14,7 @@ public abstract partial class ReplicatedGrain
     /// Registers the handler for the topic events of a type, and of the types in its assembly that derive from it. Call this method in the
     /// constructor.
     /// </summary>
+    [OverloadResolutionPriority(Overloads.Action)]
     protected void OnEvent<TEvent>(Action<TEvent> handle)
     {
         foreach (var handler in EventHandlers.Of(typeof(TEvent))) Add(handler.Running(handle));
@@ -21,6 +24,13 @@ public abstract partial class ReplicatedGrain
     protected void OnEvent<TEvent>(Func<TEvent, Task> handle)
     {
         foreach (var handler in EventHandlers.Of(typeof(TEvent))) Add(handler.Awaiting(handle));
+    }
+
+    /// <inheritdoc cref="OnEvent{TEvent}(Func{TEvent, Task})"/>
+    [OverloadResolutionPriority(Overloads.ValueTask)]
+    protected void OnEvent<TEvent>(Func<TEvent, ValueTask> handle)
+    {
+        foreach (var handler in EventHandlers.Of(typeof(TEvent))) Add(handler.AwaitingValueTask(handle));
     }
 
     /// <summary>Registers an asynchronous handler for the topic events of a type, with a token that is canceled at the turn's deadline.</summary>

@@ -79,7 +79,12 @@ public abstract partial class ReplicatedGrain
     /// Makes one call to this grain. This overload cannot be used in the constructor, where the grain does not know its identity yet.
     /// </param>
     /// <param name="keepsLoaded">Whether the timer keeps an otherwise idle grain loaded.</param>
+    [OverloadResolutionPriority(Overloads.Action)]
     protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Action<IGrainCaller> call, bool keepsLoaded = false) =>
+        StartTimer(due, period, CallRecorder.WithoutTask(call), keepsLoaded);
+
+    /// <inheritdoc cref="StartTimer(TimeSpan, TimeSpan, Action{IGrainCaller}, bool)"/>
+    protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Func<IGrainCaller, Task> call, bool keepsLoaded = false) =>
         StartTimer(due, period, CallRecorder.OfItself(this, call), keepsLoaded);
 
     /// <summary>
@@ -102,6 +107,17 @@ public abstract partial class ReplicatedGrain
         Start(new GrainTimer(RequestReader.TickOf(tick, _ => tick()), due, period, keepsLoaded));
 
     /// <inheritdoc cref="StartTimer(TimeSpan, TimeSpan, Func{CancellationToken, Task}, bool)"/>
+    [OverloadResolutionPriority(Overloads.ValueTask)]
+    protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Func<CancellationToken, ValueTask> tick, bool keepsLoaded = false) =>
+        Start(new GrainTimer(RequestReader.TickOf(tick, ct => tick(ct).AsTask()), due, period, keepsLoaded));
+
+    /// <inheritdoc cref="StartTimer(TimeSpan, TimeSpan, Func{CancellationToken, Task}, bool)"/>
+    [OverloadResolutionPriority(Overloads.ValueTask)]
+    protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Func<ValueTask> tick, bool keepsLoaded = false) =>
+        Start(new GrainTimer(RequestReader.TickOf(tick, _ => tick().AsTask()), due, period, keepsLoaded));
+
+    /// <inheritdoc cref="StartTimer(TimeSpan, TimeSpan, Func{CancellationToken, Task}, bool)"/>
+    [OverloadResolutionPriority(Overloads.Action)]
     protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Action tick, bool keepsLoaded = false)
     {
         return Start(new GrainTimer(RequestReader.TickOf(tick, RunAsync), due, period, keepsLoaded));

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
@@ -28,6 +29,11 @@ public abstract partial class ReplicatedGrain<TState>
     /// <inheritdoc cref="On{TMessage}(Func{TMessage, CancellationToken, Task})"/>
     protected void On<TMessage>(Func<TMessage, Task> handle) where TMessage : class, IMessage<TMessage>, new() =>
         Add(GrainHandler.Of<TMessage>().Awaiting(handle));
+
+    /// <inheritdoc cref="On{TMessage}(Func{TMessage, Task})"/>
+    [OverloadResolutionPriority(Overloads.ValueTask)]
+    protected void On<TMessage>(Func<TMessage, ValueTask> handle) where TMessage : class, IMessage<TMessage>, new() =>
+        Add(GrainHandler.Of<TMessage>().AwaitingValueTask(handle));
 
     /// <summary>Registers an asynchronous read-only handler for a message. It runs concurrently with other turns.</summary>
     protected void OnRead<TMessage>(Func<TMessage, CancellationToken, Task<IMessage>> handle) where TMessage : class, IMessage<TMessage>, new() =>

@@ -95,6 +95,9 @@ public abstract partial class ReplicatedGrain : IAddressable
     /// <summary>Defines how the state is stored.</summary>
     internal abstract StateModel Model { get; }
 
+    /// <summary>Whether a collection holds the events from which the state results.</summary>
+    internal virtual bool HasJournal => false;
+
     /// <summary>The filters of its calls, outermost first.</summary>
     internal IReadOnlyList<IIncomingGrainFilter> Filters { get; set; } = [];
 
@@ -196,6 +199,7 @@ public abstract partial class ReplicatedGrain<TState> : ReplicatedGrain where TS
         Add(GrainHandler.Of<TMessage>().Running(handle));
 
     /// <summary>Registers a handler that returns no value. The reply is <see cref="Empty"/>.</summary>
+    [OverloadResolutionPriority(Overloads.Action)]
     protected void On<TMessage>(Action<TMessage> handle) where TMessage : class, IMessage<TMessage>, new() =>
         Add(GrainHandler.Of<TMessage>().Running(handle));
 

@@ -16,7 +16,8 @@ static class CommittedFailure
     /// <summary>A message or a tick gets a success, because it would otherwise be retried although it has taken effect.</summary>
     public static TurnResult ReplyOf(Failure failure, CallOrigin origin)
     {
-        if (origin.IsBackground()) return TurnResult.Nothing with { ReplyType = Empty.Descriptor.FullName };
+        // A timer is never retried, and background work awaits turns of that origin.
+        if (origin.IsBackground() && origin != CallOrigin.Timer) return TurnResult.Nothing with { ReplyType = Empty.Descriptor.FullName };
         var committed = AfterChanges(failure);
         return TurnResult.Nothing with { ReplyType = ReplyType, ReplyBytes = committed.ToByteString() };
     }

@@ -153,7 +153,7 @@ public sealed class GrainTurns
         var result = reply.Failure is null ? AddChanges(work, method, reply) : reply;
         // Keeping a part of a batch of events would skip the rest.
         if (request is not null && BatchHandlers.IsDivisible(request)) request = null;
-        if (result.Failure is { } failure && request is { Origin: not CallOrigin.Lifecycle } && work.TryReturnToKept())
+        if (result.Failure is { } failure && request is not null && work.TryReturnToKept())
             result = AddChanges(work, method, CommittedFailure.ReplyOf(failure, request.Origin) with { Error = result.Error });
         if (result.Failure is not null) _shared?.Undo(work);
         return result;

@@ -20,6 +20,7 @@ static class RequestReader
         var name = call?.MessageType ?? received.Descriptor.FullName;
         if (HandlerOf(turns, call, name) is not { } handler) return (null, Unhandled(grain, name));
         if (call is { OnlyReads: true } && !handler.IsReadOnly) return (null, ReadOnlyViolation(name));
+        if (CheckTypeArguments(grain, call, handler) is { } conflict) return (null, Failures.NotExecuted(ErrorCode.InvalidArgument, conflict));
 
         var origin = isTimer ? CallOrigin.Timer : call is null ? CallOrigin.ActorMessage : CallOrigins.Of(call);
         var (mode, rejection) = ModeOf(grain, handler, origin);
@@ -119,6 +120,11 @@ static class RequestReader
         if (call is null) return turns.Grain.Find(name);
         return TopicSubscriptions.HandlerOf(turns, call) ?? turns.Grain.Find(call);
     }
+
+    static string? CheckTypeArguments(ReplicatedGrain grain, GrainCall? call, GrainHandler handler) =>
+        call is { TypeArguments.Length: > 0 } && handler.Shape?.Contract is { IsGenericType: true } served
+            ? GenericContracts.Conflict(grain.Kind, served, call.TypeArguments)
+            : null;
 
     static Failure? Validate(IMessage received, GrainCall? call)
     {

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -7,9 +9,9 @@ namespace ActorCluster.Grains.Actors;
 
 /// <summary>
 /// Records the typed calls that a delegate makes instead of executing them, so that they can be sent or scheduled. The recorder is also the
-/// delegate's synchronization context: an async lambda is an <c>async void</c> method, and only its context learns whether it ran to its end.
+/// delegate's synchronization context: an async action is an <c>async void</c> method, and only its context learns whether it ran to its end.
 /// </summary>
-sealed class CallRecorder : SynchronizationContext, IGrainCaller
+sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICallRecorder
 {
     readonly List<RecordedCall> _calls = [];
     int _runningLambdas;
@@ -17,15 +19,24 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
     bool _isClosed;
     ExceptionDispatchInfo? _thrown;
 
+    /// <summary>Adapts a delegate that returns no task.</summary>
+    public static Func<IGrainCaller, Task> WithoutTask(Action<IGrainCaller> call) => caller =>
+    {
+        call(caller);
+        return Task.CompletedTask;
+    };
+
     /// <summary>Returns the calls that a delegate makes, in order.</summary>
     /// <exception cref="ArgumentException">It makes no call, or awaits something other than its calls.</exception>
-    public static IReadOnlyList<RecordedCall> AllOf(ReplicatedGrain grain, Action<IGrainCaller> call)
+    public static IReadOnlyList<RecordedCall> AllOf(ReplicatedGrain grain, Func<IGrainCaller, Task> call)
     {
-        var (recorder, before) = (new CallRecorder(), Current);
+        var recorder = new CallRecorder(grain);
+        var before = Current;
+        Task? task;
         SetSynchronizationContext(recorder);
         try
         {
-            call(recorder);
+            task = call(recorder);
         }
         finally
         {
@@ -34,17 +45,21 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
         }
 
         recorder._thrown?.Throw();
-        if (recorder is { _runningLambdas: > 0, _hasPendingReply: false })
+        // The task is null after a conditional call, as in Send(to => friend?.Notify()).
+        if (task is { IsCompleted: true }) task.GetAwaiter().GetResult();
+        var isUnfinished = recorder._runningLambdas > 0 || task is { IsCompleted: false };
+        if (isUnfinished && !recorder._hasPendingReply)
             throw new ArgumentException(
                 "The lambda awaits something other than a grain call. Await it before the lambda, and make only grain calls inside.", nameof(call));
         if (recorder._calls.Count == 0) throw new ArgumentException("The lambda calls no grain through its parameter.", nameof(call));
-        if (recorder._runningLambdas > 0) grain.FaultLog?.AwaitedRecordedCall(grain.Kind, grain.Identity, recorder._calls[^1].Call.MessageType);
+        if (recorder._runningLambdas > 0 || IsSuspendedMethod(task))
+            grain.FaultLog?.AwaitedRecordedCall(grain.Kind, grain.Identity, recorder._calls[^1].Call.MessageType);
         return recorder._calls;
     }
 
     /// <summary>Returns the one call that a grain is to get from itself.</summary>
     /// <exception cref="ArgumentException">The delegate makes several calls, or calls another grain.</exception>
-    public static GrainCall OfItself(ReplicatedGrain grain, Action<IGrainCaller> call)
+    public static GrainCall OfItself(ReplicatedGrain grain, Func<IGrainCaller, Task> call)
     {
         if (AllOf(grain, call) is not [var sent]) throw new ArgumentException("A reminder or a timer makes exactly one call.", nameof(call));
         if (sent.IdempotencyKey.Length > 0) grain.FaultLog?.KeyIgnored(grain.Kind, sent.Call.MessageType, "each tick is a call of its own");
@@ -64,6 +79,13 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
 
     Task<TReply> Record<TMessage, TReply>(GrainMethod<TMessage, TReply> method, string kind, string identity, TMessage message, string idempotencyKey)
     {
+        if (method.GenericContract is { } contract && sender.Client?.Caller.Contracts is { } contracts)
+        {
+            // A message in the outbox does not name its type arguments, so its receiver cannot check them.
+            if (contracts.Check(kind, contract) is { } conflict) throw new InvalidOperationException(conflict);
+            contracts.Remember(kind, contract);
+        }
+
         var bytes = method.Message.Write(message);
         // A stored call must stay valid when its method later stops returning a value.
         if (message is not IMessage or Empty) bytes = CallSignature.WithoutReply(bytes);
@@ -79,6 +101,10 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
         return new TaskCompletionSource<TReply>().Task;
     }
 
+    /// <summary>Returns whether a task belongs to an async method. That of a call or of <c>Task.WhenAll</c> has no code left to run.</summary>
+    static bool IsSuspendedMethod(Task? task) =>
+        task is { IsCompleted: false } && task.GetType().GenericTypeArguments.Any(type => type.IsAssignableTo(typeof(IAsyncStateMachine)));
+
     public override void OperationStarted() => Interlocked.Increment(ref _runningLambdas);
 
     public override void OperationCompleted() => Interlocked.Decrement(ref _runningLambdas);
@@ -88,7 +114,7 @@ sealed class CallRecorder : SynchronizationContext, IGrainCaller
 
     public sealed record RecordedCall(string Kind, string Identity, GrainCall Call, string IdempotencyKey);
 
-    sealed class WithKey(CallRecorder recorder, string key) : IGrainCaller
+    sealed class WithKey(CallRecorder recorder, string key) : ICallRecorder
     {
         public IGrainCaller Once(string idempotencyKey) => recorder.Once(idempotencyKey);
 

@@ -48,7 +48,7 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
         var savepoint = first is { IsReadOnly: false } && !turn.IsInterleaved ? first.Savepoint() : null;
         try
         {
-            _reply = await turn.InvokeAsync(request.Handler);
+            _reply = await turn.InvokeAsync(request.Handler, _call.Argument);
             _call.Reply = _reply is IBox box ? box.Content : _reply;
             _hasReturned = true;
         }
@@ -56,6 +56,7 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
         {
             // A filter may retry the handler. It may also await before it rethrows, which would commit the segment of a reentrant method.
             _undoFailedRun = savepoint;
+            _call.DiscardArgument();
             if (turn.IsInterleaved) turn.Work?.RollBack();
             throw;
         }

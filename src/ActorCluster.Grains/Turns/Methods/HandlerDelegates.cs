@@ -32,6 +32,9 @@ static class HandlerDelegates
     public static GrainHandler Awaiting<TMessage>(this GrainHandler template, Func<TMessage, CancellationToken, Task> handle) =>
         template with { Traits = MethodTraits.Of(handle), RunAsync = (message, ct) => ReplyOfAsync(handle((TMessage)message, ct)) };
 
+    public static GrainHandler AwaitingValueTask<TMessage>(this GrainHandler template, Func<TMessage, ValueTask> handle) =>
+        template with { Traits = MethodTraits.Of(handle), RunAsync = (message, _) => ReplyOfAsync(handle((TMessage)message).AsTask()) };
+
     /// <summary>Returns the request that runs a delegate without a message, such as <c>OnActivateAsync</c>.</summary>
     public static GrainRequest RequestOf(string name, Func<CancellationToken, Task> hook) => new(new Empty(), name, null, 0)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Calls;
 using ActorCluster.Calls.Transfer;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Protocol.Grains;
@@ -9,7 +10,6 @@ namespace ActorCluster.Grains.Transfer;
 /// <summary>Holds imported reminders and collections to the limits of a turn. A violation is an <see cref="InvalidDataException"/>.</summary>
 static class ImportRules
 {
-    static readonly ulong LastMs = (ulong)DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
     static readonly ulong MinPeriodMs = (ulong)ReplicatedGrain.MinReminderPeriod.TotalMilliseconds;
 
     /// <summary>Returns the reminders to store, in order.</summary>
@@ -34,7 +34,7 @@ static class ImportRules
     {
         { Message.Length: > GrainLimits.ReminderBytes } => $"its arguments exceed {GrainLimits.ReminderBytes} bytes",
         { MessageType.Length: 0 or > Protocol.Limits.MaxKeyBytes } => $"'method' must have 1 to {Protocol.Limits.MaxKeyBytes} characters",
-        _ when reminder.DueMs == 0 || reminder.DueMs > LastMs => "'due' must be between the years 1970 and 9999",
+        _ when reminder.DueMs == 0 || reminder.DueMs > DueTimes.LastMs => "'due' must be between the years 1970 and 9999",
         { Schedule: null } => null,
         { Schedule: { PeriodMs: 0, Cron.Length: > 0 } calendar } => Schedules.Check(calendar.Cron, calendar.TimeZone),
         { Schedule: { Cron: "", TimeZone: "", PeriodMs: <= long.MaxValue and var period } } when period >= MinPeriodMs => null,

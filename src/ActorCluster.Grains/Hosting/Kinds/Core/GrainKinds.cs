@@ -124,6 +124,7 @@ public sealed class GrainKinds
     internal string? WhyTaken(string kind) =>
         Reserved.Contains(kind, StringComparer.Ordinal) ? $"kind '{kind}' is reserved; choose another name with [Grain(\"name\")] on the interface"
         : ClassOf(kind) is { } other ? $"kind '{kind}' is already registered for {other}; give one of the classes another kind with [Grain(\"name\")]"
+            + (other.IsGenericType ? ", or, if their type arguments have the same name, rename one of those with [WireName]" : "")
         : null;
 
     /// <summary>Returns the class that the application registered for a kind, or null if the kind is unknown or built in.</summary>

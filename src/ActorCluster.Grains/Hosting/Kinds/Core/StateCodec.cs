@@ -29,9 +29,6 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
     /// <summary>Gets whether the kind stores JSON instead of protobuf.</summary>
     public bool StoresJson => prototype.Model.IsJson;
 
-    /// <summary>Gets whether the result of <see cref="FromJson"/> continues the numbering of the replaced state's events.</summary>
-    public bool IsEventSourced => prototype.Model.IsEventSourced;
-
     static ReadOnlySpan<byte> Whitespace => " \t\r\n"u8;
 
     GraphSerializer Serializer => field ??= GrainJsonAttribute.SerializerOf(prototype.GetType(), Purpose.State);
@@ -53,6 +50,9 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
             return null;
         }
     }
+
+    /// <summary>Returns whether the result of <see cref="FromJson"/> is valid only as long as the grain raises no further event.</summary>
+    public bool DependsOnEvents(bool allowUnknown) => prototype.Model.IsEventSourced || (prototype.HasJournal && !allowUnknown);
 
     /// <summary>Migrates and deserializes a stored state.</summary>
     /// <exception cref="InvalidDataException">The kind cannot read the state.</exception>
@@ -92,6 +92,9 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         using (var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = MaxDepth, AllowDuplicateProperties = false }))
             if (document.RootElement.ValueKind == JsonValueKind.Null) throw new InvalidDataException("the state is null; expected an object");
 
+        if (!allowUnknown && prototype.HasJournal && replaced is { Version: > 0 })
+            throw new InvalidDataException(
+                "the state results from the grain's events, which a new state would contradict; raise a correcting event, or use allow-unknown");
         var readable = ReadableBytesOf(replaced);
         if (!allowUnknown && readable is not null && HasHiddenData(readable))
             throw new InvalidDataException(
@@ -150,7 +153,8 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
             return trailer is not null;
         }
 
-        if (IsEventSourced && EventLog.Parser.ParseFrom(bytes).Events.Count > 0) return true;
+        // A migration leaves only folded events, which still belong to the history.
+        if (prototype.Model.IsEventSourced && EventLog.Parser.ParseFrom(bytes) is { Events.Count: > 0 } or { Folded.Count: > 0 }) return true;
         var state = (IMessage)prototype.Model.Show(bytes);
         return state.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(state.ToByteString()).CalculateSize() != state.CalculateSize();
     }

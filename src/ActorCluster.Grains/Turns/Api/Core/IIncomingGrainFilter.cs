@@ -1,4 +1,5 @@
 using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains;
 
@@ -31,7 +32,18 @@ public sealed class IncomingGrainCall
 {
     readonly GrainRequest _request;
 
-    internal IncomingGrainCall(Turn turn, GrainRequest request) => (Turn, _request) = (turn, request);
+    /// <summary>The bytes of a plain actor message, which has no envelope that holds them.</summary>
+    readonly ByteString? _plainMessage;
+
+    object? _argument;
+
+    internal IncomingGrainCall(Turn turn, GrainRequest request)
+    {
+        Turn = turn;
+        _request = request;
+        _argument = request.Argument;
+        _plainMessage = request.Call is null ? request.Message.ToByteString() : null;
+    }
 
     /// <summary>Gets the grain's kind.</summary>
     public string Kind => Turn.Grain.Kind;
@@ -46,7 +58,7 @@ public sealed class IncomingGrainCall
     public string Method => Turn.Grain.Find(_request.MessageType)?.Key ?? _request.MessageType;
 
     /// <summary>Gets the message that was sent. Do not modify it.</summary>
-    public object? Message => _request.Argument is IBox box ? box.Content : _request.Argument;
+    public object? Message => Argument is IBox box ? box.Content : Argument;
 
     /// <summary>Gets the calling grain, or null if the caller is a client or a node.</summary>
     public GrainRef? Caller => Turn.Caller;
@@ -59,4 +71,10 @@ public sealed class IncomingGrainCall
 
     /// <summary>Gets the reply after the handler has returned. Do not modify it.</summary>
     public object? Reply { get; internal set; }
+
+    /// <summary>The argument for the next run of the handler.</summary>
+    internal object Argument => _argument ??= _request.Handler.Read(_plainMessage ?? CallSignature.MessageOf(_request.Call!));
+
+    /// <summary>Notes that a failed run may have changed the argument. It is deserialized again only if a filter uses it or retries.</summary>
+    internal void DiscardArgument() => _argument = null;
 }
