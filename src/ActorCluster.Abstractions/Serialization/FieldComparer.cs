@@ -19,6 +19,10 @@ sealed class FieldComparer
     public static string? FindDifference(IEnumerable<FieldInfo> fields, object original, object copy) =>
         new FieldComparer().Compare(fields, original, copy);
 
+    /// <summary>Returns whether two collections have the same elements in any order. Null counts as empty.</summary>
+    public static bool HaveSameElements(IEnumerable? original, IEnumerable? copy) =>
+        new FieldComparer().Compare([.. original?.Cast<object?>() ?? []], [.. copy?.Cast<object?>() ?? []], unordered: true) is null;
+
     string? Compare(object? original, object? copy)
     {
         if (original is null || copy is null) return original == copy ? null : "";
@@ -27,6 +31,9 @@ sealed class FieldComparer
         if (ReferenceEquals(original, copy) || (type.IsValueType && original.Equals(copy))) return null;
         if (type.IsPrimitive || type.IsEnum || original is string) return original.Equals(copy) ? null : "";
         if (original is System.Text.Json.JsonElement or System.Text.Json.Nodes.JsonNode) return original.ToString() == copy.ToString() ? null : "";
+        // Following the links of each node would compare its whole list again.
+        if (TypeRules.Is(type, typeof(LinkedListNode<>)) && type.GetProperty("Value") is { } held)
+            return Compare(held.GetValue(original), held.GetValue(copy));
         if (_enclosing.Count >= MaxDepth || !_enclosing.Add(original)) return null;
         var difference = original is IEnumerable elements && copy is IEnumerable copies && (isFramework || type.IsArray || type != copy.GetType())
             ? Compare([.. elements.Cast<object?>()], [.. copies.Cast<object?>()], TypeRules.IsUnordered(type))

@@ -115,10 +115,14 @@ sealed class GraphComparer(CodecCatalog catalog, WalkFindings findings)
     }
 
     /// <summary>Returns the result for an object that was compared before, or null if this is its first occurrence.</summary>
-    public bool? Enter(object original, object copy)
+    /// <param name="original">The object.</param>
+    /// <param name="copy">Its copy.</param>
+    /// <param name="identity">Whether two occurrences must have the same copy.</param>
+    public bool? Enter(object original, object copy, Identity identity)
     {
         if (_copies is null || _copies.TryAdd(original, copy)) return null;
-        return ReferenceEquals(_copies[original], copy) || findings.Shared?.ContainsKey(original) != true || _trials > 0
+        var mayDiffer = identity != Identity.Required;
+        return mayDiffer || ReferenceEquals(_copies[original], copy) || findings.Shared?.ContainsKey(original) != true || _trials > 0
             || Differs("the object occurs more than once, and would be read back as separate copies. Keep it in one place and refer to it by key.");
     }
 

@@ -22,6 +22,9 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     /// <summary>Gets or sets the description of a property in a message that appears to have another name in this version, or null.</summary>
     public string? Renamed { get; set; }
 
+    /// <summary>Gets or sets the name of a member that the JSON lacks and whose initializer is not known to be constant, or null.</summary>
+    public string? Generated { get; set; }
+
     /// <exception cref="JsonException">The JSON does not fit the type.</exception>
     public object? ReadRoot(Type type, JsonElement json, JsonElement? notes)
     {

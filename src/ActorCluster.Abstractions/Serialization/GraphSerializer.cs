@@ -22,10 +22,13 @@ readonly record struct Decoded(object? Value, UnknownProperties? Unknown)
     /// <inheritdoc cref="GraphReader.Renamed"/>
     public string? Renamed { get; init; }
 
+    /// <inheritdoc cref="GraphReader.Generated"/>
+    public string? Generated { get; init; }
+
     /// <summary>Gets the plan that can copy the value, or null if the value is not plain.</summary>
     public Plan? Plan { get; init; }
 
-    /// <summary>Gets the JSON of its immutable objects, if a plan has written it as a state.</summary>
+    /// <summary>Gets the JSON of its innermost objects, if a plan has written it as a state.</summary>
     public WrittenObjects? Written { get; init; }
 }
 
@@ -58,6 +61,7 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     public byte[] Write(Type type, object? value)
     {
         if (IsPrimitive(type) && PrimitiveJson.TryWrite(value) is { } json) return json;
+        if (UsesPlans && Catalog.Plans.TryWrite(type, value) is { } plain) return plain;
         var encoded = Encode(type, value);
         Verify(encoded, encoded.Json);
         return encoded.Json;
@@ -114,11 +118,13 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         using var document = JsonDocument.Parse(json, catalog.DocumentOptions);
         var reader = new GraphReader(catalog, null);
         var value = reader.ReadRoot(type, document.RootElement, trailer?.RootElement);
-        if (!reader.FoundUnknown || purpose == Purpose.Message) return new(value, null) { Renamed = reader.Renamed };
+        var decoded = new Decoded(value, null) { Renamed = reader.Renamed, Generated = reader.Generated };
+        if (!reader.FoundUnknown || purpose == Purpose.Message) return decoded;
 
         // Recording where every object came from is expensive, so only documents with unknown properties pay for it.
         var unknown = new UnknownProperties();
-        return new(new GraphReader(catalog, unknown).ReadRoot(type, document.RootElement, trailer?.RootElement), unknown);
+        value = new GraphReader(catalog, unknown).ReadRoot(type, document.RootElement, trailer?.RootElement);
+        return decoded with { Value = value, Unknown = unknown };
     }
 
     /// <summary>Reads a serialized value back and compares the two object graphs, unless a plan has already copied it.</summary>

@@ -3,36 +3,6 @@ using System.Text.Json.Nodes;
 
 namespace ActorCluster.Serialization;
 
-/// <summary>What the first pass over an object graph learns, for the second pass and for the comparison.</summary>
-sealed class WalkFindings
-{
-    /// <summary>Gets whether the JSON is never read back as the same type.</summary>
-    public bool IsOutputOnly { get; init; }
-
-    /// <summary>Gets whether <see cref="Seen"/> also includes immutable objects.</summary>
-    public bool TracksAllObjects { get; init; }
-
-    /// <summary>Gets or sets whether the first pass has ended.</summary>
-    public bool IsComplete { get; set; }
-
-    /// <summary>Gets or sets whether an object refers to an object that encloses it.</summary>
-    public bool HasCycles { get; set; }
-
-    /// <summary>Gets or sets whether the graph has a collection that may enumerate in another order after it was read back.</summary>
-    public bool HasUnstableOrder { get; set; }
-
-    /// <summary>Gets or sets the positions of computed properties in the JSON, in order, or null if it has none.</summary>
-    public List<Range>? Computed { get; set; }
-
-    public HashSet<object> Seen => field ??= new(ReferenceEqualityComparer.Instance);
-
-    /// <summary>Gets or sets the numbers of the objects that occur more than once, or null if there are none.</summary>
-    public Dictionary<object, int>? Shared { get; set; }
-
-    /// <summary>Gets the elements of lazy sequences, which must be enumerated only once.</summary>
-    public Dictionary<object, List<object?>> Snapshots => field ??= new(ReferenceEqualityComparer.Instance);
-}
-
 /// <summary>The state of one pass that writes an object graph.</summary>
 sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings findings, OriginMatcher? origins)
 {
@@ -53,11 +23,13 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
 
     public Purpose Purpose => catalog.Purpose;
 
-    /// <summary>Gets how many computed properties were evaluated. Each of them may have changed the graph.</summary>
+    /// <summary>Gets how many computed properties a plan has evaluated. Each of them may have changed the graph.</summary>
     public int GettersRun { get; private set; }
 
     /// <summary>Gets what lets plans copy the JSON of immutable objects, or null.</summary>
     public WrittenJsonCopier? Copier { get; init; }
+
+    public GetterSandbox Getters => field ??= new(findings);
 
     /// <summary>Gets the source of unknown properties, or null if there are none.</summary>
     public OriginMatcher? Origins => origins;
@@ -116,10 +88,11 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         else codec.Write(this, value, initial, origin);
     }
 
+    /// <summary>Writes a computed property of a plan's private copy.</summary>
     public void WriteComputed(StoredMember member, object owner)
     {
         GettersRun++;
-        MemberWriter.WriteComputed(catalog, this, member, owner);
+        MemberWriter.WriteComputed(catalog, this, member, owner, original: null);
     }
 
     /// <summary>Records that the JSON since a position belongs to a computed property.</summary>
@@ -147,22 +120,32 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
 
     /// <summary>Records an occurrence of an object or a collection.</summary>
     /// <param name="value">The object.</param>
-    /// <param name="hasIdentity">Whether a program can distinguish the object from a copy.</param>
+    /// <param name="identity">Whether it stays one object.</param>
     /// <param name="number">The object's number if it is shared, otherwise 0.</param>
     /// <returns>False if the first pass has visited the object before and need not descend into it.</returns>
-    public bool Visit(object value, bool hasIdentity, out int number)
+    public bool Visit(object value, Identity identity, out int number)
     {
         number = 0;
         if (findings.IsOutputOnly) return true;
         if (findings.IsComplete) number = findings.Shared?.GetValueOrDefault(value) ?? 0;
-        else if ((hasIdentity || findings.TracksAllObjects) && !findings.Seen.Add(value) && hasIdentity)
+        else if ((identity != Identity.None || findings.TracksAllObjects) && !findings.Add(value) && identity != Identity.None)
         {
             findings.Shared ??= new(ReferenceEqualityComparer.Instance);
             findings.Shared.TryAdd(value, findings.Shared.Count + 1);
+            // The object may be read as two, and the objects within it must then stay shared by themselves.
+            if (identity == Identity.Preferred) return true;
             json.WriteNullValue();
             return false;
         }
 
+        return true;
+    }
+
+    /// <summary>Like <see cref="Visit"/>, for a value without properties, whose number is a note.</summary>
+    public bool VisitWithNote(object value, Identity identity, out int number)
+    {
+        if (!Visit(value, identity, out number)) return false;
+        if (number > 0) Note(Metadata.SharedNote, number.ToString(System.Globalization.CultureInfo.InvariantCulture));
         return true;
     }
 

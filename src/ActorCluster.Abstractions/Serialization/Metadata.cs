@@ -30,7 +30,7 @@ static class Metadata
     /// <summary>The note that names the comparer of a collection.</summary>
     public const string ComparerNote = "comparer";
 
-    /// <summary>The note that numbers a collection that occurs more than once.</summary>
+    /// <summary>The note that numbers a collection or a byte array that occurs more than once.</summary>
     public const string SharedNote = "shared";
 
     /// <summary>The note that marks a read-only wrapper around a shared collection.</summary>

@@ -21,7 +21,7 @@ sealed class StoredMembers(Compilation compilation, JsonStyle style, Cancellatio
             if (Describe(property, fields) is { } stored) yield return stored;
         }
 
-        foreach (var field in fields.Where(field => field.AssociatedSymbol is null && !ShapeChecker.IsLock(field)))
+        foreach (var field in fields.Where(field => field.AssociatedSymbol is null && !FieldUses.IsLock(field)))
         {
             var isNamed = IsPublic(field) || SymbolRules.JsonAttribute(field, "JsonInclude") is not null;
             var stem = Stem(field.Name);

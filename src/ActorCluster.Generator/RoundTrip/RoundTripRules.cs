@@ -12,9 +12,8 @@ static class RoundTripRules
         "ACTOR011", DiagnosticSeverity.Warning, "A member is not stored", "'{0}' is not stored: {1}");
 
     public static readonly DiagnosticDescriptor Cache = Rule(
-        "ACTOR012", DiagnosticSeverity.Warning, "A field is treated as a cache",
-        "'{0}' is not stored, because '{1}' computes it from other members. "
-        + "Add [JsonIgnore] to the field to confirm this, or [JsonInclude] to store it.");
+        "ACTOR012", DiagnosticSeverity.Warning, "A field is excluded because of its property",
+        "'{0}' is not stored, because {1}. Add [JsonIgnore] to the field to confirm this, or [JsonInclude] to store it.");
 
     public static readonly DiagnosticDescriptor Untyped = Rule(
         "ACTOR013", DiagnosticSeverity.Info, "A member is declared as object",

@@ -56,7 +56,8 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
         foreach (var property in members.OfType<IPropertySymbol>().Where(p => !p.IsIndexer))
         {
             var getter = GetterFields.Of(property, compilation, ct);
-            if (IsExcluded(property)) excluded.UnionWith(getter.Used);
+            if (SymbolRules.IsIgnored(property)) excluded.UnionWith(getter.Used.Where(field => Excludes(property, getter, field, members, outer)));
+            else if (IsExcluded(property)) excluded.UnionWith(getter.Used);
             else if (getter.Cache is { } cache && SymbolRules.JsonAttribute(cache, "JsonInclude") is null && excluded.Add(cache))
                 CheckCache(cache, property, outer);
             else if (!isCollection && IsSettable(property))
@@ -73,15 +74,38 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
             var place = PlaceOf(member, outer) with { IsCertain = false };
             if (isCollection && member.DeclaredAccessibility == Accessibility.Public && !field.IsReadOnly)
                 Report(RoundTripRules.CollectionMember, place);
-            else if (!isCollection && !(member is IPropertySymbol property && IsSettable(property)) && !IsLock(field)) Check(field.Type, place);
+            else if (!isCollection && !(member is IPropertySymbol property && IsSettable(property)) && !FieldUses.IsLock(field))
+                Check(field.Type, place);
         }
     }
 
     /// <summary>A cache and a value that is captured on first use have the same code, so only the author can say which one a field is.</summary>
     void CheckCache(IFieldSymbol cache, IPropertySymbol property, Place outer)
     {
-        if (!SymbolRules.IsIgnored(cache) && !SymbolRules.IsRebuilt(cache.Type)) Report(RoundTripRules.Cache, PlaceOf(cache, outer), property.Name);
+        if (SymbolRules.IsIgnored(cache) || SymbolRules.IsRebuilt(cache.Type)) return;
+        Report(RoundTripRules.Cache, PlaceOf(cache, outer), $"'{property.Name}' computes it from other members");
     }
+
+    /// <summary>
+    /// Returns whether the attribute of an ignored property excludes a field that its getter uses. It may mean only that view of the field if other
+    /// code uses the field too, which is reported.
+    /// </summary>
+    bool Excludes(IPropertySymbol property, GetterFields getter, IFieldSymbol field, List<ISymbol> members, Place outer)
+    {
+        if (SymbolRules.IsIgnored(field) || SymbolRules.WhyUnsupported(field.Type) is not null) return true;
+        if (field.DeclaredAccessibility == Accessibility.Public || SymbolRules.JsonAttribute(field, "JsonInclude") is not null) return false;
+        var holdsValue = Same(field, GetterFields.ReturnedBy(property, compilation, ct)) || Same(field, getter.Filled)
+            || GetterFields.TakesArgument(property, field, compilation, ct);
+        if (!holdsValue || members.OfType<IPropertySymbol>().Any(Shows)) return false;
+        if (FieldUses.IsUsedOutside(field, property))
+            Report(RoundTripRules.Cache, PlaceOf(field, outer), $"it holds the value of '{property.Name}', which has [JsonIgnore]");
+        return true;
+
+        bool Shows(IPropertySymbol other) => other.GetMethod?.DeclaredAccessibility == Accessibility.Public && !SymbolRules.IsIgnored(other)
+            && GetterFields.Of(other, compilation, ct).Used.Any(used => Same(used, field));
+    }
+
+    static bool Same(ISymbol? left, ISymbol? right) => SymbolEqualityComparer.Default.Equals(left?.OriginalDefinition, right?.OriginalDefinition);
 
     bool IsFirstVisit(INamedTypeSymbol type, Place place)
     {
@@ -108,9 +132,6 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
     public static bool IsSettable(IPropertySymbol property) => property is { GetMethod: { } getter, SetMethod: { } setter }
         && ((getter.DeclaredAccessibility, setter.DeclaredAccessibility) is (Accessibility.Public, Accessibility.Public)
             || SymbolRules.JsonAttribute(property, "JsonInclude") is not null);
-
-    public static bool IsLock(IFieldSymbol field) =>
-        field is { IsReadOnly: true, AssociatedSymbol: null, Type.SpecialType: SpecialType.System_Object };
 
     /// <summary>Returns the types that the converters of a contract's context handle. Null stands for a factory, which may handle any type.</summary>
     static List<ITypeSymbol?> ConvertedTypes(INamedTypeSymbol? contract) =>

@@ -84,6 +84,19 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
             LogChangeDiscarded(logger, kind, Printable.Of(identity), method, suppressed);
     }
 
+    /// <summary>Logs a change to an object of the grain's own that an earlier turn has stored. The grain may store it again, so no call fails.</summary>
+    public void LentObjectChanged(string kind, string identity, string holder)
+    {
+        if (IsDue(kind, holder, nameof(LentObjectChanged), out var suppressed))
+            LogLentObjectChanged(logger, kind, Printable.Of(identity), holder, suppressed);
+    }
+
+    public void GeneratedNotStored(string kind, string identity, string member)
+    {
+        if (IsDue(kind, member, nameof(GeneratedNotStored), out var suppressed))
+            LogGeneratedNotStored(logger, kind, Printable.Of(identity), member, suppressed);
+    }
+
     public void CancellationCallbackThrew(Exception error)
     {
         if (IsDue("", "", nameof(CancellationCallbackThrew), out var suppressed)) LogCancellationCallbackThrew(logger, error, suppressed);
@@ -165,6 +178,20 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         Message = "Grain {GrainKind}/{GrainIdentity} changed its State or its reminders in {Method}, and the change is discarded. "
             + "Make the change in another call instead ({Suppressed} similar entries were suppressed)")]
     static partial void LogChangeDiscarded(ILogger logger, string grainKind, string grainIdentity, string method, int suppressed);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Grain {GrainKind}/{GrainIdentity} changed an object in {Holder} that an earlier turn has stored, and the change is not stored "
+            + "until the object is assigned again. If that is intended, store a copy, or mark the field [NonSerialized] "
+            + "({Suppressed} similar entries were suppressed)")]
+    static partial void LogLentObjectChanged(ILogger logger, string grainKind, string grainIdentity, string holder, int suppressed);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Grain {GrainKind}/{GrainIdentity} has read collection values that were stored without {Member}, whose initializer generates "
+            + "a value. Not all were stored in time, so a later read can return other values. Read them in smaller ranges first, or use a "
+            + "constant initializer ({Suppressed} similar entries were suppressed)")]
+    static partial void LogGeneratedNotStored(ILogger logger, string grainKind, string grainIdentity, string member, int suppressed);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

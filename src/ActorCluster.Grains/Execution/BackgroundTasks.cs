@@ -26,12 +26,12 @@ sealed class BackgroundTasks(CallDispatcher calls) : SynchronizationContext
 
     ExecutionServices Services => calls.Services;
 
-    public void Start(Func<BackgroundWork, Task> work)
+    public void Start(Func<BackgroundWork, Task> work, CapturedObjects? captured)
     {
         var done = new TaskCompletionSource<bool>();
         _tasks.RemoveAll(task => task.IsCompleted);
         _tasks.Add(done.Task);
-        Post(_ => _ = RunAsync(work, done), null);
+        Post(_ => _ = RunAsync(work, captured, done), null);
     }
 
     /// <summary>Cancels the work, and returns its tasks. The token's callbacks are application code, so they run outside the mailbox.</summary>
@@ -63,14 +63,14 @@ sealed class BackgroundTasks(CallDispatcher calls) : SynchronizationContext
         }
     }
 
-    async Task RunAsync(Func<BackgroundWork, Task> work, TaskCompletionSource<bool> done)
+    async Task RunAsync(Func<BackgroundWork, Task> work, CapturedObjects? captured, TaskCompletionSource<bool> done)
     {
         CallScope.Current = new CallScope(new GrainRef { Kind = calls.Activation.Kind, Identity = calls.Activation.Identity });
         Activity.Current = null;
         RequestContext.Clear();
         try
         {
-            await work(new BackgroundWork(RunTurnAsync, Services.Time, _ended.Token));
+            await work(new BackgroundWork(turn => RunTurnAsync(turn, captured), Services.Time, _ended.Token));
         }
         catch (Exception e)
         {
@@ -79,21 +79,29 @@ sealed class BackgroundTasks(CallDispatcher calls) : SynchronizationContext
         }
         finally
         {
+            if (captured is not null) calls.Runner.Context.Post(_ => captured.CheckBetweenTurns(), null);
             done.CompleteWithoutContext(true);
         }
     }
 
-    async Task<Failure?> RunTurnAsync(Action turn)
+    async Task<Failure?> RunTurnAsync(Action turn, CapturedObjects? captured)
     {
         var reply = new TaskCompletionSource<GrainReply>(Services.Scheduler.Continuations);
         using var ended = _ended.Token.UnsafeRegister((_, token) => reply.TrySetCanceled(token), null);
         var handler = Template with { Run = RunTurn };
-        var request = new GrainRequest(new Empty(), Name, null, 0) { Origin = CallOrigin.Timer, Mode = CallMode.Turn, Handler = handler };
+        var request = new GrainRequest(new Empty(), Name, null, 0)
+        {
+            Origin = CallOrigin.Timer,
+            Mode = CallMode.Turn,
+            Handler = handler,
+            Captured = captured,
+        };
         calls.Post(() => Admit(request, reply));
         return (await reply.Task).Failure;
 
         object RunTurn(object message)
         {
+            captured?.LatestTurn = turn;
             turn();
             return message;
         }

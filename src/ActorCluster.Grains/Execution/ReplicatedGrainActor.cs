@@ -122,9 +122,9 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     public void Post(object message) => _root.Send(_self, message);
 
-    public void StartInBackground(Func<BackgroundWork, Task> work)
+    public void StartInBackground(Func<BackgroundWork, Task> work, CapturedObjects? captured)
     {
-        if (!_calls.HasEnded) (_calls.Background ??= new BackgroundTasks(_calls)).Start(work);
+        if (!_calls.HasEnded) (_calls.Background ??= new BackgroundTasks(_calls)).Start(work, captured);
     }
 
     public void NoteExpiredWait() => Services.WaitExpired?.Invoke();

@@ -34,7 +34,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         _ =>
         {
             const string Name = "a transaction";
-            var changes = batch.Work is { HasEnded: false } work ? turns.Complete(work, Name, TurnResult.Nothing) : null;
+            var changes = batch.Work is { HasEnded: false } work ? Complete(work, Name, TurnResult.Nothing) : null;
             if (changes?.Error is { } error) services.FaultLog.Threw(Grain.Kind, Grain.Identity, Name, error);
             if (changes is not null) batch.Add(changes);
             sealedWith(changes);
@@ -130,7 +130,21 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     {
         call.Turn.Now = services.Time.GetUtcNow();
         call.Turn.RunsConcurrently = work.IsReadOnly && call.Handler.Shape is not { IsStream: true };
-        call.Turn.Bind(call.Handler.IsReadOnly && !work.IsReadOnly ? work.ReadOnlyView() : work, isConfined: call.Segments is not null);
+        var bound = work;
+        if (call.Handler.IsReadOnly && !work.IsReadOnly)
+        {
+            lock (work) bound = work.ReadOnlyView();
+        }
+
+        call.Request.Captured?.CheckBetweenTurns();
+        bound.Watch(call.Request.Captured);
+        call.Turn.Bind(bound, isConfined: call.Segments is not null);
+    }
+
+    /// <summary>A task that the handler has not awaited may be using the work. It then finishes that operation, or finds the turn ended.</summary>
+    TurnResult Complete(UnitOfWork work, string method, TurnResult reply, GrainRequest? request = null)
+    {
+        lock (work) return turns.Complete(work, method, reply, request);
     }
 
     void StartHandler(Batch batch, Invocation call)
@@ -222,7 +236,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     TurnResult EndCall(Invocation call, UnitOfWork work)
     {
         var reply = ReplyOf(call, work);
-        if (!call.DiscardsChanges) return turns.Complete(work, call.Request, reply);
+        if (!call.DiscardsChanges) return Complete(work, call.Request.MessageType, reply, call.Request);
         if (work.HasChanged()) services.FaultLog.ChangeDiscarded(Grain.Kind, Grain.Identity, call.Method);
         return reply;
     }
@@ -235,7 +249,9 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         if (hasReturned) segments.Claim.Release();
         else work.Yield(segments.Claim);
 
-        var result = hasReturned ? turns.Complete(work, call.Request, ReplyOf(call, work)) : turns.Complete(work, call.Method, TurnResult.Nothing);
+        var result = hasReturned
+            ? Complete(work, call.Request.MessageType, ReplyOf(call, work), call.Request)
+            : Complete(work, call.Method, TurnResult.Nothing);
         if (call.Mode == CallMode.Interleaved) segments.HasChanged |= result.ChangesSomething;
         if (hasReturned || result.Failure is not null) call.Result = result;
         if (result.Failure is not null) call.Turn.Requests.Hold?.Release(isCommitted: false);
@@ -246,7 +262,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     {
         var outcome = call.Outcome.GetValueOrDefault();
         var reply = ExpectedFailureOf(call, outcome.Error) is { } expected ? TurnResult.Of(expected) : turns.ReplyOf(call.Turn, outcome);
-        return call.Turn.Work is { } view && view != work ? turns.Complete(view, call.Method, reply) : reply;
+        return call.Turn.Work is { } view && view != work ? Complete(view, call.Method, reply) : reply;
     }
 
     /// <summary>A handler has not failed if it obeys its caller's cancellation, or if its transaction runs again.</summary>
@@ -268,6 +284,11 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
             call.Result = SkippedResultOf(call, work) ?? await RunWithinAsync(call, work);
             if (call.Outcome is null) call.Return(default);
             batch.NestedHandlers--;
+            if (batch is { Kind: BatchKind.Transaction, NestedHandlers: 0 })
+            {
+                lock (work) call.Result = turns.EndCallOfTransaction(work, call.Method, call.Result);
+            }
+
             call.Turn.Bind(null);
             ended();
             if (batch.Current is not null) Advance(batch);
@@ -284,9 +305,13 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         Revision? before = null;
         try
         {
-            if (call.Transaction is not null) GrainTurns.Consume(call.Request, work);
-            else if (!call.Handler.IsReadOnly) before = work.Save();
-            Bind(call, work);
+            // Parallel code of the waiting handler may be using the work.
+            lock (work)
+            {
+                if (call.Transaction is not null) GrainTurns.Consume(call.Request, work);
+                else if (!call.Handler.IsReadOnly) before = work.Save();
+                Bind(call, work);
+            }
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
@@ -296,7 +321,12 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         call.Return(await HandlerOutcome.OfAsync(call.Turn, call.Trace));
         var reply = ReplyOf(call, work);
         if (before is not { } revision) return reply;
-        // The caller may catch the failure and continue, but what the callback changed before it failed must not be committed.
+        lock (work) return EndCallback(work, revision, reply);
+    }
+
+    /// <summary>The caller may catch a failure and continue, but what the callback changed before it failed must not be committed.</summary>
+    static TurnResult EndCallback(UnitOfWork work, Revision revision, TurnResult reply)
+    {
         if (reply.Failure is not { } failure || !work.HasChangedSince(revision)) return reply with { WroteNothing = false };
         if (work.Kept is { } kept && !work.HasChangedSince(kept)) return reply with { Failure = CommittedFailure.AfterChanges(failure) };
         work.Fault = reply.Error ?? new InvalidOperationException(failure.Message);

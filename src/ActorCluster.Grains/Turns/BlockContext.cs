@@ -13,7 +13,14 @@ sealed class BlockContext(Turn turn) : GrainContext, IBlockChanges
     /// <summary>Gets the block of the code that runs now, even after <c>ConfigureAwait(false)</c>.</summary>
     public static BlockContext? Running => Ambient.Value is { _hasEnded: false } block ? block : null;
 
-    BlockSavepoints? Savepoints => !_hasEnded && turn.Work is { IsReadOnly: false } work ? work.Blocks ??= new(work) : null;
+    BlockSavepoints? Savepoints
+    {
+        get
+        {
+            if (_hasEnded || turn.Work is not { IsReadOnly: false } work) return null;
+            lock (work) return work.Blocks ??= new(work);
+        }
+    }
 
     public async Task<T> RunAsync<T>(Func<Task<T>> block)
     {

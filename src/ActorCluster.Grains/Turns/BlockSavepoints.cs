@@ -2,12 +2,11 @@ namespace ActorCluster.Grains;
 
 /// <summary>
 /// Rolls back what an aborted attempt of a transaction block has changed in the grain that runs it. A handler can run other code while a block
-/// awaits, so each change is attributed to the code that made it. This class is thread-safe.
+/// awaits, so each change is attributed to the code that made it. It holds the lock of the work.
 /// Invariant: at most one block has changes that may be rolled back, and the other blocks of the turn wait for it.
 /// </summary>
 sealed class BlockSavepoints(UnitOfWork work)
 {
-    readonly Lock _gate = new();
     readonly Queue<Action> _waiting = new();
 
     /// <summary>The block whose code runs now, and the block that has made changes.</summary>
@@ -22,7 +21,7 @@ sealed class BlockSavepoints(UnitOfWork work)
     /// <summary>Returns true if a block must wait for another one. It then resumes when that one has ended.</summary>
     public bool TryDefer(BlockContext block, Action resume)
     {
-        lock (_gate)
+        lock (work)
         {
             if (_owner is null || _owner == block) return false;
             _waiting.Enqueue(resume);
@@ -33,7 +32,7 @@ sealed class BlockSavepoints(UnitOfWork work)
     /// <summary>Notes that the code of a block runs from now on, or with null, code outside any block.</summary>
     public void SwitchTo(BlockContext? next)
     {
-        lock (_gate)
+        lock (work)
         {
             if (next == _running) return;
             try
@@ -56,7 +55,7 @@ sealed class BlockSavepoints(UnitOfWork work)
     /// <exception cref="InvalidOperationException">The block's changes cannot be undone.</exception>
     public void End(BlockContext block, bool isCommitted)
     {
-        lock (_gate)
+        lock (work)
         {
             SwitchTo(block);
             SwitchTo(null);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Grains.Actors;
 
 namespace ActorCluster.Grains;
@@ -28,11 +29,14 @@ sealed class CommitSignal
     {
         var (_, nextCommit) = Register();
         if (!isAtEnd()) return false;
-        var turn = Turn.Required;
-        await nextCommit.WaitAsync(LongestWaitOf(turn), TimeOf(turn), ct)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await WaitBrieflyAsync(Turn.Required, nextCommit, ct);
         return true;
     }
+
+    /// <summary>Waits for a commit for as long as a read can still reply in time.</summary>
+    public static ConfiguredTaskAwaitable WaitBrieflyAsync(Turn turn, Task commit, CancellationToken ct) =>
+        commit.WaitAsync(LongestWaitOf(turn), TimeOf(turn), ct)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>Moves a turn from commit to commit until a condition holds, and returns whether it does.</summary>
     public async Task<bool> WaitUntilAsync(Turn turn, Func<bool> condition)
@@ -42,7 +46,7 @@ sealed class CommitSignal
         while (turn.Work is { } seen)
         {
             var (lastCommit, nextCommit) = Register();
-            seen.Save(); // This fails the call if it has changed its copy.
+            lock (seen) seen.Save(); // This fails the call if it has changed its copy.
             if (lastCommit is { } basis && basis != seen.Basis) turn.Bind(new UnitOfWork(turn.Grain, basis, isReadOnly: true));
             if (condition()) return true;
             if (expired.Task.IsCompleted) break;

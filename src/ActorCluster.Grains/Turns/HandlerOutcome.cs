@@ -12,7 +12,9 @@ readonly record struct HandlerOutcome(object? Reply, Exception? Error)
         try
         {
             RequestContext.Current = turn.Request.Call?.Context ?? ByteString.Empty;
-            return new HandlerOutcome(await turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace), null);
+            var reply = await turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace);
+            if (turn.AwaitedCommits is { } commits) await CommitSignal.WaitBrieflyAsync(turn, Task.WhenAll(commits), CancellationToken.None);
+            return new HandlerOutcome(reply, null);
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {

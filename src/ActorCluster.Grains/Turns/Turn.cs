@@ -87,6 +87,9 @@ public sealed class Turn : ICallingTurn
     /// <summary>Whether the handler has requested that the activation end after this call.</summary>
     internal bool EndsActivation { get; set; }
 
+    /// <summary>The commits of other turns that the reply of a read depends on, or null.</summary>
+    internal HashSet<Task>? AwaitedCommits { get; private set; }
+
     internal bool RunsBlock => Volatile.Read(ref _blocks) > 0;
 
     /// <summary>The work that the current code may use, or null if there is none.</summary>
@@ -118,6 +121,9 @@ public sealed class Turn : ICallingTurn
     void ICallingTurn.NoteOverload() => _turns.Activation?.AwaitsOverloaded = true;
 
     IBlockChanges ICallingTurn.BeginBlock() => new BlockContext(this);
+
+    /// <summary>Holds the reply of a read until another turn has committed what it shows. The caller holds the <see cref="WorkLock"/>.</summary>
+    internal void ReplyAfter(Task commit) => (AwaitedCommits ??= []).Add(commit);
 
     internal void CountBlocks(int change) => Interlocked.Add(ref _blocks, change);
 

@@ -55,6 +55,8 @@ public class DiagnosticTests
     [Theory]
     [InlineData("public Action Done { get; set; }", "ACTOR010 Error 'S.Done' cannot be serialized: Action is not serializable data.*JsonIgnore")]
     [InlineData("public record Inner(System.IO.Stream Body); public List<Inner> All { get; set; }", "ACTOR010 Error 'Inner.Body'")]
+    [InlineData("int _n; [JsonIgnore] public int N => _n; public void Add() => _n++;", @"ACTOR012 Warning 'S._n'.*'N', which has \[JsonIgnore\]")]
+    [InlineData("readonly object _value; public S(int n) => _value = n;", "ACTOR013 Info 'S._value'")]
     [InlineData("readonly Random _dice = new(1);", "ACTOR011 Warning 'S._dice' is not stored")]
     [InlineData("public int N; List<int> _all; public List<int> All => _all ??= [N];", @"ACTOR012 Warning 'S._all'.*\[JsonInclude\]")]
     [InlineData("public int Price; int? _first; int First => _first ??= Price;", @"ACTOR012 Warning 'S._first'.*\[JsonInclude\]")]

@@ -5,7 +5,7 @@ using ActorCluster.Serialization;
 
 namespace ActorCluster.Calls.Tests.Serialization;
 
-/// <summary>Copying the JSON of an unchanged immutable object gives the same bytes as writing it.</summary>
+/// <summary>Copying the JSON of an equal object gives the same bytes as writing it.</summary>
 public sealed class WrittenObjectsTests
 {
     /// <summary>Makes an object long enough to be recorded. The comparisons omit it.</summary>
@@ -39,9 +39,9 @@ public sealed class WrittenObjectsTests
         List<Item> items = [new(Padding + "a"), new(Padding + "b"), new(Padding + "c")];
         using var earlier = WrittenObjects.Use(Marked(items));
         items.RemoveAt(0);
-        items.Insert(1, new Item(Padding + "c"));
+        items.Insert(1, new Item(Padding + "d"));
 
-        const string Expected = """[{"NAME":"B"},{"Name":"c"},{"NAME":"C"}]""";
+        const string Expected = """[{"NAME":"B"},{"Name":"d"},{"NAME":"C"}]""";
         Assert.Equal(Expected, JsonOf(Trip.States, items));
         Assert.Equal(Expected, JsonOf(Messages, items));
     }
@@ -59,11 +59,21 @@ public sealed class WrittenObjectsTests
     }
 
     [Fact]
-    public void Short_or_mutable_objects_and_computed_properties_are_not_recorded()
+    public void Short_objects_and_computed_properties_are_not_recorded()
     {
         Assert.Null(Trip.States.Encode(typeof(Item), new Item("a")).Copy!.Value.Written);
-        Assert.Null(Trip.States.Encode(typeof(Label), new Label()).Copy!.Value.Written);
         Assert.Null(Trip.States.Encode(typeof(Dated), new Dated(long.MaxValue)).Copy!.Value.Written);
+    }
+
+    [Fact]
+    public void An_object_that_has_changed_in_place_is_written_again()
+    {
+        var label = new Label();
+        using var earlier = WrittenObjects.Use(Marked(label));
+        Assert.Equal("""{"VALUE":""}""", JsonOf(Messages, label));
+
+        label.Value += "a";
+        Assert.Equal("""{"Value":"a"}""", JsonOf(Messages, label));
     }
 
     static string JsonOf<T>(GraphSerializer serializer, T value) =>
@@ -80,7 +90,8 @@ public sealed class WrittenObjectsTests
     static Shelf Change(Shelf shelf, Random random)
     {
         var items = shelf.Items;
-        var item = items.Count > 0 && random.Next(3) == 0 ? items[random.Next(items.Count)] : new Item(new string('é', random.Next(200)));
+        var repeats = items.Count > 0 && random.Next(3) == 0;
+        var item = repeats ? items[random.Next(items.Count)] with { } : new Item(new string('é', random.Next(200)));
         var at = random.Next(items.Count + 1);
         return random.Next(12) switch
         {

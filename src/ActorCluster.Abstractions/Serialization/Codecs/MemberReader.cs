@@ -38,6 +38,8 @@ static class MemberReader
             slot.HasValue = slot.IsArgument
                 ? slot.HasValue && OverridesConstructor(catalog, members[i], slot)
                 : Read(reader, members[i], json, ref slot);
+            var isMissing = slot.Json.ValueKind == JsonValueKind.Undefined && !members[i].MayBeLock;
+            if (isMissing && members[i].IsGenerated) reader.Generated ??= contract.Describe(members[i]);
             // A generated setter of a protobuf message also selects a oneof case and sets a presence bit.
             if (slot.HasValue && !(contract.IsOpaque && Equals(members[i].Get?.Invoke(instance), slot.Value)))
                 reader.Assign(members[i], instance, slot.Value);

@@ -10,20 +10,15 @@ static class MemberWriter
     public static void Write(CodecCatalog catalog, GraphWriter writer, ObjectContract contract, object value, Origin? origin)
     {
         contract.Info?.OnSerializing?.Invoke(value);
-        var empty = contract.Caches.Length == 0 ? [] : EmptyCaches(contract, value);
         foreach (var member in contract.Members)
         {
             if (member.IsStored) writer.WriteMember(member, value, origin);
-            else if (member.Get is not null) writer.WriteComputed(member, value);
-            if (!member.IsStored) foreach (var cache in empty) cache.Undo(value);
+            else if (member.Get is not null) WriteComputed(catalog, writer, member, value, contract);
         }
 
         if (contract.ExtensionData?.Get!(value) is { } extensionData) WriteExtensionData(catalog, writer, extensionData);
         contract.Info?.OnSerialized?.Invoke(value);
     }
-
-    static CachedField[] EmptyCaches(ObjectContract contract, object owner) =>
-        Array.FindAll(contract.Caches, cache => cache.Field.GetValue(owner) is null);
 
     static void WriteExtensionData(CodecCatalog catalog, GraphWriter writer, object extensionData)
     {
@@ -37,7 +32,12 @@ static class MemberWriter
     /// <summary>
     /// Writes a computed property as <see cref="JsonSerializer"/> does, for readers that do not have the class, such as HTTP callers.
     /// </summary>
-    public static void WriteComputed(CodecCatalog catalog, GraphWriter writer, StoredMember member, object owner)
+    /// <param name="catalog">The codecs.</param>
+    /// <param name="writer">The pass.</param>
+    /// <param name="member">The property.</param>
+    /// <param name="owner">Its object.</param>
+    /// <param name="original">The object's contract, or null if the object is a private copy that the getter may change.</param>
+    public static void WriteComputed(CodecCatalog catalog, GraphWriter writer, StoredMember member, object owner, ObjectContract? original)
     {
         // A property such as "Point Negated" has no end.
         if (!member.Codec.IsData || (member.Type.IsValueType && member.Type == owner.GetType())) return;
@@ -45,7 +45,7 @@ static class MemberWriter
         byte[]? json = null;
         try
         {
-            value = member.Get!(owner);
+            value = original is null ? member.Get!(owner) : writer.Getters.Evaluate(original, member, owner);
             if (value is string text) json = JsonSerializer.SerializeToUtf8Bytes(text, catalog.Options);
             else if (value is not null && member.Codec is not ScalarCodec && member.Converter is null)
                 json = JsonSerializer.SerializeToUtf8Bytes(value, member.Type, catalog.Options);

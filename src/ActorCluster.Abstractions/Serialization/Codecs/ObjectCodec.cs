@@ -37,7 +37,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
     {
         var contract = ContractOf(value.GetType());
         var shared = 0;
-        if (!_isValueType && (writer.TryWriteAncestor(value) || !writer.Visit(value, contract.HasIdentity, out shared))) return;
+        if (!_isValueType && (writer.TryWriteAncestor(value) || !writer.Visit(value, contract.IdentityOf(value), out shared))) return;
         origin = writer.Origins?.Match(value, contract, origin);
         writer.StartObject(value);
         WriteType(writer.Json, contract.Type, initial, origin);
@@ -60,8 +60,9 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
     {
         if (original.GetType() != copy.GetType())
             return comparer.Differs($"it is read back as {TypeNames.Display(copy.GetType())}. Give it a unique discriminator.");
-        if (!_isValueType && comparer.Enter(original, copy) is { } before) return before;
-        return comparer.Leave(original, SameMembers(comparer, ContractOf(original.GetType()), original, copy));
+        var contract = ContractOf(original.GetType());
+        if (!_isValueType && comparer.Enter(original, copy, contract.IdentityOf(original)) is { } before) return before;
+        return comparer.Leave(original, SameMembers(comparer, contract, original, copy));
     }
 
     public override Plan? CreatePlan(object? initial, int levels)
@@ -82,6 +83,12 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         {
             if (!member.IsStored && !member.IsView) continue;
             var value = member.Get!(original);
+            if (member.IsLock(original, value))
+            {
+                if (member.Get(copy)?.GetType() == value!.GetType()) continue;
+                return comparer.Differs(member.Name, "it holds an object that no constructor creates again. Declare the field as that object's type.");
+            }
+
             if (!member.IsExcluded(original, value) && !comparer.Same(new Step(member.Name), member.Codec, value, member.Get(copy))) return false;
         }
 

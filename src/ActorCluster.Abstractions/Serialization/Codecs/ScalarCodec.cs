@@ -69,6 +69,9 @@ sealed class ScalarCodec<T> : ScalarCodec
     readonly bool _comparesFields;
     readonly bool _writesNumberAsString;
 
+    /// <summary>Whether the values are byte arrays in a state. One that occurs twice stays one array, like any other.</summary>
+    readonly bool _keepsIdentity;
+
     /// <summary>The contract for numbers in strings, including NaN and the infinities. Null: the type is not a number.</summary>
     readonly JsonTypeInfo<T>? _quoted;
 
@@ -79,6 +82,7 @@ sealed class ScalarCodec<T> : ScalarCodec
         (_catalog, _converter) = (catalog, converter);
         var underlying = Nullable.GetUnderlyingType(type) ?? type;
         _isBuiltIn = converter.GetType().Assembly == typeof(JsonConverter).Assembly && underlying == type;
+        _keepsIdentity = _isBuiltIn && type == typeof(byte[]) && catalog.Purpose == Purpose.State;
         _isNumericEnum = new(() => _isBuiltIn && type.IsEnum && Enum.GetValues(type) is T[] and [var first, ..] && IsWrittenAsNumber(first));
         // A converter for a scalar defines its precision on purpose. One for a composite type may have missed a member.
         _comparesFields = !_isBuiltIn && !underlying.IsEnum && underlying != typeof(object)
@@ -104,12 +108,15 @@ sealed class ScalarCodec<T> : ScalarCodec
     {
         if (value is string text) RequireWellFormed(text);
         else if (value is char character) RequireWellFormed([character]);
+        else if (_keepsIdentity && !writer.VisitWithNote(value, value is byte[] { Length: > 0 } ? Identity.Preferred : Identity.None, out _))
+            return;
+        else if (!_keepsIdentity && value is not ValueType) writer.Findings.Add(value);
         if (_quoted is not null && (_writesNumberAsString || !IsFinite(value))) JsonSerializer.Serialize(writer.Json, (T)value, _quoted);
         else _converter.Write(writer.Json, (T)value, _catalog.Options);
     }
 
     public override Plan? CreatePlan(object? initial, int levels) => _isBuiltIn && !_writesNumberAsString && ScalarPlan<T>.IsExact
-        ? new ScalarPlan<T>(_converter, _catalog.Options, isNamedEnum: Type.IsEnum && !IsNumericEnum)
+        ? new ScalarPlan<T>(_converter, _catalog.Options, isNamedEnum: Type.IsEnum && !IsNumericEnum, _keepsIdentity)
         : null;
 
     public override void WriteNull(GraphWriter writer)
@@ -130,7 +137,10 @@ sealed class ScalarCodec<T> : ScalarCodec
             if (_quoted is not null && kind == JsonValueKind.String) return json.Deserialize(_quoted);
         }
 
-        return Convert(json);
+        if (!_keepsIdentity || reader.Note(Metadata.SharedNote) is not { } shared) return Convert(json);
+        var bytes = reader.FindShared(shared, json, Type) ?? Convert(json)!;
+        reader.AddShared(shared, json, bytes);
+        return bytes;
     }
 
     object? Convert(JsonElement json)

@@ -38,6 +38,7 @@ sealed class SurrogateCodec(Type type, Func<Codec> surrogate, Func<object, objec
     {
         // The surrogate is the same object in every pass, so that references to the value are references to one surrogate.
         if (!writer.Findings.Snapshots.TryGetValue(value, out var stored)) writer.Findings.Snapshots[value] = stored = [toSurrogate(value)];
+        if (value is not ValueType) writer.Findings.Add(value);
         Surrogate.Write(writer, stored[0]!, null, origin);
     }
 

@@ -34,7 +34,11 @@ sealed class UntypedCodec(CodecCatalog catalog, Type type) : Codec(type)
     public override void Write(GraphWriter writer, object value, object? initial, Origin? origin)
     {
         var actual = value.GetType();
-        if (actual == typeof(object)) JsonSerializer.Serialize(writer.Json, value, catalog.Options);
+        if (actual == typeof(object))
+        {
+            if (catalog.Purpose == Purpose.State) writer.Note(Metadata.TypeNote, nameof(Object));
+            JsonSerializer.Serialize(writer.Json, value, catalog.Options);
+        }
         else if (writer.Findings.IsOutputOnly || IsJson(value)) catalog.For(actual).Write(writer, value, null, origin);
         else if (Names.TryGetValue(actual, out var name))
         {
@@ -55,6 +59,7 @@ sealed class UntypedCodec(CodecCatalog catalog, Type type) : Codec(type)
             && Fits(actual, json))
             return catalog.For(actual).Read(reader, json, null);
         if (Type != typeof(object)) throw new UntypedJsonException($"the JSON does not say which kind of {TypeNames.Display(Type)} it is.");
+        if (reader.Note(Metadata.TypeNote) == nameof(Object) && json.GetRawText() == "{}") return new object();
         return catalog.Options.UnknownTypeHandling == JsonUnknownTypeHandling.JsonNode ? JsonNode.Parse(json.GetRawText()) : json.Clone();
     }
 

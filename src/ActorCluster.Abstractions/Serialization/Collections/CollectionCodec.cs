@@ -1,6 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
-using System.Globalization;
+using System.Collections.Immutable;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -19,16 +19,16 @@ abstract class CollectionCodec : Codec
     readonly ConcurrentDictionary<Type, OwnClass?> _ownClasses = new();
     readonly ComparerNames _hashing;
     readonly ComparerNames _sorting;
-    readonly FieldInfo[] _ownFields;
+    readonly Purpose _purpose;
 
     /// <summary>The default value of a struct such as <c>ImmutableArray</c>, which cannot be enumerated and is written as null.</summary>
     readonly object? _uninitialized;
 
-    protected CollectionCodec(Type type, CollectionFamily family, CollectionKind usual) : base(type)
+    protected CollectionCodec(Purpose purpose, Type type, CollectionFamily family, CollectionKind usual) : base(type)
     {
+        _purpose = purpose;
         (Family, _usual, _target, IsSet) = (family, usual, ReadOnlyViews.WrappedType(type) ?? type, TypeRules.IsSet(type));
         (_hashing, _sorting) = (new(family.ComparedType, sorts: false), new(family.ComparedType, sorts: true));
-        _ownFields = TypeRules.IsFramework(type) || type.IsArray ? [] : [.. OwnFields(type)];
         _uninitialized = usual.Elements is null && TypeRules.IsFramework(type) ? CodecCatalog.DefaultOf(type) : null;
     }
 
@@ -53,6 +53,17 @@ abstract class CollectionCodec : Codec
 
     public bool IsMutable(object value) => value is not Array { Length: 0 } && KindOf(value)?.Has(CollectionTraits.Mutable) == true;
 
+    /// <summary>Returns the object that identifies a collection which must stay one if it occurs twice, or null if a copy is as good.</summary>
+    public object? IdentifyingObjectOf(object value)
+    {
+        if (IsMutable(value)) return Type.IsValueType ? null : value;
+        // Records compare even immutable collections by reference. All empty ones of a class are the same object anyway.
+        var isList = KindOf(value) is not null || value.GetType().Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal);
+        if (_purpose != Purpose.State || !isList || value is not IEnumerable elements || !elements.Cast<object?>().Any()) return null;
+        if (value is not ValueType) return value;
+        return TypeRules.Is(value.GetType(), typeof(ImmutableArray<>)) ? ObjectLayout.Of(value).Fields[0].GetValue(value) : null;
+    }
+
     /// <summary>Returns whether a value computes its elements from another collection, as a LINQ query or the keys of a dictionary do.</summary>
     public bool IsQuery(object value) => KindOf(value) is null && TypeRules.IsFramework(value.GetType());
 
@@ -71,10 +82,11 @@ abstract class CollectionCodec : Codec
         var wrapped = Unwrap(value);
         value = wrapped ?? value;
         var shared = 0;
-        if (!Type.IsValueType && !writer.Visit(value, IsMutable(value), out shared)) return;
-        if (shared > 0) writer.Note(Metadata.SharedNote, shared.ToString(CultureInfo.InvariantCulture));
+        var key = IdentifyingObjectOf(value);
+        var identity = key is null ? Identity.None : IdentityOf(value);
+        if ((key is not null || !Type.IsValueType) && !writer.VisitWithNote(key ?? value, identity, out shared)) return;
         if (shared > 0 && wrapped is not null && !IsWrapper) writer.Note(Metadata.ViewNote, "true");
-        if (!_target.IsInterface && value.GetType() != Type && OwnFields(value.GetType()).Except(_ownFields).Any())
+        if (!_target.IsInterface && value.GetType() != Type && CollectionFields.Of(value.GetType()).AddsMembersTo(Type))
         {
             throw new NotSupportedException(
                 $"{TypeNames.Display(value.GetType())} is a collection with members of its own, which are not stored. "
@@ -120,11 +132,9 @@ abstract class CollectionCodec : Codec
     {
         if (_uninitialized?.Equals(original) == true) return _uninitialized.Equals(copy) || comparer.ValueDiffers();
         (original, copy) = (Unwrap(original) ?? original, Unwrap(copy) ?? copy);
-        if (!Type.IsValueType && comparer.Enter(original, copy) is { } before) return before;
+        if (!Type.IsValueType && comparer.Enter(original, copy, IdentityOf(original)) is { } before) return before;
         if (!comparer.SameSubscriptions(Subscriptions.EventsOf(original.GetType()), original, copy)) return false;
-        var ownFields = OwnClassOf(original)?.Fields ?? _ownFields;
-        if (ownFields.Length > 0 && original.GetType() == copy.GetType()
-            && FieldComparer.FindDifference(ownFields, original, copy) is { } difference)
+        if (original.GetType() == copy.GetType() && CollectionFields.Of(original.GetType()).FindDifference(original, copy) is { } difference)
         {
             return comparer.Differs(difference[1..], "only the elements of a collection are stored. Use a class that contains the collection.");
         }
@@ -196,9 +206,11 @@ abstract class CollectionCodec : Codec
             method => !TypeRules.IsFramework(method.DeclaringType!) && method.GetBaseDefinition().DeclaringType is { } first
                 && first != typeof(object) && TypeRules.IsFramework(first));
         return overrides || !Array.Exists(Family.Kinds, known => known.Type.IsAssignableFrom(type))
-            ? new(type.GetConstructor([]) is null ? null : kind, overrides, [.. OwnFields(type)])
+            ? new(type.GetConstructor([]) is null ? null : kind, overrides)
             : null;
     }
+
+    Identity IdentityOf(object value) => IsMutable(value) ? Identity.Required : Identity.Preferred;
 
     bool CanHold(CollectionKind kind) => kind == _usual || (_target.IsInterface && kind.Type.IsAssignableTo(_target));
 
@@ -224,13 +236,6 @@ abstract class CollectionCodec : Codec
         return Family is DictionaryFamily dictionaries ? dictionaries.EntriesOf(elements) : [.. elements.Cast<object?>()];
     }
 
-    /// <summary>
-    /// Returns the fields that an application's collection class has in addition to the storage of its elements and a version counter.
-    /// </summary>
-    static IEnumerable<FieldInfo> OwnFields(Type type) => MemberDiscovery.DataFields(type).Where(field => !TypeRules.IsFramework(field.DeclaringType!)
-        && (field.Name[0] == '<' || field.IsPublic || field.FieldType == typeof(string)
-            || !(field.FieldType.IsAssignableTo(typeof(IEnumerable)) || MemberDiscovery.Stem(field) == "version")));
-
     static CollectionFamily? FamilyOf(Type type)
     {
         var (family, arguments) =
@@ -247,6 +252,5 @@ abstract class CollectionCodec : Codec
     /// <summary>A collection class of the application.</summary>
     /// <param name="Kind">How it is rebuilt, or null if it has no public parameterless constructor.</param>
     /// <param name="Overrides">Whether it overrides methods of a framework collection, such as <c>InsertItem</c>.</param>
-    /// <param name="Fields">Its fields other than the storage of its elements.</param>
-    sealed record OwnClass(CollectionKind? Kind, bool Overrides, FieldInfo[] Fields);
+    sealed record OwnClass(CollectionKind? Kind, bool Overrides);
 }

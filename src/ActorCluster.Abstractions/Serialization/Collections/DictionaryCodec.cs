@@ -7,7 +7,7 @@ namespace ActorCluster.Serialization;
 /// <summary>The codec of a dictionary that is a JSON object.</summary>
 sealed class DictionaryCodec(
     CodecCatalog catalog, Type type, DictionaryFamily family, CollectionKind usual, ScalarCodec keys, JsonNumberHandling? numbers)
-    : CollectionCodec(type, family, usual)
+    : CollectionCodec(catalog.Purpose, type, family, usual)
 {
     readonly DictionaryFamily _family = family;
 

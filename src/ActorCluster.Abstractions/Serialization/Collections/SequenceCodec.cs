@@ -6,7 +6,7 @@ namespace ActorCluster.Serialization;
 
 /// <summary>The codec of a collection that is a JSON array. This includes dictionaries whose keys cannot be property names.</summary>
 sealed class SequenceCodec(CodecCatalog catalog, Type type, CollectionFamily family, CollectionKind usual, JsonNumberHandling? numbers)
-    : CollectionCodec(type, family, usual)
+    : CollectionCodec(catalog.Purpose, type, family, usual)
 {
     public override bool IsData => Element is CollectionCodec || Element.IsData;
 
@@ -19,7 +19,7 @@ sealed class SequenceCodec(CodecCatalog catalog, Type type, CollectionFamily fam
     {
         if (Family is DictionaryFamily || Element.CreatePlan(null, levels) is not { } element) return null;
         if (collection.Kind.ComparerOf is not null && !(Element is ScalarCodec && element.IsImmutable)) return null;
-        return Plan.Create(typeof(SequencePlan<,>), [Type, Family.ElementType], collection, element);
+        return Plan.Create(typeof(SequencePlan<,>), [Type, Family.ElementType], this, collection, element);
     }
 
     protected override void WriteElements(GraphWriter writer, IList elements, Origin? origin)

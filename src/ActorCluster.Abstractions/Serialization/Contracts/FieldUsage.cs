@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
 
 namespace ActorCluster.Serialization;
 
@@ -12,7 +13,8 @@ sealed class FieldUsage
         BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     /// <summary>The instructions of <c>return _field;</c>, including those of a debug build.</summary>
-    static readonly OpCode[] Plumbing = [OpCodes.Nop, OpCodes.Ldarg_0, OpCodes.Ldfld, OpCodes.Stloc_0, OpCodes.Ldloc_0, OpCodes.Br_S, OpCodes.Ret];
+    static readonly OpCode[] Plumbing =
+        [OpCodes.Nop, OpCodes.Ldarg_0, OpCodes.Ldfld, OpCodes.Stloc_0, OpCodes.Ldloc_0, OpCodes.Br_S, OpCodes.Br, OpCodes.Ret];
 
     readonly bool _computes;
     readonly int _usesOfThis;
@@ -22,7 +24,15 @@ sealed class FieldUsage
     /// <param name="fields">The instance fields of the type.</param>
     public FieldUsage(MethodInfo? accessor, IReadOnlyList<FieldInfo> fields)
     {
-        foreach (var instruction in Instructions.Of(accessor))
+        if (accessor?.IsDefined(typeof(CompilerGeneratedAttribute)) == true && BackingFieldOf(accessor, fields) is { } backing)
+        {
+            (accessor.ReturnType == typeof(void) ? Assigned : Read).Add(backing);
+            _accesses = 1;
+            return;
+        }
+
+        var instructions = Instructions.Of(accessor);
+        foreach (var (index, instruction) in instructions.Index())
         {
             var code = instruction.Code;
             if (code == OpCodes.Ldarg_0) _usesOfThis++;
@@ -34,6 +44,7 @@ sealed class FieldUsage
             _accesses++;
             if (code != OpCodes.Stfld) Read.Add(field);
             if (code == OpCodes.Stfld) Assigned.Add(field);
+            if (code == OpCodes.Stfld && instructions[index - 1].Argument == 1) TakesArgument = field;
             if (code == OpCodes.Ldflda) Referenced.Add(field);
         }
     }
@@ -48,20 +59,38 @@ sealed class FieldUsage
     /// <summary>Gets whether the accessor calls <c>AsReadOnly</c>.</summary>
     public bool IsReadOnlyView { get; }
 
+    /// <summary>Gets the field to which a setter assigns its value unchanged, or null.</summary>
+    public FieldInfo? TakesArgument { get; }
+
     /// <summary>Gets the field that a getter returns unchanged or as a read-only view, or null.</summary>
-    public FieldInfo? Returned => !_computes && _accesses == 1 ? Read.Single() : null;
+    public FieldInfo? Returned => !_computes && _accesses == 1 ? Read.SingleOrDefault() : null;
+
+    /// <summary>Gets the only field that a getter assigns, if that field can be null and the getter also reads it.</summary>
+    public FieldInfo? Filled => Assigned.Count == 1 && Assigned.Single() is var filled && Read.Contains(filled)
+        && (!filled.FieldType.IsValueType || Nullable.GetUnderlyingType(filled.FieldType) is not null)
+            ? filled
+            : null;
 
     /// <summary>
     /// Gets the field in which a getter caches a value that it computes from other members, as in <c>_total ??= Lines.Sum()</c>, or null.
     /// </summary>
-    public FieldInfo? Cache => Assigned.Count == 1 && Assigned.Single() is var cache && Read.Contains(cache)
-        && (!cache.FieldType.IsValueType || Nullable.GetUnderlyingType(cache.FieldType) is not null) && (Read.Count > 1 || _usesOfThis > _accesses)
-            ? cache
-            : null;
+    public FieldInfo? Cache => Read.Count > 1 || _usesOfThis > _accesses ? Filled : null;
+
+    /// <summary>Returns the field that the compiler has generated for a property, or null.</summary>
+    public static FieldInfo? BackingFieldOf(PropertyInfo property, IEnumerable<FieldInfo> fields) =>
+        fields.FirstOrDefault(field => field.DeclaringType == property.DeclaringType && field.Name == $"<{property.Name}>k__BackingField");
 
     /// <summary>Returns whether code other than a getter assigns a private field a value. Assigning null only invalidates a cache.</summary>
     public static bool IsAssignedOutside(MethodInfo getter, FieldInfo field) => MethodsOf(field.DeclaringType!).Any(method =>
         !method.HasSameMetadataDefinitionAs(getter) && !IsCopyConstructor(method) && Assigns(method, field));
+
+    static FieldInfo? BackingFieldOf(MethodInfo accessor, IEnumerable<FieldInfo> fields)
+    {
+        var property = Array.Find(
+            accessor.DeclaringType!.GetProperties(Declared),
+            candidate => Array.Exists(candidate.GetAccessors(nonPublic: true), accessor.HasSameMetadataDefinitionAs));
+        return property is null ? null : BackingFieldOf(property, fields);
+    }
 
     static bool IsCopyConstructor(MethodBase method) =>
         method.IsConstructor && method.GetParameters() is [var only] && only.ParameterType == method.DeclaringType;

@@ -7,11 +7,34 @@ namespace ActorCluster.Serialization;
 /// <summary>Reads the IL of a method.</summary>
 static class Instructions
 {
+    /// <summary>The high byte of the token of a method in the same module. Resolving such a token loads no assembly.</summary>
+    const int MethodDefinitionTable = 0x06;
+
     static readonly Dictionary<short, OpCode> OpCodesByValue = typeof(OpCodes)
         .GetFields().Select(f => (OpCode)f.GetValue(null)!).ToDictionary(o => o.Value);
 
-    /// <summary>Returns the instructions of a method, or none if it is null or has no body.</summary>
-    public static IEnumerable<Instruction> Of(MethodBase? method)
+    /// <summary>
+    /// Returns the instructions of a method, or none if it is null or has no body. The probes of code coverage tools are omitted, so that a test
+    /// gives the same result with and without them.
+    /// </summary>
+    public static List<Instruction> Of(MethodBase? method)
+    {
+        var code = new List<Instruction>();
+        foreach (var instruction in Decode(method))
+        {
+            if (code.Count > 0 && IsProbe(code[^1], instruction)) code.RemoveAt(code.Count - 1);
+            else code.Add(instruction);
+        }
+
+        return code;
+    }
+
+    /// <summary>A probe passes its number to a static method of a class that the tool adds to the assembly.</summary>
+    static bool IsProbe(Instruction number, Instruction call) =>
+        number.Code.Name!.StartsWith("ldc.i4", StringComparison.Ordinal) && call.Code == OpCodes.Call && call.Token >> 24 == MethodDefinitionTable
+        && call.Member is MethodInfo { IsStatic: true } probe && probe.ReturnType == typeof(void) && probe.GetParameters().Length == 1;
+
+    static IEnumerable<Instruction> Decode(MethodBase? method)
     {
         var il = method?.GetMethodBody()?.GetILAsByteArray() ?? [];
         for (var at = 0; at < il.Length;)

@@ -14,12 +14,13 @@ sealed class MemberDiscovery
 {
     const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    static readonly TypeCache<FieldInfo[]> KnownDataFields = new(FindDataFields);
+    static readonly TypeCache<FieldInfo[]> KnownDataFields = new(static type => [.. FieldsOf(type).Except(ExcludedFields.Of(type))]);
 
     readonly CodecCatalog _catalog;
     readonly JsonTypeInfo? _info;
     readonly List<FieldInfo> _fields;
     readonly HashSet<FieldInfo> _accountedFor;
+    readonly HashSet<FieldInfo> _overridden = [];
     readonly Dictionary<FieldInfo, string> _exposedAs = [];
 
     /// <param name="catalog">The codecs.</param>
@@ -31,14 +32,14 @@ sealed class MemberDiscovery
         _accountedFor = [.. _fields.Except(DataFields(type))];
         var found = new List<(MemberInfo? Source, JsonPropertyInfo? Contract)>();
         foreach (var contract in info?.Properties ?? []) found.Add((contract.AttributeProvider as MemberInfo, contract));
-        // A public property that a contract modifier removed is excluded, and so is the field of an overridden auto-property.
-        // A generated contract has no modifiers; it lacks a property only if hot reload added that property.
         foreach (var property in PropertiesOf(type).Where(p => p.GetMethod?.IsPublic == true && !Has(found, p)).ToList())
         {
-            if ((info is null || info.OriginatingResolver is JsonSerializerContext) && !found.Exists(f => f.Source?.Name == property.Name))
-                found.Add((property, null));
-            else if (BackingField(property) is { } field && (property.GetMethod!.IsVirtual || !found.Exists(f => f.Source?.Name == property.Name)))
-                _accountedFor.Add(field);
+            var namesake = found.Find(f => f.Source?.Name == property.Name).Source;
+            // A generated contract has no modifiers; it lacks a property only if hot reload added that property.
+            if (namesake is null && (info is null || info.OriginatingResolver is JsonSerializerContext)) found.Add((property, null));
+            else if (BackingField(property) is not { } field) continue;
+            else if (namesake is null) _accountedFor.Add(field); // A contract modifier has removed the property.
+            else if (property.GetMethod!.IsVirtual) AccountForOverridden(field, namesake);
         }
 
         found.AddRange(_fields.Where(f => f.IsPublic && !Has(found, f)).ToList().Select(f => ((MemberInfo?)f, (JsonPropertyInfo?)null)));
@@ -69,30 +70,8 @@ sealed class MemberDiscovery
 
     public bool IsOpaque { get; }
 
-    /// <summary>Returns the instance fields that hold data: all except excluded members, events, locks and caches.</summary>
+    /// <summary>Returns the instance fields that hold data: all except the <see cref="ExcludedFields"/>.</summary>
     public static FieldInfo[] DataFields(Type type) => KnownDataFields.Of(type);
-
-    static FieldInfo[] FindDataFields(Type type)
-    {
-        var fields = FieldsOf(type).ToList();
-        var excluded = fields.Where(field => IsIgnored(field) || TypeRules.IsInfrastructure(field.FieldType)
-            || (field.FieldType == typeof(object) && field is { IsInitOnly: true, IsPublic: false } && field.Name[0] != '<' && IsLock(field))
-            || field.DeclaringType!.GetEvent(field.Name, Declared) is not null).ToHashSet();
-        foreach (var property in PropertiesOf(type))
-        {
-            var getter = new FieldUsage(property.GetMethod, fields);
-            if (IsIgnored(property))
-                excluded.UnionWith([.. getter.Assigned, .. new FieldUsage(property.SetMethod, fields).Assigned.Intersect(getter.Read)]);
-            if (IsIgnored(property) && getter.Returned is { } returned && !IsExposed(returned)) excluded.Add(returned);
-            if (!property.CanWrite && getter.Cache is { } cache) excluded.Add(cache);
-        }
-
-        return [.. fields.Where(field => !excluded.Contains(field) || field.IsDefined(typeof(JsonIncludeAttribute)))];
-
-        bool IsExposed(FieldInfo field) => field.IsPublic
-            || PropertiesOf(type)
-                .Any(p => !IsIgnored(p) && p.GetMethod?.IsPublic == true && new FieldUsage(p.GetMethod, fields).Returned == field);
-    }
 
     /// <summary>
     /// Returns the name of a field in the source code: that of the property or constructor parameter if the compiler generated the field.
@@ -106,6 +85,15 @@ sealed class MemberDiscovery
     public static bool IsRecord(Type type) => type.GetMethod("<Clone>$") is not null;
 
     public static IEnumerable<FieldInfo> FieldsOf(Type type) => TypeRules.Hierarchy(type).SelectMany(level => level.GetFields(Declared));
+
+    /// <summary>The code of an override can reach the field of the auto-property that it overrides, through <c>base</c>.</summary>
+    void AccountForOverridden(FieldInfo field, MemberInfo overriding)
+    {
+        var hasOwnSetter = overriding is PropertyInfo { SetMethod.IsPublic: true } property && BackingField(property) is null;
+        if (IsIgnored(overriding)) _accountedFor.Add(field);
+        else if (!hasOwnSetter) _overridden.Add(field);
+        else if (_accountedFor.Add(field)) RestoredFields.Add(field);
+    }
 
     StoredMember? Describe(MemberInfo? source, JsonPropertyInfo? contract)
     {
@@ -187,7 +175,8 @@ sealed class MemberDiscovery
         if (IsTaken(name)) name = $"{field.DeclaringType!.Name}.{SourceName(field)}";
         if (FieldMember(field, name, source, null) is not { } member) return;
         member.FallbackName = _exposedAs.GetValueOrDefault(field);
-        if (name == HiddenName(field) && Stem(field) is [var first, .. var rest] && _catalog.Purpose != Purpose.Message)
+        member.OmitsInitial = _overridden.Contains(field);
+        if (name == HiddenName(field) && !member.OmitsInitial && Stem(field) is [var first, .. var rest] && _catalog.Purpose != Purpose.Message)
             member.ExposedName = JsonName(field, char.ToUpperInvariant(first) + rest);
         member.IsIgnoredByJsonSerializer = true;
         Members.Add(member);
@@ -219,8 +208,7 @@ sealed class MemberDiscovery
 
     bool IsTaken(string name) => Members.Exists(m => _catalog.NameComparer.Equals(m.Name, name));
 
-    FieldInfo? BackingField(PropertyInfo property) =>
-        _fields.Find(field => field.DeclaringType == property.DeclaringType && field.Name == $"<{property.Name}>k__BackingField");
+    FieldInfo? BackingField(PropertyInfo property) => FieldUsage.BackingFieldOf(property, _fields);
 
     static string HiddenName(FieldInfo field) => "_" + Stem(field);
 
@@ -228,10 +216,6 @@ sealed class MemberDiscovery
     static bool Resembles(Type field, Type property) => (Nullable.GetUnderlyingType(field) ?? field).IsAssignableTo(property)
         || (field != typeof(string) && property != typeof(string) && TypeRules.ArgumentsOf(field, typeof(IEnumerable<>)) is [var element]
             && TypeRules.ArgumentsOf(property, typeof(IEnumerable<>))?[0] == element && !TypeRules.Is(element, typeof(KeyValuePair<,>)));
-
-    /// <summary>Returns whether a read-only <c>object</c> field is a lock, that is, whether no constructor takes a value for it.</summary>
-    static bool IsLock(FieldInfo field) =>
-        !field.DeclaringType!.GetConstructors(Declared).Any(constructor => constructor.GetParameters().Any(p => p.ParameterType == typeof(object)));
 
     public static bool CanBox(Type type) => !(type.IsPointer || type.IsFunctionPointer || type.IsByRef || type.IsByRefLike);
 

@@ -1,3 +1,5 @@
+using System.Collections;
+using System.ComponentModel;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -15,6 +17,10 @@ sealed class ObjectContract
     public const int Ignored = -2;
 
     readonly Dictionary<string, int> _indexes;
+    readonly Identity _identity;
+
+    /// <summary>The static instances of a record, such as <c>Money.Zero</c>. They are copied, so that using one twice keeps a state plain.</summary>
+    readonly (string Name, object Value)[] _constants = [];
 
     public ObjectContract(CodecCatalog catalog, Type type, JsonTypeInfo? info)
     {
@@ -22,7 +28,17 @@ sealed class ObjectContract
         (Type, Info, Members, ExtensionData, IsOpaque) = (type, info, [.. found.Members], found.ExtensionData, found.IsOpaque);
         RestoredFields = [.. found.RestoredFields];
         Factory = new ObjectFactory(type, found.Members);
-        foreach (var member in Members.Where(m => m.IsStored)) LearnInitial(member);
+        var isGenerated = ConstantCode.GeneratedBy(Factory.Constructor);
+        foreach (var member in Members.Where(m => m.IsStored))
+        {
+            LearnInitial(member);
+            member.IsGenerated = isGenerated(member.Field);
+        }
+
+        var isGeneratedInitially = type.GetConstructor([]) is var parameterless && parameterless == Factory.Constructor
+            ? isGenerated
+            : ConstantCode.GeneratedBy(parameterless);
+        GeneratedInitially = Array.Find(Members, m => m.IsStored && isGeneratedInitially(m.Field)) is { } generated ? Describe(generated) : null;
         foreach (var (position, index) in Factory.Parameters.Index())
         {
             Members[index].IsIgnoredByJsonSerializer = false;
@@ -38,10 +54,20 @@ sealed class ObjectContract
         HasCustomSetters = Array.Exists(Members, m => m.HasCustomSetter && m.Set is not null);
         RejectsUnknown = (info?.UnmappedMemberHandling ?? catalog.Options.UnmappedMemberHandling) == JsonUnmappedMemberHandling.Disallow;
 
-        var isMutable = MemberDiscovery.DataFields(type).Any(field => !field.IsInitOnly);
+        var fields = MemberDiscovery.DataFields(type);
+        var isAssignable = Array.Exists(fields, field => !field.IsInitOnly);
         var comparesByReference = type.GetMethod(nameof(Equals), [typeof(object)])!.DeclaringType == typeof(object);
-        HasIdentity = !type.IsValueType && (isMutable || comparesByReference);
-        StaticInstances = type.IsValueType || isMutable || !comparesByReference ? [] : FindStaticInstances(type);
+        StaticInstances = type.IsValueType || isAssignable || !comparesByReference ? [] : FindStaticInstances(type);
+        if (type.IsValueType) return;
+
+        // A record compares its collections by reference, so it does not equal its copy.
+        var hasCollections = Array.Exists(fields, field => field.FieldType != typeof(string) && field.FieldType.IsAssignableTo(typeof(IEnumerable)));
+        var isInterchangeable = !isAssignable && !comparesByReference && !hasCollections;
+        IsDeclaredImmutable = isInterchangeable && type.GetCustomAttribute<ImmutableObjectAttribute>(inherit: false)?.Immutable == true;
+        // Reflection can change any object, as configuration binding does. That matters in a state, which outlives the code that built it.
+        var isCopied = isInterchangeable && (catalog.Purpose != Purpose.State || IsDeclaredImmutable);
+        _identity = isAssignable || comparesByReference ? Identity.Required : isCopied ? Identity.None : Identity.Preferred;
+        if (isInterchangeable && !isCopied) _constants = FindStaticInstances(type);
     }
 
     public Type Type { get; }
@@ -56,6 +82,9 @@ sealed class ObjectContract
 
     /// <inheritdoc cref="MemberDiscovery.RestoredFields"/>
     public FieldInfo[] RestoredFields { get; }
+
+    /// <summary>Gets the name of a stored member to which the parameterless constructor may give another value each time, or null.</summary>
+    public string? GeneratedInitially { get; }
 
     public CachedField[] Caches { get; }
 
@@ -72,11 +101,22 @@ sealed class ObjectContract
 
     public bool RejectsUnknown { get; }
 
-    /// <summary>Gets whether a program can distinguish an instance from a copy, by changing it or by comparing references.</summary>
-    public bool HasIdentity { get; }
+    /// <summary>Gets whether the application promises that no instance changes, so that copies of a value may share one.</summary>
+    public bool IsDeclaredImmutable { get; }
 
     /// <summary>Gets the immutable instances that the type publishes in static members, as enumeration classes do.</summary>
     public (string Name, object Value)[] StaticInstances { get; }
+
+    /// <summary>Returns whether an instance that occurs twice in a value stays one object.</summary>
+    public Identity IdentityOf(object instance)
+    {
+        foreach (var (_, constant) in _constants)
+            if (constant == instance) return Identity.None;
+        return _identity;
+    }
+
+    /// <summary>Returns the name of a member for messages.</summary>
+    public string Describe(StoredMember member) => $"{TypeNames.Display(Type)}.{member.Name}";
 
     /// <summary>Returns the index of the member with a JSON name, <see cref="Unknown"/> or <see cref="Ignored"/>.</summary>
     public int IndexOf(string name) => _indexes.GetValueOrDefault(name, Unknown);
@@ -141,7 +181,7 @@ sealed class ObjectContract
         member is { Source: FieldInfo { IsInitOnly: true } or PropertyInfo { CanWrite: false }, Initial: not Array }
         && ((CollectionCodec)member.Codec).IsMutable(member.Initial!) && member.Get!(Factory.Create(Factory.NewArguments())) != member.Initial;
 
-    static (string, object)[] FindStaticInstances(Type type) =>
+    public static (string Name, object Value)[] FindStaticInstances(Type type) =>
     [
         .. TypeRules.Hierarchy(type)
             .SelectMany(level => level.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))

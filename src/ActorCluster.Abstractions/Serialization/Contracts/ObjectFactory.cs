@@ -27,7 +27,7 @@ sealed class ObjectFactory
         if (usual is not null && Array.ConvertAll(usual.GetParameters(), p => Bind(p, members)) is var bound && !bound.Contains(-1))
         {
             (_constructor, _defaults, Parameters) = (ConstructorInvoker.Create(usual), DefaultsOf(usual), bound);
-            BoundConstructor = usual;
+            Constructor = usual;
             Prototype = TryInvoke(_constructor, _defaults);
             return;
         }
@@ -37,6 +37,7 @@ sealed class ObjectFactory
             var (invoker, defaults) = (ConstructorInvoker.Create(constructor), DefaultsOf(constructor));
             if (TryInvoke(invoker, defaults) is not { } prototype) continue;
             (_constructor, _defaults, Prototype) = (invoker, defaults, prototype);
+            Constructor = constructor;
             return;
         }
 
@@ -46,8 +47,8 @@ sealed class ObjectFactory
     /// <summary>Gets the index of the member that supplies each constructor argument.</summary>
     public int[] Parameters { get; } = [];
 
-    /// <summary>Gets the constructor that has the <see cref="Parameters"/>, or null.</summary>
-    public ConstructorInfo? BoundConstructor { get; }
+    /// <summary>Gets the constructor that creates the instances, or null.</summary>
+    public ConstructorInfo? Constructor { get; }
 
     /// <summary>Gets an instance that was created from an empty JSON object, or null if the constructor rejects default arguments.</summary>
     public object? Prototype { get; }

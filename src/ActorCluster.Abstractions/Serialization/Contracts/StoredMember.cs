@@ -19,6 +19,7 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
 
     readonly JsonIgnoreCondition _ignore = source?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition ?? catalog.DefaultIgnoreCondition;
     readonly object? _default = CodecCatalog.DefaultOf(type);
+    bool? _hasConstantGetter;
 
     public string Name => name;
 
@@ -34,7 +35,7 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     public FieldInfo? Field { get; init; }
 
     /// <summary>Gets whether every value is written and accepted.</summary>
-    public bool IsUnconditional => _ignore == JsonIgnoreCondition.Never && contract?.ShouldSerialize is null && !RejectsNull;
+    public bool IsUnconditional => _ignore == JsonIgnoreCondition.Never && contract?.ShouldSerialize is null && !RejectsNull && !OmitsInitial;
 
     /// <summary>Gets the getter, or null if the member is only read from JSON.</summary>
     public Func<object, object?>? Get { get; init; }
@@ -74,6 +75,18 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     /// <summary>Gets or sets whether <see cref="Initial"/> is known.</summary>
     public bool HasInitial { get; set; }
 
+    /// <summary>Gets or sets whether the constructor may give the member another value in each instance.</summary>
+    public bool IsGenerated { get; set; }
+
+    /// <summary>Gets or sets whether the member is written only if it differs from its initial value.</summary>
+    public bool OmitsInitial { get; set; }
+
+    /// <summary>Gets whether the member is a field that is commonly a lock. Its value decides whether it is one.</summary>
+    public bool MayBeLock => Field is { IsInitOnly: true, IsPublic: false, Name: not ['<', ..] } && type == typeof(object);
+
+    /// <summary>Gets whether the result of the getter depends only on its object.</summary>
+    public bool HasConstantGetter => _hasConstantGetter ??= source is PropertyInfo { GetMethod: { } getter } && ConstantCode.IsConstant(getter);
+
     public JsonNumberHandling? NumberHandling { get; init; }
 
     public bool IsRequired => contract?.IsRequired == true;
@@ -108,8 +121,19 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     {
         JsonIgnoreCondition.WhenWritingNull => value is null && IsDefaultWhenAbsent,
         JsonIgnoreCondition.WhenWritingDefault => Equals(value, _default) && IsDefaultWhenAbsent,
-        _ => IsExcluded(owner, value),
+        _ => IsExcluded(owner, value) || IsLock(owner, value) || (OmitsInitial && HasInitial && !IsGenerated && Equals(value, Initial)),
     };
+
+    public bool IsDefaultIn(object owner) => Equals(Get!(owner), _default);
+
+    /// <summary>Returns whether the value of an <c>object</c> field holds no data, so that the one from the constructor is as good.</summary>
+    public bool IsLock(object owner, object? value)
+    {
+        if (!MayBeLock || value is null or ValueType or string or Array) return false;
+        var actual = value.GetType();
+        var isEmpty = value == owner || TypeRules.IsInfrastructure(actual) || MemberDiscovery.DataFields(actual).Length == 0;
+        return isEmpty && (!HasInitial || Initial?.GetType() == actual);
+    }
 
     /// <summary>Returns whether the application excludes a value on purpose, with a predicate in the contract.</summary>
     public bool IsExcluded(object owner, object? value) =>
@@ -132,7 +156,7 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
         : note == "empty" || IsEmptyWhenAbsent || (hasNotes && Codec is CollectionCodec { IsSet: true } && IsEmpty(Initial)) ? Empty
         : default;
 
-    bool IsDefaultWhenAbsent => Set is null || (HasInitial && Equals(Initial, _default) && !IsRequired);
+    bool IsDefaultWhenAbsent => Set is null || (HasInitial && !IsGenerated && Equals(Initial, _default) && !IsRequired);
 
     static bool IsEmpty(object? set) => set is IEnumerable elements && !elements.Cast<object>().Any();
 }

@@ -9,9 +9,11 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
 {
     readonly IEqualityComparer<TKey>? _comparer = (IEqualityComparer<TKey>?)collection.Comparer;
 
+    public override bool HasGetters => values.HasGetters;
+
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
-        if (!collection.Describes(value) || !walk.Seen.Add(value)) return false;
+        if (!collection.Describes(value) || !walk.Add(value)) return false;
         if (values.IsImmutable && value == plain) return true;
         if (EntriesOf(value).Count != EntriesOf(plain).Count) return false;
         var others = EntriesOf(plain).GetEnumerator();

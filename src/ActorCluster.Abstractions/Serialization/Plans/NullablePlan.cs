@@ -11,6 +11,7 @@ sealed class NullablePlan<T> : Plan<T?>
     {
         _underlying = underlying;
         IsImmutable = underlying.IsImmutable;
+        HasGetters = underlying.HasGetters;
     }
 
     protected override bool SameValue(T? value, T? plain, WalkFindings walk) =>

@@ -8,21 +8,32 @@ sealed class ObjectPlan<T> : Plan<T>
     where T : notnull
 {
     readonly Type _type = typeof(T);
-    readonly bool _hasIdentity;
+    readonly ObjectContract _contract;
+
+    /// <summary>Whether no member refers to anything that must be copied.</summary>
+    readonly bool _isFlat;
+
     readonly MemberPlan<T>[] _members;
 
     /// <param name="contract">The type's contract.</param>
     /// <param name="values">The plan of each member's value, which is null for a computed property.</param>
     public ObjectPlan(ObjectContract contract, Plan?[] values)
     {
-        _hasIdentity = contract.HasIdentity;
+        _contract = contract;
         _members = [.. contract.Members.Zip(values, MemberPlan<T>.Create)];
-        IsImmutable = !_hasIdentity && Array.TrueForAll(values, value => value?.IsImmutable != false);
+        _isFlat = Array.TrueForAll(values, value => value?.IsImmutable != false);
+        IsImmutable = _isFlat && (typeof(T).IsValueType || contract.IsDeclaredImmutable);
+        HasGetters = Array.Exists(values, value => value?.HasGetters != false);
     }
 
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
-        if (IsDerived(value) || (_hasIdentity && !walk.Seen.Add(value))) return false;
+        if (!typeof(T).IsValueType)
+        {
+            if (IsDerived(value) || (_contract.IdentityOf(value) != Identity.None && !walk.Add(value))) return false;
+            if (_isFlat && ReferenceEquals(value, plain)) return true;
+        }
+
         foreach (var member in _members)
             if (!member.Same(ref value, ref plain, walk)) return false;
         return true;
@@ -30,6 +41,7 @@ sealed class ObjectPlan<T> : Plan<T>
 
     protected override T CopyValue(T plain)
     {
+        if (_isFlat) return (T)ObjectCloner.MemberwiseClone(plain);
         var copy = NewInstance();
         foreach (var member in _members) member.Copy(ref plain, ref copy);
         return copy;
@@ -37,19 +49,17 @@ sealed class ObjectPlan<T> : Plan<T>
 
     protected override bool TryWriteValue(GraphWriter writer, T value)
     {
-        var copier = IsImmutable && !typeof(T).IsValueType ? writer.Copier : null;
+        // A computed property can have another value next time.
+        var copier = HasGetters || typeof(T).IsValueType ? null : writer.Copier;
         writer.CheckLimits();
-        if (copier?.TryCopy(writer, value, _type) == true) return true;
+        if (copier?.TryCopy(writer, value, this) == true) return true;
         if (IsDerived(value)) return false;
         writer.Json.WriteStartObject();
         var start = writer.Position - 1;
-        var getters = writer.GettersRun;
         foreach (var member in _members)
             if (!member.TryWrite(writer, ref value)) return false;
         writer.Json.WriteEndObject();
-
-        // A computed property can have another value next time.
-        if (writer.GettersRun == getters) copier?.Record(writer, value, _type, start);
+        copier?.Record(writer, value, start);
         return true;
     }
 

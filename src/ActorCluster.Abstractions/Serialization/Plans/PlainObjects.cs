@@ -41,7 +41,7 @@ static class PlainObjects
     static bool OnlyAssignsArguments(ObjectContract contract)
     {
         if (contract.Factory.Parameters.Length == 0) return true;
-        var code = Instructions.Of(contract.Factory.BoundConstructor).Where(instruction => instruction.Code != OpCodes.Nop).ToList();
+        var code = Instructions.Of(contract.Factory.Constructor).Where(instruction => instruction.Code != OpCodes.Nop).ToList();
         foreach (var (position, index) in contract.Factory.Parameters.Index())
         {
             var member = contract.Members[index];

@@ -14,6 +14,9 @@ abstract class Plan
     /// <summary>Gets whether nothing in a value can change, so that a copy may share it.</summary>
     public bool IsImmutable { get; protected init; }
 
+    /// <summary>Gets whether writing a value runs computed properties, which may change it.</summary>
+    public virtual bool HasGetters { get; protected init; }
+
     public static Plan Create(Type definition, Type[] types, params object?[] arguments) =>
         (Plan)Activator.CreateInstance(definition.MakeGenericType(types), arguments)!;
 
@@ -48,7 +51,7 @@ abstract class Plan<T> : Plan
     /// <summary>Returns a value that shares no mutable object with a plain one.</summary>
     public T? Copy(T? plain) => IsImmutable || plain is null ? plain : CopyValue(plain);
 
-    /// <summary>Writes a copy, and returns false if one of its immutable parts is not plain. The output is then incomplete.</summary>
+    /// <summary>Writes a value that equals itself, and returns false if one of its scalars is not plain. The output is then incomplete.</summary>
     public bool TryWrite(GraphWriter writer, T? value)
     {
         if (value is not null) return TryWriteValue(writer, value);

@@ -14,7 +14,27 @@ sealed class PlanCatalog(CodecCatalog codecs, JsonSerializerOptions declared)
 
     readonly ConcurrentDictionary<Type, Plan?> _plans = new();
 
-    /// <summary>Returns null unless the value is plain.</summary>
+    /// <summary>Writes a value without copying it. Returns null unless the value is plain and has no computed properties.</summary>
+    public byte[]? TryWrite(Type type, object? value)
+    {
+        if (PlanOf(type) is not { HasGetters: false } plan) return null;
+        try
+        {
+            var walk = new WalkFindings();
+            if (!plan.SameRoot(value, value, walk)) return null;
+            using var output = JsonOutput.Rent(codecs.WriterOptions);
+            var writer = new GraphWriter(codecs, output.Json, walk, null) { Copier = NewCopier(records: false) };
+            if (!plan.TryWriteRoot(writer, value)) return null;
+            output.Json.Flush();
+            return output.ToArray();
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Writes a copy of a value, and returns both. Returns null unless the value is plain.</summary>
     public Encoded? TryEncode(Type type, object? value)
     {
         if (PlanOf(type) is not { } plan) return null;
@@ -25,7 +45,7 @@ sealed class PlanCatalog(CodecCatalog codecs, JsonSerializerOptions declared)
             // No other code can change the copy, so it equals the JSON even if the value changes meanwhile.
             var copy = plan.CopyRoot(value);
             using var output = JsonOutput.Rent(codecs.WriterOptions);
-            var writer = new GraphWriter(codecs, output.Json, walk, null) { Copier = NewCopier() };
+            var writer = new GraphWriter(codecs, output.Json, walk, null) { Copier = NewCopier(records: codecs.Purpose == Purpose.State) };
             if (!plan.TryWriteRoot(writer, copy)) return null;
             if (writer.GettersRun > 0 && !plan.SameRoot(copy, value, new WalkFindings())) return null;
             output.Json.Flush();
@@ -54,10 +74,9 @@ sealed class PlanCatalog(CodecCatalog codecs, JsonSerializerOptions declared)
         }
     }
 
-    WrittenJsonCopier? NewCopier()
+    WrittenJsonCopier? NewCopier(bool records)
     {
         var earlier = WrittenObjects.Current is { } current && current.Options == declared ? current : null;
-        var records = codecs.Purpose == Purpose.State;
         return records || earlier is not null ? new WrittenJsonCopier(earlier, records) : null;
     }
 

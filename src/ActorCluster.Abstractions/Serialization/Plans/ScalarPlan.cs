@@ -17,12 +17,14 @@ sealed class ScalarPlan<T> : Plan<T>
     readonly JsonConverter<T> _converter;
     readonly JsonSerializerOptions _options;
     readonly bool _isNumber;
+    readonly bool _keepsIdentity;
 
     /// <summary>The members of an enum that is written by name, without those whose name is ambiguous. It is null for other types.</summary>
     readonly HashSet<T>? _named;
 
-    public ScalarPlan(JsonConverter<T> converter, JsonSerializerOptions options, bool isNamedEnum)
+    public ScalarPlan(JsonConverter<T> converter, JsonSerializerOptions options, bool isNamedEnum, bool keepsIdentity)
     {
+        _keepsIdentity = keepsIdentity;
         _converter = converter;
         _options = options;
         _isNumber = !isNamedEnum && Type.GetTypeCode(typeof(T)) is >= TypeCode.SByte and <= TypeCode.Decimal;
@@ -41,7 +43,7 @@ sealed class ScalarPlan<T> : Plan<T>
         (float one, float other) => one.Equals(other) && float.IsNegative(one) == float.IsNegative(other),
         (DateTime one, DateTime other) => one == other && one.Kind == other.Kind,
         (DateTimeOffset one, DateTimeOffset other) => one.EqualsExact(other),
-        (byte[] one, byte[] other) => one.AsSpan().SequenceEqual(other),
+        (byte[] one, byte[] other) => (one.Length == 0 || !_keepsIdentity || walk.Add(one)) && one.AsSpan().SequenceEqual(other),
         _ => EqualityComparer<T>.Default.Equals(value, plain),
     };
 

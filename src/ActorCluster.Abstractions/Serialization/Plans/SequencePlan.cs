@@ -8,21 +8,23 @@ namespace ActorCluster.Serialization;
 sealed class SequencePlan<T, TElement> : Plan<T>
     where T : IEnumerable<TElement?>
 {
+    readonly CollectionCodec _codec;
     readonly PlainCollection _class;
     readonly Plan<TElement> _element;
     readonly bool _isList;
 
-    public SequencePlan(PlainCollection collection, Plan<TElement> element)
+    public SequencePlan(CollectionCodec codec, PlainCollection collection, Plan<TElement> element)
     {
+        _codec = codec;
         _class = collection;
         _element = element;
         _isList = collection.Kind.Type == typeof(List<TElement>);
-        IsImmutable = element.IsImmutable && !collection.Kind.Has(CollectionTraits.Mutable) && typeof(T).IsClass;
+        HasGetters = element.HasGetters;
     }
 
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
-        if (!IsPlain(value) || (HasIdentity(value) && !walk.Seen.Add(value))) return false;
+        if (!IsPlain(value) || (_codec.IdentifyingObjectOf(value) is { } key && !walk.Add(key))) return false;
         if (_element.IsImmutable && ReferenceEquals(value, plain)) return true;
         var elements = ElementsOf(value);
         var others = ElementsOf(plain);
@@ -80,9 +82,6 @@ sealed class SequencePlan<T, TElement> : Plan<T>
         var type = value.GetType();
         return _isList && (type == typeof(TElement[]) || type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal));
     }
-
-    bool HasIdentity(T value) =>
-        value is Array array ? array.Length > 0 : _class.Kind.Has(CollectionTraits.Mutable) && value.GetType() == _class.Kind.Type;
 
     T Build(List<TElement?> elements) => (T)_class.Kind.Build(elements, _class.Comparer);
 }

@@ -18,17 +18,19 @@ sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records)
     /// <summary>Gets the recorded objects, or null if there are none.</summary>
     public List<WrittenObject>? Entries { get; private set; }
 
-    /// <summary>Copies an object that was written as the same type and at least as deeply, so that it passes the same checks.</summary>
-    public bool TryCopy(GraphWriter writer, object value, Type type)
+    /// <summary>Copies the JSON of an equal object that was written at least as deeply, so that it has passed the same checks.</summary>
+    public bool TryCopy<T>(GraphWriter writer, T value, Plan<T> plan)
+        where T : notnull
     {
         if (earlier is null) return false;
         var entries = CollectionsMarshal.AsSpan(earlier.Entries);
         for (var i = _next; i < entries.Length && i < _next + Lookahead; i++)
         {
             ref readonly var entry = ref entries[i];
-            if (entry.Value != value || entry.Type != type || entry.Depth < writer.Json.CurrentDepth) continue;
+            if (entry.Value.GetType() != typeof(T) || entry.Depth < writer.Json.CurrentDepth) continue;
+            if (!plan.Same(value, (T)entry.Value, WalkFindings.Untracked)) continue;
             writer.Json.WriteRawValue(earlier.Json.AsSpan(entry.Start, entry.Length), skipInputValidation: true);
-            Record(writer, value, type, start: writer.Position - entry.Length);
+            Record(writer, value, start: writer.Position - entry.Length);
             _next = i + 1;
             return true;
         }
@@ -37,10 +39,10 @@ sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records)
     }
 
     /// <summary>Records the object that was just written, unless it contains a recorded one.</summary>
-    public void Record(GraphWriter writer, object value, Type type, int start)
+    public void Record(GraphWriter writer, object value, int start)
     {
         if (!records || writer.Position - start < ShortestBytes || Entries?[^1].Start > start) return;
         Entries ??= new(1 + (earlier?.Entries.Count ?? 0));
-        Entries.Add(new WrittenObject(value, type, writer.Json.CurrentDepth, start, writer.Position - start));
+        Entries.Add(new WrittenObject(value, writer.Json.CurrentDepth, start, writer.Position - start));
     }
 }

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace ActorCluster.Serialization;
 
 /// <summary>
-/// Records where the immutable objects of a state are in its JSON, so that its next version and the replies that contain them copy those bytes. It
-/// has only the innermost objects, so its entries never overlap.
+/// Records where the objects of a state are in its JSON, so that its next version and its replies copy those bytes for an equal object. It has only
+/// the innermost objects, so its entries never overlap. They belong to a copy that no application code sees, so they never change.
 /// </summary>
 /// <param name="Options">The options that the JSON was written with.</param>
 /// <param name="Json">The JSON.</param>
@@ -32,4 +32,4 @@ sealed record WrittenObjects(JsonSerializerOptions Options, byte[] Json, List<Wr
 }
 
 /// <summary>An object of exactly its declared type, and the position of its JSON.</summary>
-readonly record struct WrittenObject(object Value, Type Type, int Depth, int Start, int Length);
+readonly record struct WrittenObject(object Value, int Depth, int Start, int Length);

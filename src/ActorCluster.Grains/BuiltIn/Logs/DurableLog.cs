@@ -110,5 +110,9 @@ abstract class DurableLog<TEntry>(ReplicatedGrain grain, IMessage reminder)
         }
     }
 
-    void Remind(TimeSpan after) => grain.RunningWork!.Effects.Remind("trim", grain.Now + after, reminder);
+    void Remind(TimeSpan after)
+    {
+        using var turn = grain.LockWork();
+        turn.Effects.Remind("trim", grain.Now + after, reminder);
+    }
 }

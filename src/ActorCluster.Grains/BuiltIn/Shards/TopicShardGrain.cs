@@ -54,7 +54,8 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
     public void SendBatch(TopicBatch batch, TopicBatchTag tag)
     {
         var receipt = new OutboxReceipt { Tags = { tag.ToByteString() }, FailsFast = batch.Events.Count > 1 };
-        RunningWork!.Effects.Send(tag.Subscription, tag.Key, HandlerKey, batch.ToByteString(), receipt: receipt);
+        using var turn = LockWork();
+        turn.Effects.Send(tag.Subscription, tag.Key, HandlerKey, batch.ToByteString(), receipt: receipt);
     }
 
     internal override void OnCommitted() => Nodes.Report(Identity, Applied);

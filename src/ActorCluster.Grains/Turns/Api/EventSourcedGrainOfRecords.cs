@@ -38,7 +38,8 @@ public abstract class EventSourcedGrain<TState, TEvent> : Grain<TState>
     /// <exception cref="NotSupportedException">An event cannot be read back unchanged. The message names the member.</exception>
     protected void Raise(params IEnumerable<TEvent> events)
     {
-        var work = RunningWork ?? throw CollectionOutsideTurn();
+        using var turn = LockWork();
+        var work = turn.Work ?? throw CollectionOutsideTurn();
         CheckState(work, work.State.Save());
         foreach (var raised in events)
         {

@@ -1,14 +1,13 @@
 using ActorCluster.Grains.Collections;
 using ActorCluster.Membership;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains;
 
 // The grain's durable collections.
 public abstract partial class ReplicatedGrain
 {
-    /// <summary>The collections of the current turn.</summary>
-    /// <exception cref="InvalidOperationException">No turn is running, or the grain cannot use collections.</exception>
-    internal CollectionsOfTurn CollectionsOfTurn => RunningWork?.Collections ?? throw CollectionOutsideTurn();
+    GeneratedValues? _generatedValues;
 
     /// <summary>Finds collections that have left this node during a turn. Only a grain that outlasts its leader has this function.</summary>
     internal Func<CollectionBasis, CollectionBasis>? LocateCollections { get; set; }
@@ -34,6 +33,20 @@ public abstract partial class ReplicatedGrain
     /// <param name="name">The collection's name within the grain, which has 1 to 128 characters and does not begin with <c>$</c>.</param>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     protected DurableQueue<T> GetQueue<T>(string name) => new(this, CheckedName(name));
+
+    /// <summary>Returns the bytes that every turn reads for a value that was stored without a generated member, or null after logging.</summary>
+    internal ByteString? CompleteValue(IncompleteRow row, ByteString generated, string member)
+    {
+        var values = LazyInitializer.EnsureInitialized(ref _generatedValues, () => new GeneratedValues(this));
+        if (values.Complete(row, generated) is not var (bytes, stored))
+        {
+            FaultLog?.GeneratedNotStored(Kind, Identity, member);
+            return null;
+        }
+
+        if (!stored.IsCompleted && Turn.Current is { RunsConcurrently: true } read) read.ReplyAfter(stored);
+        return bytes;
+    }
 
     /// <summary>Logs the fault, because a task that outlives its turn is rarely observed, and returns the exception to throw.</summary>
     internal InvalidOperationException CollectionOutsideTurn()

@@ -37,19 +37,6 @@ public abstract partial class ReplicatedGrain
     /// <summary>Gets the grain's reminders, including the current turn's changes, ordered by name.</summary>
     protected IReadOnlyList<GrainReminder> Reminders => DescribeReminders(RunningWork?.Reminders ?? Committed.Reminders);
 
-    /// <summary>The effects of the current turn.</summary>
-    /// <exception cref="InvalidOperationException">No turn is running, or the cluster does not support effects yet.</exception>
-    EffectsOfTurn EffectRecorder => WorkForEffects.Effects;
-
-    UnitOfWork WorkForEffects
-    {
-        get
-        {
-            if (RunningWork is not { HasEnded: false } work) throw EffectOutsideTurn();
-            return Scope.Missing() is { } missing ? throw new InvalidOperationException(missing) : work;
-        }
-    }
-
     /// <summary>
     /// Sends a one-way message to a grain, which processes it exactly once, even if nodes or connections fail. The message is sent after the turn has
     /// committed, and no caller waits for it. Messages from one grain to another arrive in order. If the receiver's handler keeps failing, the
@@ -75,12 +62,16 @@ public abstract partial class ReplicatedGrain
     /// <inheritdoc cref="Send(Action{IGrainCaller})"/>
     protected void Send(Func<IGrainCaller, Task> call)
     {
-        foreach (var sent in CallRecorder.AllOf(this, call))
-            EffectRecorder.Send(sent.Kind, sent.Identity, sent.Call.MessageType, sent.Call.Message, sent.IdempotencyKey);
+        var calls = CallRecorder.AllOf(this, call);
+        using var turn = LockWork();
+        foreach (var sent in calls) turn.Effects.Send(sent.Kind, sent.Identity, sent.Call.MessageType, sent.Call.Message, sent.IdempotencyKey);
     }
 
-    internal void Send(string kind, string identity, string messageType, ByteString message) =>
-        EffectRecorder.Send(kind, identity, messageType, message);
+    internal void Send(string kind, string identity, string messageType, ByteString message)
+    {
+        using var turn = LockWork();
+        turn.Effects.Send(kind, identity, messageType, message);
+    }
 
     /// <summary>Sets a reminder that sends this grain a message once, after a delay. It replaces any reminder with the same name.</summary>
     /// <exception cref="ArgumentException">An argument is invalid. The message names the argument and its limit.</exception>
@@ -101,7 +92,11 @@ public abstract partial class ReplicatedGrain
     /// the same name.
     /// </summary>
     /// <exception cref="ArgumentException">An argument is invalid. The message names the argument and its limit.</exception>
-    protected void RemindAt(string name, DateTimeOffset at, IMessage message) => EffectRecorder.Remind(name, at, message);
+    protected void RemindAt(string name, DateTimeOffset at, IMessage message)
+    {
+        using var turn = LockWork();
+        turn.Effects.Remind(name, at, message);
+    }
 
     /// <summary>
     /// Sets a reminder that calls this grain once, at a given time. A time in the past is due immediately. It replaces any reminder with the same
@@ -125,7 +120,8 @@ public abstract partial class ReplicatedGrain
         if (period < MinReminderPeriod)
             throw new ArgumentOutOfRangeException(nameof(period), period, $"period must be at least {MinReminderPeriod.TotalSeconds} s");
         var schedule = new ReminderSchedule { PeriodMs = (ulong)period.TotalMilliseconds, Missed = missed };
-        EffectRecorder.Remind(name, DueAfter(first ?? period, nameof(first)), message, schedule);
+        using var turn = LockWork();
+        turn.Effects.Remind(name, DueAfter(first ?? period, nameof(first)), message, schedule);
     }
 
     /// <inheritdoc cref="RemindEvery(string, TimeSpan, IMessage, TimeSpan?, MissedTicks)"/>
@@ -153,8 +149,11 @@ public abstract partial class ReplicatedGrain
     /// <param name="message">The message that the grain receives.</param>
     /// <param name="missed">How to handle ticks that no node could execute when they were due.</param>
     /// <exception cref="ArgumentException">An argument is invalid. The message names the argument and the problem.</exception>
-    protected void RemindByCalendar(string name, string cron, string timeZone, IMessage message, MissedTicks missed = MissedTicks.Once) =>
-        EffectRecorder.RemindByCalendar(name, cron, timeZone, message, missed);
+    protected void RemindByCalendar(string name, string cron, string timeZone, IMessage message, MissedTicks missed = MissedTicks.Once)
+    {
+        using var turn = LockWork();
+        turn.Effects.RemindByCalendar(name, cron, timeZone, message, missed);
+    }
 
     /// <inheritdoc cref="RemindByCalendar(string, string, string, IMessage, MissedTicks)"/>
     /// <param name="name">The reminder's name within the grain.</param>
@@ -171,7 +170,11 @@ public abstract partial class ReplicatedGrain
         RemindByCalendar(name, cron, timeZone, CallRecorder.OfItself(this, call), missed);
 
     /// <summary>Cancels a reminder. If no reminder has that name, the method does nothing.</summary>
-    protected void CancelReminder(string name) => EffectRecorder.CancelReminder(name);
+    protected void CancelReminder(string name)
+    {
+        using var turn = LockWork();
+        turn.Effects.CancelReminder(name);
+    }
 
     /// <summary>
     /// Deletes the grain's state, collections and reminders when the turn commits. Messages that the turn sends are still delivered. The activation
@@ -180,7 +183,8 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="InvalidOperationException">The method is called outside a handler of this grain.</exception>
     protected void DeleteState()
     {
-        var work = WorkForEffects;
+        using var turn = LockWork();
+        var work = turn.WorkForEffects;
         TopicSubscriptions.EndAll(this);
         work.DeleteState();
     }
@@ -193,7 +197,8 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="InvalidOperationException">The code runs outside a writing turn of this grain, or in a transaction.</exception>
     protected void KeepChanges()
     {
-        var work = WorkForEffects;
+        using var turn = LockWork();
+        var work = turn.WorkForEffects;
         if (work.IsReadOnly || Calls.CallScope.Current?.Transaction is not null || Turn.Required.RunsBlock)
             throw new InvalidOperationException("KeepChanges cannot be used in a read-only method or a transaction. Return the error as a result.");
         work.KeepChanges();

@@ -100,27 +100,27 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="ArgumentException">The delegate has an attribute that cannot apply to it.</exception>
     [OverloadResolutionPriority(1)] // A lambda that ignores its parameter also matches the overload that records a call.
     protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Func<CancellationToken, Task> tick, bool keepsLoaded = false) =>
-        Start(new GrainTimer(RequestReader.TickOf(tick, tick), due, period, keepsLoaded));
+        StartTicks(due, period, tick, tick, keepsLoaded);
 
     /// <inheritdoc cref="StartTimer(TimeSpan, TimeSpan, Func{CancellationToken, Task}, bool)"/>
     protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Func<Task> tick, bool keepsLoaded = false) =>
-        Start(new GrainTimer(RequestReader.TickOf(tick, _ => tick()), due, period, keepsLoaded));
+        StartTicks(due, period, tick, _ => tick(), keepsLoaded);
 
     /// <inheritdoc cref="StartTimer(TimeSpan, TimeSpan, Func{CancellationToken, Task}, bool)"/>
     [OverloadResolutionPriority(Overloads.ValueTask)]
     protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Func<CancellationToken, ValueTask> tick, bool keepsLoaded = false) =>
-        Start(new GrainTimer(RequestReader.TickOf(tick, ct => tick(ct).AsTask()), due, period, keepsLoaded));
+        StartTicks(due, period, tick, ct => tick(ct).AsTask(), keepsLoaded);
 
     /// <inheritdoc cref="StartTimer(TimeSpan, TimeSpan, Func{CancellationToken, Task}, bool)"/>
     [OverloadResolutionPriority(Overloads.ValueTask)]
     protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Func<ValueTask> tick, bool keepsLoaded = false) =>
-        Start(new GrainTimer(RequestReader.TickOf(tick, _ => tick().AsTask()), due, period, keepsLoaded));
+        StartTicks(due, period, tick, _ => tick().AsTask(), keepsLoaded);
 
     /// <inheritdoc cref="StartTimer(TimeSpan, TimeSpan, Func{CancellationToken, Task}, bool)"/>
     [OverloadResolutionPriority(Overloads.Action)]
     protected IDisposable StartTimer(TimeSpan due, TimeSpan period, Action tick, bool keepsLoaded = false)
     {
-        return Start(new GrainTimer(RequestReader.TickOf(tick, RunAsync), due, period, keepsLoaded));
+        return StartTicks(due, period, tick, RunAsync, keepsLoaded);
 
         Task RunAsync(CancellationToken ct)
         {
@@ -158,13 +158,16 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="InvalidOperationException">The code runs outside a writing turn of this grain, or in a stateless worker.</exception>
     protected void RunInBackground(Func<BackgroundWork, Task> work)
     {
-        if (RunningWork is not { HasEnded: false, IsReadOnly: false } turn || Options.Workers > 0 || Host is not { } host)
+        using var locked = LockWork();
+        if (locked.Work is not { HasEnded: false, IsReadOnly: false } turn || Options.Workers > 0 || Host is not { } host)
             throw new InvalidOperationException("Only a turn that can write may start background work, and not in a stateless worker.");
-        lock (turn) (turn.Notifications ??= new()).Add(StartIfCommitted, bytes: 1);
+        var captured = CapturedObjects.OfBackgroundWork(this, work);
+        turn.Watch(captured);
+        (turn.Notifications ??= new()).Add(StartIfCommitted, bytes: 1);
 
         void StartIfCommitted(bool isCommitted)
         {
-            if (isCommitted) host.StartInBackground(work);
+            if (isCommitted) host.StartInBackground(work, captured);
         }
     }
 
@@ -188,6 +191,14 @@ public abstract partial class ReplicatedGrain
         return holds;
     }
 
+    GrainTimer StartTicks(TimeSpan due, TimeSpan period, Delegate declared, Func<CancellationToken, Task> run, bool keepsLoaded)
+    {
+        var captured = CapturedObjects.OfTimer(this, declared);
+        var timer = new GrainTimer(RequestReader.TickOf(declared, run, captured), due, period, keepsLoaded);
+        using (var turn = LockWork()) turn.Work?.Watch(captured);
+        return Start(timer);
+    }
+
     GrainTimer Start(GrainTimer timer)
     {
         Timers.Add(timer);
@@ -200,7 +211,12 @@ public abstract partial class ReplicatedGrain
     /// <param name="ct">The deadline.</param>
     internal Task RunActivationAsync(bool storesState, CancellationToken ct)
     {
-        if (storesState) RunningWork?.AcceptState();
+        if (storesState && RunningWork is { } work)
+        {
+            work.State.HasGeneratedValues = true;
+            work.AcceptState();
+        }
+
         return OnActivateAsync(ct);
     }
 
@@ -221,7 +237,7 @@ public abstract partial class ReplicatedGrain
         return ExceptionObservers.WouldCatch() ? throw error : Model.Read(Applied);
     }
 
-    InvalidOperationException EffectOutsideTurn()
+    internal InvalidOperationException EffectOutsideTurn()
     {
         Turn.Current?.ThrowIfInterrupted();
         var error = new InvalidOperationException("messages can be sent and reminders set only by a handler of the grain, before its turn has ended");

@@ -18,6 +18,8 @@ public abstract partial class ReplicatedGrain : IAddressable
     /// <summary>It is boxed, because a handler may read it while the actor replaces it.</summary>
     volatile StrongBox<Epoch>? _adoptedEpoch;
 
+    ConstructedState? _constructed;
+
     private protected ReplicatedGrain()
     {
     }
@@ -64,10 +66,17 @@ public abstract partial class ReplicatedGrain : IAddressable
 
     /// <summary>The working copy of the turn that this code runs in. The constructor and <c>Dispose</c> get a copy that is never committed.</summary>
     /// <exception cref="InvalidOperationException">The grain is active, and this code does not belong to a running turn of it.</exception>
-    private protected WorkingCopy CurrentState =>
-        RunningWork?.State ?? (IsActive || Turn.Current?.Grain == this ? StateOutsideTurn() : Model.Read(Applied));
+    private protected WorkingCopy CurrentState
+    {
+        get
+        {
+            if (RunningWork is { } work) return work.State;
+            if (IsActive || Turn.Current?.Grain == this) return StateOutsideTurn();
+            return Kind.Length == 0 ? (_constructed ??= new ConstructedState(Model)).Copy : Model.Read(Applied);
+        }
+    }
 
-    /// <summary>The work of the running turn of this grain that the current code belongs to, or null.</summary>
+    /// <summary>The work of the running turn of this grain that the current code belongs to, or null. Changing it needs <see cref="LockWork"/>.</summary>
     internal UnitOfWork? RunningWork
     {
         get
@@ -77,6 +86,20 @@ public abstract partial class ReplicatedGrain : IAddressable
             work.Blocks?.SwitchTo(BlockContext.Running);
             return work;
         }
+    }
+
+    /// <summary>Gives this thread the use of the running turn's work.</summary>
+    internal WorkLock LockWork() => new(this, RunningWork);
+
+    /// <summary>Returns the state that the constructor has used, or null.</summary>
+    /// <exception cref="InvalidOperationException">The constructor has changed it.</exception>
+    internal WorkingCopy? TakeConstructedState()
+    {
+        var constructed = _constructed;
+        _constructed = null;
+        return constructed?.HasChanged() != true ? constructed?.Copy : throw new InvalidOperationException(
+            $"The constructor of {GetType().Name} changes State, but it runs before the state is loaded, so the change would be lost. "
+            + "Make it in OnActivateAsync, or in an initializer of the state's class.");
     }
 
     /// <summary>Returns the holder for the copies of a state, or null if the state is small or the budget is exhausted.</summary>

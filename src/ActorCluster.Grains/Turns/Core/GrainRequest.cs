@@ -29,6 +29,9 @@ public sealed record GrainRequest(IMessage Message, string MessageType, SessionR
 
     internal CallMode Mode { get; init; }
 
+    /// <summary>What the delegate of a timer or of background work has captured, or null.</summary>
+    internal CapturedObjects? Captured { get; init; }
+
     /// <summary>The envelope, if the message arrived in one.</summary>
     internal GrainCall? Call { get; init; }
 }

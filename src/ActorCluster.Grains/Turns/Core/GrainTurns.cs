@@ -20,15 +20,19 @@ public sealed class GrainTurns
     readonly ReplicatedGrain _grain;
     readonly uint _stateVersion;
     readonly KindIndexes? _indexes;
+    readonly GrainFields? _fields;
     ulong _turns;
     SharedObjects? _shared;
-    KeptCopies? _keptByFields;
+
+    /// <summary>Whether a writing turn may be open, so that a concurrent read cannot tell who has changed an object.</summary>
+    bool _isWriting;
 
     /// <summary>Initializes a new grain instance with its identity and stored state.</summary>
     /// <exception cref="InvalidDataException">The stored state is not a message of the grain's state type.</exception>
     public GrainTurns(ReplicatedGrain grain, string kind, string identity, Epoch epoch, StoredGrain stored)
     {
         _grain = grain;
+        _fields = GrainFields.Of(grain, grain.TakeConstructedState());
         grain.Activate(kind, identity, epoch);
         try
         {
@@ -94,7 +98,7 @@ public sealed class GrainTurns
         Consume(request, work);
         turn.Now = now;
         turn.Bind(work);
-        return Complete(work, request, ReplyOf(turn, HandlerOutcome.OfSynchronous(turn)));
+        return Complete(work, request.MessageType, ReplyOf(turn, HandlerOutcome.OfSynchronous(turn)), request);
     }
 
     internal Turn NewTurn(GrainRequest request, CancellationToken deadline) => new(++_turns, request, this, deadline);
@@ -104,6 +108,7 @@ public sealed class GrainTurns
     {
         var work = new UnitOfWork(_grain, basis, isReadOnly);
         if (isReadOnly) return work;
+        _isWriting = true;
         if (_shared?.IsClaimed() == false) _shared = null;
         _shared?.LendTo(work);
         return work;
@@ -143,9 +148,6 @@ public sealed class GrainTurns
         }
     }
 
-    /// <inheritdoc cref="Complete(UnitOfWork, string, TurnResult, GrainRequest?)"/>
-    internal TurnResult Complete(UnitOfWork work, GrainRequest request, TurnResult reply) => Complete(work, request.MessageType, reply, request);
-
     /// <summary>Ends a turn, and returns its reply together with its changes, or the failure that discards both.</summary>
     internal TurnResult Complete(UnitOfWork work, string method, TurnResult reply, GrainRequest? request = null)
     {
@@ -155,8 +157,47 @@ public sealed class GrainTurns
         if (request is not null && BatchHandlers.IsDivisible(request)) request = null;
         if (result.Failure is { } failure && request is not null && work.TryReturnToKept())
             result = AddChanges(work, method, CommittedFailure.ReplyOf(failure, request.Origin) with { Error = result.Error });
-        if (result.Failure is not null) _shared?.Undo(work);
+        if (result.Failure is not null)
+        {
+            _shared?.Undo(work);
+            if (!work.IsReadOnly || !_isWriting) _fields?.Rebase();
+        }
+
+        if (!work.IsReadOnly) _isWriting = false;
         return result;
+    }
+
+    /// <summary>Ends one call of a transaction. Its next call then finds no object that this one has shared with other code.</summary>
+    /// <returns>The reply, or the failure that aborts the transaction.</returns>
+    internal TurnResult EndCallOfTransaction(UnitOfWork work, string method, TurnResult reply)
+    {
+        if (!work.HasCopies || work.Fault is not null || work.HasEnded) return reply;
+        try
+        {
+            work.Save();
+            CheckKeptObjects(work);
+            if (work.SharesCopies) _shared?.DetachInTurn(work);
+            else work.ReleaseCopies();
+            return reply;
+        }
+        catch (NotSupportedException)
+        {
+            return reply; // A later call may repair the value. Otherwise, the transaction fails with this exception.
+        }
+        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        {
+            work.Fault = e;
+            return reply.Failure is null ? Failed(method, e) : reply;
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">The turn has changed a copy of an earlier turn.</exception>
+    void CheckKeptObjects(UnitOfWork work)
+    {
+        _fields?.Check(work, isAlone: !work.IsReadOnly || !_isWriting);
+        if (work.Delegates is not { } delegates) return;
+        var current = new TurnParts(work.Copies, work);
+        foreach (var captured in delegates) captured.Check(current, work.SharesCopies);
     }
 
     TurnResult AddChanges(UnitOfWork work, string method, TurnResult reply)
@@ -165,7 +206,7 @@ public sealed class GrainTurns
         try
         {
             var state = work.Save().State;
-            GrainFields.Check(work, ref _keptByFields);
+            CheckKeptObjects(work);
             if (work.IsReadOnly)
             {
                 if (work.UsedState is { } copy) _grain.Live?.Return(copy);
@@ -176,7 +217,7 @@ public sealed class GrainTurns
             var result = Write(work, state, reply);
             if (result.Failure is not null) return result;
             if (work.WroteAfterDeletion(state)) _grain.FaultLog?.ChangeDiscarded(_grain.Kind, _grain.Identity, $"{method} after DeleteState");
-            if (work.Claims is not null) _shared ??= new SharedObjects();
+            if (work.Claims is not null) _shared ??= new SharedObjects(_grain, _fields);
             _shared?.KeepFrom(work, work.Basis.After(result));
             if (_shared?.IsClaimed() == false) _shared = null;
             return result;

@@ -55,14 +55,16 @@ static class RequestReader
     /// <summary>Returns the ticks of a timer that runs a delegate.</summary>
     /// <param name="declared">The application's delegate, whose attributes apply.</param>
     /// <param name="run">Runs that delegate.</param>
+    /// <param name="captured">What the delegate has captured, or null if that needs no check.</param>
     /// <exception cref="ArgumentException">The delegate declares a transaction.</exception>
-    public static Actors.TimerTick TickOf(Delegate declared, Func<CancellationToken, Task> run)
+    public static Actors.TimerTick TickOf(Delegate declared, Func<CancellationToken, Task> run, CapturedObjects? captured = null)
     {
         var traits = MethodTraits.Of(declared);
         if (traits.Transaction is not null)
             throw new ArgumentException("A timer's delegate cannot have [Transaction]. Call RunTransactionAsync in it.", nameof(declared));
         var request = HandlerDelegates.RequestOf("a timer", run);
-        request = request with { Origin = CallOrigin.Timer, Handler = request.Handler with { Traits = traits, NeverAwaits = declared is Action } };
+        var handler = request.Handler with { Traits = traits, NeverAwaits = declared is Action };
+        request = request with { Origin = CallOrigin.Timer, Handler = handler, Captured = captured };
         return turns =>
         {
             var (mode, rejection) = ModeOf(turns.Grain, request.Handler, CallOrigin.Timer);

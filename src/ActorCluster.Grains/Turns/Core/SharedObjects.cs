@@ -5,6 +5,9 @@ namespace ActorCluster.Grains;
 /// <summary>The copies that a turn has left, with which a later turn can continue if it begins from the same data.</summary>
 sealed record Checkpoint(GrainBasis Basis, WorkingCopy.Snapshot? State, List<CapturedValue> Values)
 {
+    /// <summary>Gets the objects of the copies, if suspended methods share them.</summary>
+    public IReadOnlySet<object>? Parts { get; init; }
+
     public bool Matches(GrainBasis basis) => basis.Collections == Basis.Collections && basis.State.Equals(Basis.State);
 
     /// <summary>Returns whether the objects have changed. No later turn may have saved them.</summary>
@@ -54,8 +57,13 @@ sealed class ObjectClaim
 /// A method can also change them between turns, for example after <c>ConfigureAwait(false)</c>. The next turn commits that change.
 /// Invariant: a turn never sees the changes of a failed turn, and a change between turns is either committed or fails the suspended methods.
 /// </summary>
-sealed class SharedObjects
+/// <param name="grain">The grain.</param>
+/// <param name="fields">Its fields, or null if they hold only services.</param>
+sealed class SharedObjects(ReplicatedGrain grain, GrainFields? fields)
 {
+    /// <summary>The number of references that are followed from the grain's fields. Beyond it, they may refer to any object.</summary>
+    const int MaxSteps = 10_000;
+
     readonly HashSet<ObjectClaim> _claims = [];
 
     /// <summary>The objects before and after the last turn, whose commit may still fail.</summary>
@@ -65,6 +73,12 @@ sealed class SharedObjects
 
     /// <summary>Whether the last turn began with changes that were made between turns.</summary>
     bool _hasAdoptedChanges;
+
+    /// <summary>The tasks and channels that the grain's fields held after the last turn. The next turn can pass an object through them.</summary>
+    List<object>? _signals = [];
+
+    /// <summary>The shared objects as the previous call of the open turn has left them, if that turn is a transaction's.</summary>
+    IReadOnlySet<object>? _partsInTurn;
 
     /// <summary>Drops the claims that were released, and returns whether any remain.</summary>
     public bool IsClaimed()
@@ -81,6 +95,7 @@ sealed class SharedObjects
         else if (hasChanged || !TryUndoLastTurn()) _before = null;
         _after = null;
         _hasAdoptedChanges = hasChanged;
+        _partsInTurn = null;
         if (_before is null || !work.TryContinueWith(_before)) Outdate();
     }
 
@@ -110,8 +125,14 @@ sealed class SharedObjects
             if (claim.Values.Count > 0) values.UnionWith(claim.Values);
         }
 
-        _after = work.Checkpoint(result, values);
+        var copies = work.Copies.Where(copy => copy.Collection is null || values.Contains(copy.Value)).ToList();
+        var parts = Detach(work, copies);
+        _after = work.Checkpoint(result, values) with { Parts = parts };
+        _signals = SearchFields([])?.Where(ReferenceSearch.IsSignal).ToList();
     }
+
+    /// <summary>Separates the copies from what one call of a transaction has added to them, before its next call starts.</summary>
+    public void DetachInTurn(UnitOfWork work) => _partsInTurn = Detach(work, [.. work.Copies]);
 
     /// <summary>Runs code that has outlived its call. What it changes through its references never reaches a turn.</summary>
     /// <returns>Whether it is known to have changed something.</returns>
@@ -132,6 +153,27 @@ sealed class SharedObjects
         var hasChanged = open.HasChangedSince(before);
         if (hasChanged) rollBack();
         return hasChanged;
+    }
+
+    /// <returns>The objects of the copies afterward.</returns>
+    HashSet<object> Detach(UnitOfWork work, List<WorkingCopy> copies)
+    {
+        // The code of a method that continues may refer to anything that it has added.
+        var hasReturned = work.Claims is null && !_hasAdoptedChanges;
+        if (hasReturned && work == _borrower && (_partsInTurn ?? _before?.Parts) is { } earlier)
+            NewObjects.Detach(copies, earlier, () => _signals is null ? null : SearchFields(_signals));
+        return copies.SelectMany(copy => copy.Parts).ToHashSet(ReferenceEqualityComparer.Instance);
+    }
+
+    /// <summary>Returns what the grain's code can reach from its fields and some other objects, or null if that is too much to list.</summary>
+    HashSet<object>? SearchFields(List<object> others)
+    {
+        var values = fields?.Values.ToList() ?? [];
+        var reached = new HashSet<object>(ReferenceEqualityComparer.Instance);
+        var steps = GrainFields.SearchOf(grain).Run(others.Concat(values.Select(field => field.Value)), reached, static _ => false, MaxSteps);
+        if (steps >= MaxSteps) return null;
+        reached.ExceptWith(values.Where(field => field.IsReadOnly && !ReferenceSearch.IsSignal(field.Value)).Select(field => field.Value));
+        return reached;
     }
 
     bool TryUndoLastTurn() => !_hasAdoptedChanges && _before?.TryRestore() == true;

@@ -11,11 +11,15 @@ readonly record struct Revision(ByteString State, int OtherChanges);
 
 /// <summary>
 /// Everything that one turn changes: its state, rows, messages, reminders and notifications. All of it commits together or not at all. Each resource
-/// is created when a handler first uses it.
+/// is created when a handler first uses it. Apart from <see cref="State"/>, the members need the <see cref="WorkLock"/> while a handler runs.
 /// </summary>
 sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly = false)
 {
     WorkingCopy? _state;
+
+    /// <summary>The state that an earlier call of the transaction has left, or null.</summary>
+    ByteString? _releasedState;
+
     CollectionsOfTurn? _collections;
     EffectsOfTurn? _effects;
     Checkpoint? _continued;
@@ -31,7 +35,8 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     public bool IsReadOnly => isReadOnly;
 
-    public WorkingCopy State => _state ??= LoadState();
+    /// <summary>Gets the state. This is safe from any thread: if several load it at once, all get the copy of the first.</summary>
+    public WorkingCopy State => _state ?? Interlocked.CompareExchange(ref _state, LoadState(), null) ?? _state;
 
     /// <summary>Gets the state if a handler has used it.</summary>
     public WorkingCopy? UsedState => _state;
@@ -55,6 +60,14 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     /// <summary>Gets the claims of the methods that continue after the turn, or null.</summary>
     public List<ObjectClaim>? Claims { get; private set; }
+
+    /// <summary>Gets the delegates of timers and background work that the turn runs or has created, or null.</summary>
+    public List<CapturedObjects>? Delegates { get; private set; }
+
+    public bool HasChangedRows => _collections?.Revision > 0;
+
+    /// <summary>Gets whether the turn uses the objects of an earlier turn, or leaves its own to a later one.</summary>
+    public bool SharesCopies => _continued is not null || Claims is not null;
 
     public bool HasCopies => _state is not null || _collections is not null;
 
@@ -80,6 +93,20 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     public ByteString AcceptedState => _acceptedState ?? basis.State;
 
     public void AcceptState() => _acceptedState = State.Save();
+
+    public void Watch(CapturedObjects? captured)
+    {
+        if (captured is not null) (Delegates ??= []).Add(captured);
+    }
+
+    /// <summary>Keeps only the bytes of the saved copies, so that the next call of a transaction gets copies of its own.</summary>
+    public void ReleaseCopies()
+    {
+        _releasedState = _state?.Bytes ?? _releasedState;
+        _state = null;
+        _collections?.ReleaseCopies();
+        Delegates = null;
+    }
 
     public void KeepChanges()
     {
@@ -120,7 +147,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     {
         _collections?.Save();
         var others = (_effects?.Revision ?? 0) + (_collections?.Revision ?? 0) + (Notifications?.Bytes ?? 0);
-        if (!isReadOnly) return new Revision(_state?.Save() ?? basis.State, others);
+        if (!isReadOnly) return new Revision(_state?.Save() ?? _releasedState ?? basis.State, others);
         if (others == 0 && _state?.LooksUnchanged() != false) return new Revision(basis.State, 0);
         throw new InvalidOperationException("a handler that was declared read-only changed the state or sent something");
     }
@@ -150,7 +177,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     Action CaptureChanges()
     {
         Save();
-        var state = _state?.Capture();
+        var state = _state?.CaptureInTurn();
         var tryRestoreRows = _collections?.Savepoint();
         var restoreEffects = Effects.Savepoint();
         var restoreNotifications = Notifications?.Savepoint();
@@ -206,7 +233,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     /// <summary>Captures the state and the specified values after the turn has saved them.</summary>
     public Checkpoint Checkpoint(GrainBasis result, HashSet<object?> values) =>
-        new(result, _state?.Capture(), _collections?.Capture(values.Contains) ?? []);
+        new(result, _state?.Capture(), _collections?.Capture(values.Contains, static copy => copy.Capture()) ?? []);
 
     /// <summary>Uses the objects of an earlier turn instead of new copies.</summary>
     public bool TryContinueWith(Checkpoint earlier)
@@ -224,6 +251,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     WorkingCopy LoadState()
     {
+        if (_releasedState is { } released) return grain.Model.Read(released);
         var live = grain.KeepLive(basis.State);
         if (live is null || !isReadOnly || grain.Model.CopiesCheaply(basis.State)) return grain.Model.Read(basis.State);
         return live.Borrow(grain.Model, basis.State);

@@ -40,12 +40,19 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
         await (at < filters.Count ? filters[at].InvokeAsync(_call, () => NextAsync(at + 1)) : RunHandlerAsync());
     }
 
+    /// <summary>Undoes the previous run of the handler, and returns the function that undoes the next one.</summary>
+    Action? BeginRun()
+    {
+        var work = turn.Work;
+        using var locked = new WorkLock(turn.Grain, work);
+        _undoFailedRun?.Invoke();
+        return work is { IsReadOnly: false } && !turn.IsInterleaved ? work.Savepoint() : null;
+    }
+
     async Task RunHandlerAsync()
     {
         if (_hasReturned) throw new InvalidOperationException($"a filter of kind '{_call.Kind}' called next twice for {request.MessageType}");
-        _undoFailedRun?.Invoke();
-        var first = turn.Work;
-        var savepoint = first is { IsReadOnly: false } && !turn.IsInterleaved ? first.Savepoint() : null;
+        var savepoint = BeginRun();
         try
         {
             _reply = await turn.InvokeAsync(request.Handler, _call.Argument);

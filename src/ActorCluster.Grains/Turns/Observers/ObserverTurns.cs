@@ -21,7 +21,8 @@ public static class ObserverTurns
     internal static bool TryRecord(ObserverId observer, string method, ByteString arguments)
     {
         if (Turn.Current is not { } turn || turn.Grain.Client?.Observers is not { } hub) return false;
-        if (turn.Grain.RunningWork is not { HasEnded: false } work) return false;
+        using var locked = turn.Grain.LockWork();
+        if (locked.Work is not { HasEnded: false } work) return false;
         if (work.IsReadOnly) throw new InvalidOperationException($"A read-only method cannot call the observer method {method}. Remove [ReadOnly].");
         // A worker's turn ends before its transaction is decided.
         if (turn.Requests.Transaction is not null && work.Grain.Options.Workers > 0)
@@ -31,15 +32,10 @@ public static class ObserverTurns
 
         var notification = new ObserverNotification { Observer = observer.Number, Method = method, Arguments = arguments, Kind = work.Grain.Kind };
         var bytes = NotificationQueue.SizeOf(notification);
-        // A handler may notify from several tasks concurrently.
-        lock (work)
-        {
-            var pending = work.Notifications ??= new TurnNotifications();
-            if (pending.Bytes + bytes > ObserverLimits.QueueBytes)
-                throw new InvalidOperationException($"A turn can send at most {ObserverLimits.QueueBytes} bytes to observers. Use several turns.");
-            pending.Add(isCommitted => hub.Send(observer.Process, notification, isCommitted), bytes);
-        }
-
+        var pending = work.Notifications ??= new TurnNotifications();
+        if (pending.Bytes + bytes > ObserverLimits.QueueBytes)
+            throw new InvalidOperationException($"A turn can send at most {ObserverLimits.QueueBytes} bytes to observers. Use several turns.");
+        pending.Add(isCommitted => hub.Send(observer.Process, notification, isCommitted), bytes);
         return true;
     }
 }

@@ -83,9 +83,12 @@ sealed class GrainIterator
 
         _blockOwners.Add(turn);
         _blockOwners.RemoveAll(owner => !owner.RunsBlock);
-        var hasChanges = work.Save() != new Revision(work.Basis.State, 0);
-        _references.EndTurn(work, hasChanges, HasEnded ? null : _enumerator);
-        return (_batch, hasChanges);
+        lock (work)
+        {
+            var hasChanges = work.Save() != new Revision(work.Basis.State, 0);
+            _references.EndTurn(work, hasChanges, HasEnded ? null : _enumerator);
+            return (_batch, hasChanges);
+        }
     }
 
     /// <summary>Cancels the iterator's token in its next turn, and disposes the iterator as soon as it yields.</summary>

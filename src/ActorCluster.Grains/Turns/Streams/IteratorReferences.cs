@@ -14,7 +14,7 @@ sealed class IteratorReferences
     /// <summary>The number of references that are followed from the iterator's variables. Beyond it, every copy counts as referred to.</summary>
     const int MaxSteps = 10_000;
 
-    readonly KeptCopies _kept = new();
+    readonly IteratorCopies _kept = new();
     ObjectClaim? _claim;
 
     public bool HasWritten { get; private set; }
@@ -36,9 +36,9 @@ sealed class IteratorReferences
         HasWritten |= hasChanges;
         if (!work.HasCopies && !_kept.Copies.Any()) return;
         var variables = new ObjectGraph(enumerator, IsVariable, MaxSteps);
-        var referrer = new Referrer("an iterator", variables.IsComplete ? variables.Objects : null);
+        var objects = variables.IsComplete ? variables.Objects : null;
         var current = work.Copies.ToList();
-        if (_kept.Check(current, [referrer], copy => work.IsReadOnly ? !copy.LooksUnchanged() : !copy.IsUnchanged()) is not null)
+        if (_kept.HasLostChange(current, objects, copy => work.IsReadOnly ? !copy.LooksUnchanged() : !copy.IsUnchanged()))
             throw new InvalidOperationException(
                 $"An iterator of {work.Grain.GetType().Name} changed an outdated part of State or of a collection, so the change cannot be " +
                 "stored. Keep a key or an index across an await or a yield, and read the value again.");

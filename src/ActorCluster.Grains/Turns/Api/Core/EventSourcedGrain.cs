@@ -49,7 +49,14 @@ public abstract class EventSourcedGrain<TState> : ReplicatedGrain<TState> where 
     /// Gets the most recent events, oldest first, including those that the current turn has raised. Older events are read when they are used, so use
     /// the list only within the turn.
     /// </summary>
-    protected IReadOnlyList<PastEvent> History => ((EventCopy<TState>)CurrentState).History();
+    protected IReadOnlyList<PastEvent> History
+    {
+        get
+        {
+            using var turn = LockWork();
+            return ((EventCopy<TState>)CurrentState).History();
+        }
+    }
 
     /// <summary>
     /// Registers the function that applies an event type to the state. The function must be deterministic, at any time and on any node, because
@@ -71,6 +78,7 @@ public abstract class EventSourcedGrain<TState> : ReplicatedGrain<TState> where 
             throw new ArgumentException(
                 $"{GetType().Name} has not registered the event {type}; call Apply for it in the constructor",
                 nameof(@event));
+        using var turn = LockWork();
         var copy = (EventCopy<TState>)CurrentState;
         var raised = new RaisedEvent
         {

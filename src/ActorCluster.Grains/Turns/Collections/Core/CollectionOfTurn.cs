@@ -167,15 +167,29 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
         }
 
         var read = _released?.GetValueOrDefault(row)?.Target is T alive ? new Decoded(alive, null) : Decode(bytes, codec);
+        if (read.Generated is { } member && name[0] != ReservedPrefix && codec.TryWrite(read) is { } generated && !generated.Equals(bytes))
+        {
+            bytes = turn.Complete(new IncompleteRow(name, Shape, row, bytes), generated, member);
+            read = Decode(bytes, codec);
+        }
+
         turn.NoteUnknown(read);
         Track(row, new TrackedValue(codec, codec.Track(read, bytes)));
         return (T)read.Value!;
     }
 
-    public IEnumerable<CapturedValue> Capture(Func<object?, bool> matches) =>
+    /// <summary>Replaces the bytes of a row, unless it has changed or its collection was cleared.</summary>
+    public void TryReplace(ByteString row, ByteString expected, ByteString bytes)
+    {
+        if (_info.Count > 0 && row.Span.StartsWith(_info.Prefix.Span) && expected.Equals(Find(row))) turn.Change(row, bytes);
+    }
+
+    public void ReleaseCopies() => _tracked.Clear();
+
+    public IEnumerable<CapturedValue> Capture(Func<object?, bool> matches, Func<WorkingCopy, WorkingCopy.Snapshot> capture) =>
         from tracked in _tracked
         where tracked.Value.Codec.IsMutable && matches(tracked.Value.Copy.Value)
-        select new CapturedValue(name, Shape, tracked.Key, tracked.Value.Codec, tracked.Value.Copy.Capture());
+        select new CapturedValue(name, Shape, tracked.Key, tracked.Value.Codec, capture(tracked.Value.Copy));
 
     public void Continue(CapturedValue value) => _tracked[value.Row] = new TrackedValue(value.Codec, value.Snapshot.Copy);
 

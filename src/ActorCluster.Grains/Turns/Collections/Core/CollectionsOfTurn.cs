@@ -73,7 +73,8 @@ sealed class CollectionsOfTurn
 
     /// <summary>Gets these collections, or those of the running turn if this one has ended.</summary>
     /// <exception cref="InvalidOperationException">No turn is running.</exception>
-    public CollectionsOfTurn Current => _work.IsSealed ? _work.Grain.CollectionsOfTurn : this;
+    public CollectionsOfTurn Current =>
+        _work.IsSealed ? _work.Grain.RunningWork?.Collections ?? throw _work.Grain.CollectionOutsideTurn() : this;
 
     /// <summary>Throws unless the turn may change collections.</summary>
     /// <param name="adds">Whether the change stores a value.</param>
@@ -138,7 +139,29 @@ sealed class CollectionsOfTurn
     }
 
     /// <summary>Captures the saved values that match a condition.</summary>
-    public List<CapturedValue> Capture(Func<object?, bool> matches) => [.. _open.Values.SelectMany(collection => collection.Capture(matches))];
+    public List<CapturedValue> Capture(Func<object?, bool> matches, Func<WorkingCopy, WorkingCopy.Snapshot> capture) =>
+        [.. _open.Values.SelectMany(collection => collection.Capture(matches, capture))];
+
+    /// <summary>Stops tracking the saved values, so that the next use of one reads a new copy.</summary>
+    public void ReleaseCopies()
+    {
+        foreach (var collection in _open.Values) collection.ReleaseCopies();
+        UsedValues.Clear();
+        _trackedBytes = 0;
+    }
+
+    /// <summary>Returns the bytes that replace a value which was stored without a generated member. A writing turn also stores them.</summary>
+    /// <param name="row">The stored value.</param>
+    /// <param name="generated">The value as this turn has read it.</param>
+    /// <param name="member">The member's name.</param>
+    public ByteString Complete(IncompleteRow row, ByteString generated, string member)
+    {
+        var completed = _work.Grain.CompleteValue(row, generated, member);
+        // The rest of the turn's limit is left for its own changes. Another turn stores what does not fit.
+        var fits = _changedBytes + completed?.Length < Limits.MaxValueBytes / 4;
+        if (completed is not null && fits && !IsReadOnly && !_work.HasEnded && !_work.DeletesState) Change(row.Row, completed);
+        return completed ?? row.Stored;
+    }
 
     /// <summary>Makes a value of an earlier turn the object of its row. It counts toward this turn's limit.</summary>
     public void Continue(CapturedValue value)
@@ -156,7 +179,7 @@ sealed class CollectionsOfTurn
         var changes = _changes?.ToArray();
         var dropped = _dropped?.ToArray();
         var counters = (_collections, _changedBytes, Revision);
-        var values = Capture(static _ => true);
+        var values = Capture(static _ => true, static copy => copy.CaptureInTurn());
         var versions = _open.Values.ToDictionary(collection => collection, collection => collection.Version);
         return () =>
         {

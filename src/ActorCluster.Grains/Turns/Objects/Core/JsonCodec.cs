@@ -23,6 +23,18 @@ class JsonCodec(Type type, Type grain) : ValueCodec
 
     public override WorkingCopy Track(Decoded value, ByteString bytes) => new JsonCopy(this, value.Value, bytes) { Unknown = value.Unknown };
 
+    public override byte[]? FingerprintOf(object part)
+    {
+        try
+        {
+            return Serializer.Encode(part.GetType(), part).StoredMembers();
+        }
+        catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
+        {
+            return null; // The part needs the converter of the member that holds it.
+        }
+    }
+
     public override object?[] MembersOf(object value) =>
         Serializer.Catalog.For(value.GetType()) is ObjectCodec objects ? objects.Contract.ValuesOf(value) : [];
 
@@ -39,11 +51,22 @@ class JsonCodec(Type type, Type grain) : ValueCodec
         }
     }
 
-    /// <summary>Returns whether an initializer such as <c>Guid.NewGuid()</c> supplies a member that the bytes lack.</summary>
+    /// <summary>Returns whether code such as an initializer may supply another value each time for a member that the bytes lack.</summary>
     public bool HasGeneratedMembers(ByteString bytes)
     {
-        var first = Normalize(bytes);
-        return !bytes.Span.SequenceEqual(first) && !first.SequenceEqual(Normalize(bytes));
+        try
+        {
+            var decoded = Decode(bytes);
+            var encoded = Encode(decoded);
+            var first = encoded.StoredMembers();
+            if (bytes.Span.SequenceEqual(first) || bytes.Span.SequenceEqual(encoded.Json)) return false;
+            // A second sample can only add to the proof. It finds what a converter or a setter generates.
+            return (decoded.Generated ?? encoded.Findings.Generated) is not null || !first.SequenceEqual(Normalize(bytes));
+        }
+        catch (NotSupportedException)
+        {
+            return false; // The value cannot be stored as it is.
+        }
     }
 
     public bool HasPublicMembersOf(object? value, ByteString bytes)

@@ -6,7 +6,8 @@ namespace ActorCluster.Grains;
 /// <summary>A working copy that is stored as JSON. Its comparisons ignore computed properties.</summary>
 class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(value, bytes)
 {
-    IReadOnlySet<object>? _parts;
+    /// <summary>The last walk of the value, which has listed its parts.</summary>
+    WalkFindings? _walk;
 
     /// <summary>
     /// Gets or sets the result of <see cref="JsonCodec.Normalize"/> for the bytes, if it is known. The bytes can differ from it without a change:
@@ -17,7 +18,9 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
     /// <summary>Gets or sets a plain value that equals the bytes and that no application code has seen, or null.</summary>
     public Decoded? Original { get; set; }
 
-    public override IReadOnlySet<object> Parts => _parts ?? Encode().Findings.Seen;
+    public override IReadOnlySet<object> Parts => (_walk ?? Encode().Findings).Seen;
+
+    public override ValueCodec Codec => codec;
 
     public override bool LooksLike(ByteString other) => codec.HasPublicMembersOf(Value, other) || codec.HasGeneratedMembers(other);
 
@@ -42,26 +45,32 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
     {
         Normalized = null;
         Original = null;
-        _parts = null;
+        _walk = null;
     }
+
+    protected override void OnReplaced() => _walk = null;
 
     bool EqualsOriginal()
     {
-        if (Original is not { Plan: { } plan } original) return false;
+        if (HasGeneratedValues || Original is not { Plan: { } plan } original) return false;
         var walk = new WalkFindings();
         if (!plan.SameRoot(Value, original.Value, walk)) return false;
-        _parts = walk.Seen;
+        _walk = walk;
         return true;
     }
 
-    bool Matches(Encoded encoded) =>
-        Bytes.Span.SequenceEqual(encoded.Json) || encoded.StoredMembers().SequenceEqual(Normalized ??= codec.Normalize(Bytes));
+    bool Matches(Encoded encoded)
+    {
+        if (Bytes.Span.SequenceEqual(encoded.Json)) return true;
+        // Reading the bytes again may generate the same values by chance.
+        return !HasGeneratedValues && encoded.StoredMembers().SequenceEqual(Normalized ??= codec.Normalize(Bytes));
+    }
 
     Encoded Encode()
     {
         using var earlier = WrittenObjects.Use(Original?.Written);
         var encoded = codec.Encode(new Decoded(Value, Unknown));
-        _parts = encoded.Findings.Seen;
+        _walk = encoded.Findings;
         return encoded;
     }
 }

@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains;
 
@@ -15,6 +15,12 @@ sealed class ObjectImage
     /// <summary>Returns true if the graph has certainly not changed.</summary>
     public bool IsCurrent() => IsComplete && _objects.TrueForAll(static known => known.Layout.HaveSameFields(known.Original, known.Copy));
 
+    /// <summary>Gets the objects that can change.</summary>
+    public IEnumerable<object> Objects => _objects.Select(known => known.Original);
+
+    public IEnumerable<object> ChangedObjects() =>
+        _objects.Where(known => !known.Layout.HaveSameFields(known.Original, known.Copy)).Select(known => known.Original);
+
     public void Restore()
     {
         foreach (var (original, copy, layout) in _objects)
@@ -29,10 +35,7 @@ sealed class ObjectImage
     {
         if (layout.IsImmutable) return false;
         if (layout.HidesData) IsComplete = false;
-        if (layout.IsData && layout.CanChange) _objects.Add((value, MemberwiseClone(value), layout));
+        if (layout.IsData && layout.CanChange) _objects.Add((value, ObjectCloner.MemberwiseClone(value), layout));
         return layout.IsData;
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    static extern object MemberwiseClone(object value);
 }

@@ -30,9 +30,22 @@ sealed class ProtobufCodec(MessageDescriptor descriptor) : ValueCodec
 
     public override WorkingCopy Track(Decoded value, ByteString bytes) => new Copy(this, value.Value, bytes);
 
+    public override byte[]? FingerprintOf(object part) => part switch
+    {
+        IMessage message => message.ToByteArray(),
+        _ => System.Text.Encoding.UTF8.GetBytes(part.ToString() ?? ""), // A repeated field or a map prints its elements as JSON.
+    };
+
+    /// <summary>Returns whether an object can be a part of a message. Listing the parts takes far longer.</summary>
+    public static bool CanBePart(object value) => value is IMessage || value.GetType().Namespace == "Google.Protobuf.Collections";
+
     sealed class Copy(ProtobufCodec codec, object? value, ByteString bytes) : WorkingCopy(value, bytes)
     {
         public override IReadOnlySet<object> Parts => PartsOf(Value);
+
+        public override ValueCodec Codec => codec;
+
+        public override bool MayContain(object part) => CanBePart(part);
 
         protected override bool MatchesBytes()
         {

@@ -28,8 +28,24 @@ abstract class ValueCodec
     /// <exception cref="NotSupportedException">The value does not round-trip.</exception>
     public abstract ByteString Write(Decoded value);
 
+    /// <summary>Returns null if a value that was read cannot be stored as it is.</summary>
+    public ByteString? TryWrite(Decoded value)
+    {
+        try
+        {
+            return Write(value) is { Length: <= GrainLimits.CollectionValueBytes } bytes ? bytes : null;
+        }
+        catch (NotSupportedException)
+        {
+            return null; // A turn that leaves the value like this fails with the same exception.
+        }
+    }
+
     /// <summary>Returns the working copy of a value that was read from some bytes or written to them.</summary>
     public abstract WorkingCopy Track(Decoded value, ByteString bytes);
+
+    /// <summary>Returns the stored data of any part of a value, for comparisons, or null if the part cannot be serialized on its own.</summary>
+    public abstract byte[]? FingerprintOf(object part);
 
     /// <summary>Returns the values of the stored members of an object, by which a copy of it is recognized.</summary>
     public virtual object?[] MembersOf(object value) => [];

@@ -19,6 +19,12 @@ abstract class WorkingCopy(object? value, ByteString bytes)
     /// <summary>Gets or sets whether application code is known to keep the value beyond its turn.</summary>
     public bool IsKept { get; set; }
 
+    /// <summary>Gets or sets whether reading the bytes has generated a part of the value, so that the next save must store it.</summary>
+    public bool HasGeneratedValues { get; set; }
+
+    /// <summary>Gets the codec of the value, or null if it has none.</summary>
+    public virtual ValueCodec? Codec => null;
+
     public bool IsCaptured => _snapshot is not null;
 
     /// <summary>Gets the stored properties that the value's type does not declare, or null.</summary>
@@ -26,6 +32,17 @@ abstract class WorkingCopy(object? value, ByteString bytes)
 
     /// <summary>Gets the mutable objects of the value, as of its last comparison or save.</summary>
     public abstract IReadOnlySet<object> Parts { get; }
+
+    /// <summary>Returns false if an object is certainly not among the <see cref="Parts"/>.</summary>
+    public virtual bool MayContain(object part) => true;
+
+    /// <summary>Notes that objects of the saved value were replaced by equal ones.</summary>
+    public void Replace(object? equal)
+    {
+        Value = equal;
+        DropSnapshot();
+        OnReplaced();
+    }
 
     /// <summary>Returns true if no field has changed since <see cref="Capture"/>. This costs far less than serializing.</summary>
     public bool IsIntact() => _snapshot?.IsCurrent() == true;
@@ -44,11 +61,22 @@ abstract class WorkingCopy(object? value, ByteString bytes)
     {
         if (IsIntact()) return Bytes;
         DropSnapshot();
-        return Bytes = Write();
+        Bytes = Write();
+        HasGeneratedValues = false;
+        return Bytes;
     }
 
     /// <summary>Records the value, which must equal <see cref="Bytes"/>.</summary>
     public Snapshot Capture() => _snapshot?.IsCurrent() == true ? _snapshot : _snapshot = new Snapshot(this);
+
+    /// <summary>Like <see cref="Capture"/>, while the handler still runs. Its parallel code may have changed the value since it was saved.</summary>
+    public Snapshot CaptureInTurn()
+    {
+        if (IsIntact()) return Capture();
+        var snapshot = Capture();
+        if (!MatchesBytes()) DropSnapshot();
+        return snapshot;
+    }
 
     protected void DropSnapshot() => _snapshot = null;
 
@@ -57,6 +85,10 @@ abstract class WorkingCopy(object? value, ByteString bytes)
     protected abstract ByteString Write();
 
     protected virtual void OnRestored()
+    {
+    }
+
+    protected virtual void OnReplaced()
     {
     }
 

@@ -31,6 +31,8 @@ sealed class EventCopy<TState>(EventSourcedGrain<TState> grain, EventState<TStat
 
     public override IReadOnlySet<object> Parts => ProtobufCodec.PartsOf(Value);
 
+    public override bool MayContain(object part) => ProtobufCodec.CanBePart(part);
+
     /// <summary>Gets the events that are not archived, oldest first.</summary>
     IEnumerable<RaisedEvent> Recent => saved.Log.Folded.Concat(saved.Log.Events).Concat(_raised).Skip(_archived);
 

@@ -85,9 +85,14 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
     {
         readonly string _grainName = grain.Name;
 
+        /// <summary>Gets the name of a member of a new state that is not known to be constant, or null. A hot reload can change it.</summary>
+        string? GeneratedInitially => Serializer.Catalog.For(typeof(TState)) is ObjectCodec codec
+            ? codec.Contract.GeneratedInitially
+            : ConstantCode.GeneratedBy(typeof(TState).GetConstructor([]))(null) ? typeof(TState).Name : null;
+
         public override Decoded Decode(ByteString bytes)
         {
-            var read = bytes.IsEmpty ? new Decoded(new TState(), null) : base.Decode(bytes);
+            var read = bytes.IsEmpty ? new Decoded(new TState(), null) { Generated = GeneratedInitially } : base.Decode(bytes);
             return read.Value is null ? throw new InvalidDataException($"the stored state is null, not a {typeof(TState).Name}") : read;
         }
 

@@ -9,18 +9,35 @@ sealed class DurableSequence<T>(ReplicatedGrain grain, string name)
     static readonly string Shape = $"list or queue of {ValueCodec.NameOf<T>()} values";
 
     readonly ValueCodec _codec = ValueCodec.Of<T>(grain.GetType());
+    readonly CollectionAccess _access = new(grain, name, Shape);
 
-    public int Count => Open().Count;
+    public int Count
+    {
+        get
+        {
+            using var turn = _access.Open(out var items);
+            return items.Count;
+        }
+    }
+
+    /// <summary>Makes several operations one, as far as parallel code can tell.</summary>
+    public WorkLock Lock() => grain.LockWork();
+
+    public void Add(T item)
+    {
+        using var turn = _access.Open(out var items);
+        Insert(items.Count, item);
+    }
 
     public T Get(int index)
     {
-        var items = Open();
+        using var turn = _access.Open(out var items);
         return items.TryGet(KeyOf(items, Checked(index, items.Count)), _codec, out T item) ? item : throw items.Damaged();
     }
 
     public void Set(int index, T item)
     {
-        var items = Open();
+        using var turn = _access.Open(out var items);
         var key = KeyOf(items, Checked(index, items.Count));
         items.Set(key, items.Serialize(item, _codec, key), isNew: false);
     }
@@ -28,7 +45,7 @@ sealed class DurableSequence<T>(ReplicatedGrain grain, string name)
     /// <summary>Inserts an item, and moves the items between it and the nearer end.</summary>
     public void Insert(int index, T item)
     {
-        var items = Open();
+        using var turn = _access.Open(out var items);
         Checked(index, items.Count + 1);
         var value = items.Serialize(item, _codec, null);
         if (index < items.Count - index)
@@ -47,7 +64,7 @@ sealed class DurableSequence<T>(ReplicatedGrain grain, string name)
     /// <summary>Removes an item, and moves the items between it and the nearer end.</summary>
     public void RemoveAt(int index)
     {
-        var items = Open();
+        using var turn = _access.Open(out var items);
         items.Remove(KeyOf(items, Checked(index, items.Count)));
         items.Version++;
         if (index < items.Count - index)
@@ -63,21 +80,18 @@ sealed class DurableSequence<T>(ReplicatedGrain grain, string name)
 
     public void Clear()
     {
-        var items = Open();
+        using var turn = _access.Open(out var items);
         items.Clear();
         items.Version++;
     }
 
     /// <summary>Returns up to <paramref name="count"/> items, starting at an index.</summary>
-    public IEnumerable<T> Read(int index, int count)
+    public IEnumerable<T> Read(int index, int count) => _access.Enumerate(items =>
     {
-        var items = Open();
         var end = KeyOf(items, Math.Min((long)index + count, items.Count));
-        foreach (var (current, row, bytes) in items.Scan(KeyOf(items, index), end, backwards: false, itemsMove: true))
-            yield return current.Read<T>(row, bytes, _codec);
-    }
-
-    CollectionOfTurn Open() => grain.CollectionsOfTurn.Open(name, Shape);
+        var rows = items.Scan(KeyOf(items, index), end, backwards: false, itemsMove: true);
+        return rows.Select(found => found.Items.Read<T>(found.Row, found.Bytes, _codec));
+    });
 
     static byte[] KeyOf(CollectionOfTurn items, long index) => KeyCodec.OfNumber(items.Head + index);
 

@@ -7,7 +7,8 @@ namespace ActorCluster.Grains;
 /// <summary>
 /// A sorted dictionary that belongs to a grain and stores each entry as a separate row. A turn reads only the entries that it uses. Its changes,
 /// including those that it makes to a value in place, commit atomically with the state and the reply. The dictionary can be used only in a handler of
-/// its grain. Enumerations read entries as they advance, and are valid until the handler adds a key.
+/// its grain. Enumerations read entries as they advance, and are valid until the handler adds a key. Each operation is atomic, so parallel code
+/// that the handler awaits can use the dictionary.
 /// </summary>
 /// <typeparam name="TKey">
 /// The type of the keys: <see cref="string"/> (in ordinal order), an integer type, an enum, <see cref="Guid"/>, <see cref="DateTimeOffset"/>
@@ -18,23 +19,27 @@ public sealed class DurableDictionary<TKey, TValue> : IDictionary<TKey, TValue>,
 {
     readonly KeyCodec<TKey> _keys = KeyCodec<TKey>.Instance;
     readonly ValueCodec _values;
-    readonly ReplicatedGrain _grain;
-    readonly string _name;
+    readonly CollectionAccess _access;
 
-    internal DurableDictionary(ReplicatedGrain grain, string name) =>
-        (_grain, _name, _values) = (grain, name, ValueCodec.Of<TValue>(grain.GetType()));
+    internal DurableDictionary(ReplicatedGrain grain, string name)
+    {
+        _values = ValueCodec.Of<TValue>(grain.GetType());
+        _access = new CollectionAccess(grain, name, Shape);
+    }
 
     /// <summary>Gets the number of entries without reading them.</summary>
-    public int Count => Open().Count;
-
-    /// <summary>Gets the keys in ascending order. Their values are not deserialized.</summary>
-    public IEnumerable<TKey> Keys
+    public int Count
     {
         get
         {
-            foreach (var (entries, row, _) in Open().Scan(null, null, backwards: false)) yield return _keys.Read(entries.KeyOf(row));
+            using var turn = _access.Open(out var entries);
+            return entries.Count;
         }
     }
+
+    /// <summary>Gets the keys in ascending order. Their values are not deserialized.</summary>
+    public IEnumerable<TKey> Keys =>
+        _access.Enumerate(entries => entries.Scan(null, null, backwards: false).Select(found => _keys.Read(found.Items.KeyOf(found.Row))));
 
     /// <summary>Gets the values in ascending order of their keys.</summary>
     public IEnumerable<TValue> Values => this.Select(entry => entry.Value);
@@ -51,32 +56,44 @@ public sealed class DurableDictionary<TKey, TValue> : IDictionary<TKey, TValue>,
     /// <exception cref="KeyNotFoundException">The key does not exist when its value is read.</exception>
     public TValue this[TKey key]
     {
-        get => TryGetValue(key, out var value) ? value : throw new KeyNotFoundException($"Collection '{_name}' does not contain the key '{key}'.");
+        get => TryGetValue(key, out var value)
+            ? value
+            : throw new KeyNotFoundException($"Collection '{_access.Name}' does not contain the key '{key}'.");
         set
         {
-            var (entries, encoded) = (Open(), _keys.Write(key));
+            using var turn = _access.Open(out var entries);
+            var encoded = _keys.Write(key);
             entries.Set(encoded, entries.Serialize(value, _values, encoded), isNew: !entries.Contains(encoded));
         }
     }
 
     /// <summary>Returns whether a key exists. Its value is not deserialized.</summary>
-    public bool ContainsKey(TKey key) => Open().Contains(_keys.Write(key));
+    public bool ContainsKey(TKey key)
+    {
+        using var turn = _access.Open(out var entries);
+        return entries.Contains(_keys.Write(key));
+    }
 
     /// <summary>Gets the value of a key, and returns whether the key exists.</summary>
-    public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value) => Open().TryGet(_keys.Write(key), _values, out value);
+    public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value)
+    {
+        using var turn = _access.Open(out var entries);
+        return entries.TryGet(_keys.Write(key), _values, out value);
+    }
 
     /// <summary>Adds an entry.</summary>
     /// <exception cref="ArgumentException">The key exists, or the key or the value exceeds its size limit.</exception>
     public void Add(TKey key, TValue value)
     {
-        if (!TryAdd(key, value)) throw new ArgumentException($"Collection '{_name}' already contains the key '{key}'.", nameof(key));
+        if (!TryAdd(key, value)) throw new ArgumentException($"Collection '{_access.Name}' already contains the key '{key}'.", nameof(key));
     }
 
     /// <summary>Adds an entry unless its key exists, and returns whether it was added.</summary>
     /// <exception cref="ArgumentException">The key or the value exceeds its size limit.</exception>
     public bool TryAdd(TKey key, TValue value)
     {
-        var (entries, encoded) = (Open(), _keys.Write(key));
+        using var turn = _access.Open(out var entries);
+        var encoded = _keys.Write(key);
         if (entries.Contains(encoded)) return false;
         entries.Set(encoded, entries.Serialize(value, _values, null), isNew: true);
         return true;
@@ -85,14 +102,19 @@ public sealed class DurableDictionary<TKey, TValue> : IDictionary<TKey, TValue>,
     /// <summary>Removes a key, and returns whether it existed.</summary>
     public bool Remove(TKey key)
     {
-        var (entries, encoded) = (Open(), _keys.Write(key));
+        using var turn = _access.Open(out var entries);
+        var encoded = _keys.Write(key);
         if (!entries.Contains(encoded)) return false;
         entries.Remove(encoded);
         return true;
     }
 
     /// <summary>Removes all entries. The cost does not depend on their number.</summary>
-    public void Clear() => Open().Clear();
+    public void Clear()
+    {
+        using var turn = _access.Open(out var entries);
+        entries.Clear();
+    }
 
     /// <summary>Returns the entries in a range of keys.</summary>
     /// <param name="from">The lowest key, which is included.</param>
@@ -126,11 +148,7 @@ public sealed class DurableDictionary<TKey, TValue> : IDictionary<TKey, TValue>,
 
     bool Has(KeyValuePair<TKey, TValue> item) => TryGetValue(item.Key, out var value) && EqualityComparer<TValue>.Default.Equals(value, item.Value);
 
-    IEnumerable<KeyValuePair<TKey, TValue>> Read(byte[]? from, byte[]? to, bool backwards)
-    {
-        foreach (var (entries, row, bytes) in Open().Scan(from, to, backwards))
-            yield return new(_keys.Read(entries.KeyOf(row)), entries.Read<TValue>(row, bytes, _values));
-    }
-
-    CollectionOfTurn Open() => _grain.CollectionsOfTurn.Open(_name, Shape);
+    IEnumerable<KeyValuePair<TKey, TValue>> Read(byte[]? from, byte[]? to, bool backwards) =>
+        _access.Enumerate(entries => entries.Scan(from, to, backwards).Select(found => KeyValuePair.Create(
+            _keys.Read(found.Items.KeyOf(found.Row)), found.Items.Read<TValue>(found.Row, found.Bytes, _values))));
 }

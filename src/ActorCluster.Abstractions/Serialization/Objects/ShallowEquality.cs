@@ -2,9 +2,8 @@ using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Serialization;
 
 /// <summary>Compares two objects field by field: references by identity, and values by their bits. It runs no application code.</summary>
 static class ShallowEquality

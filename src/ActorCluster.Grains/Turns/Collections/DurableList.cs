@@ -28,7 +28,7 @@ public sealed class DurableList<T> : IList<T>, IReadOnlyList<T>
     }
 
     /// <summary>Adds an item to the end of the list.</summary>
-    public void Add(T item) => _items.Insert(Count, item);
+    public void Add(T item) => _items.Add(item);
 
     /// <summary>Adds items to the end of the list.</summary>
     public void AddRange(IEnumerable<T> items)
@@ -47,6 +47,7 @@ public sealed class DurableList<T> : IList<T>, IReadOnlyList<T>
     /// <summary>Removes the first item that equals a value, and returns whether there was one. This reads the list up to that item.</summary>
     public bool Remove(T item)
     {
+        using var turn = _items.Lock();
         var index = IndexOf(item);
         if (index >= 0) RemoveAt(index);
         return index >= 0;

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Proto;
 
-namespace ActorCluster.Grains.Tests;
+namespace ActorCluster.Testing;
 
 /// <summary>Collects the warnings and errors of all nodes in the process. A test recognizes its own entries by the name of its kind.</summary>
 sealed class LogEntries : ILoggerFactory, ILogger
@@ -21,7 +21,7 @@ sealed class LogEntries : ILoggerFactory, ILogger
     /// <summary>Waits for the first entry that contains all the texts.</summary>
     public async Task<string> FirstWithAsync(params string[] texts)
     {
-        var deadline = TestCluster.Soon();
+        var deadline = Soon;
         while (true)
         {
             var added = Volatile.Read(ref _added).Task;

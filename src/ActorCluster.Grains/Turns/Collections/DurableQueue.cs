@@ -20,7 +20,7 @@ public sealed class DurableQueue<T> : IReadOnlyCollection<T>
     public int Count => _items.Count;
 
     /// <summary>Adds an item to the end of the queue.</summary>
-    public void Enqueue(T item) => _items.Insert(Count, item);
+    public void Enqueue(T item) => _items.Add(item);
 
     /// <summary>Removes the first item and returns it.</summary>
     /// <exception cref="InvalidOperationException">The queue is empty.</exception>
@@ -29,6 +29,7 @@ public sealed class DurableQueue<T> : IReadOnlyCollection<T>
     /// <summary>Removes the first item, and returns whether there was one.</summary>
     public bool TryDequeue([MaybeNullWhen(false)] out T item)
     {
+        using var turn = _items.Lock();
         if (!TryPeek(out item)) return false;
         _items.RemoveAt(0);
         return true;
@@ -41,6 +42,7 @@ public sealed class DurableQueue<T> : IReadOnlyCollection<T>
     /// <summary>Gets the first item without removing it, and returns whether there is one.</summary>
     public bool TryPeek([MaybeNullWhen(false)] out T item)
     {
+        using var turn = _items.Lock();
         var hasItems = Count > 0;
         item = hasItems ? _items.Get(0) : default;
         return hasItems;

@@ -1,10 +1,9 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Serialization;
 
 /// <summary>Describes the fields of a type, for code that walks, compares and restores objects.</summary>
 sealed class ObjectLayout
@@ -34,10 +33,17 @@ sealed class ObjectLayout
 
         Fields = type.IsArray ? [] : [.. MemberDiscovery.FieldsOf(type)];
         // The object that contains a struct has a copy of it. A boxed struct can be changed only through an interface.
-        CanChange = type.IsValueType ? !isFramework : type.IsArray || !Array.TrueForAll(Fields, field => field.IsInitOnly);
+        // Reflection can assign a read-only field, as configuration binding does through an init accessor.
+        CanChange = type.IsValueType ? !isFramework : type.IsArray || Array.Exists(Fields, field => !isFramework || !field.IsInitOnly);
         var references = Array.FindAll(Fields, field => CanRefer(field.FieldType));
         Links = isFramework || isCollection ? references : [.. references.Intersect(MemberDiscovery.DataFields(type))];
         HidesData = !IsData || Links.Length < references.Length || type.IsVariableBoundArray || type.IsDefined(typeof(InlineArrayAttribute));
+
+        // The finalizer of a clone would release a resource that the original still uses.
+        var hasFinalizer = type.GetMethod("Finalize", BindingFlags.Instance | BindingFlags.NonPublic)?.DeclaringType != typeof(object);
+        CanClone = IsData && !IsImmutable && !hasFinalizer;
+        var keys = TypeRules.ArgumentsOf(type, typeof(IDictionary<,>)) ?? TypeRules.ArgumentsOf(type, typeof(ISet<>));
+        HasObjectKeys = isFramework && keys is not null && CanRefer(keys[0]);
     }
 
     public bool IsImmutable { get; }
@@ -54,6 +60,11 @@ sealed class ObjectLayout
     /// <summary>Gets whether an object can change in a way that its fields and its links do not show.</summary>
     public bool HidesData { get; }
 
+    public bool CanClone { get; }
+
+    /// <summary>Gets whether the type is a set or a dictionary whose keys are objects or refer to some.</summary>
+    public bool HasObjectKeys { get; }
+
     public FieldInfo[] Fields { get; }
 
     /// <summary>Gets the fields that can refer to other data.</summary>
@@ -65,13 +76,26 @@ sealed class ObjectLayout
     /// <summary>Gets a function that compares the fields or items of two objects, without following references.</summary>
     public Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);
 
+    object[] StaticInstances => field ??= IsContainer && !MemberDiscovery.IsRecord(_type)
+        ? []
+        : Array.ConvertAll(ObjectContract.FindStaticInstances(_type), instance => instance.Value);
+
+    /// <summary>Returns whether a static field of the object's own class holds it.</summary>
+    public bool IsStaticInstance(object value)
+    {
+        foreach (var instance in StaticInstances)
+            if (instance == value) return true;
+        return false;
+    }
+
     public static ObjectLayout Of(object value) => OfType(value.GetType());
 
     public static ObjectLayout OfType(Type type) => Known.Of(type);
 
     static bool IsIn(Type type, string prefix) => type.Namespace?.StartsWith(prefix, StringComparison.Ordinal) == true;
 
-    static bool CanRefer(Type type)
+    /// <summary>Returns whether a value of a type can refer to other data.</summary>
+    public static bool CanRefer(Type type)
     {
         if (type.IsPrimitive || type.IsPointer || type.IsFunctionPointer || type == typeof(string)) return false;
         if (TypeRules.IsInfrastructure(type)) return false;

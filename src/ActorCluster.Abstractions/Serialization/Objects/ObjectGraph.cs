@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Serialization;
 
 /// <summary>The objects that are reachable from a root through fields and arrays, searched in breadth-first order.</summary>
 sealed class ObjectGraph

@@ -1,0 +1,51 @@
+using System.Reflection;
+using System.Text.Json.Serialization;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>
+/// Finds the instance fields that are not stored. A field is excluded by an attribute or by its type. Where only the code of a property links an
+/// attribute or a cache to a field, the compiler warns (ACTOR012), and code that is not recognized leaves the field stored.
+/// </summary>
+static class ExcludedFields
+{
+    public static HashSet<FieldInfo> Of(Type type)
+    {
+        var fields = MemberDiscovery.FieldsOf(type).ToList();
+        var excluded = fields.Where(field => MemberDiscovery.IsIgnored(field) || TypeRules.IsInfrastructure(field.FieldType)).ToHashSet();
+        excluded.UnionWith(Subscriptions.EventsOf(type));
+        var properties = MemberDiscovery.PropertiesOf(type).ToLookup(MemberDiscovery.IsIgnored);
+        var shown = new HashSet<FieldInfo>();
+        foreach (var property in properties[false])
+        {
+            var getter = new FieldUsage(property.GetMethod, fields);
+            if (property.GetMethod?.IsPublic == true) shown.UnionWith(getter.Read);
+            if (!property.CanWrite && getter.Cache is { } cache) excluded.Add(cache);
+        }
+
+        foreach (var property in properties[true])
+        {
+            if (FieldUsage.BackingFieldOf(property, fields) is { } backing) excluded.Add(backing);
+            // A field that another member shows is data, and the ignored property is only a view of it.
+            excluded.UnionWith(FieldsBehind(property, fields).Where(field => !field.IsPublic && !shown.Contains(field)));
+        }
+
+        excluded.RemoveWhere(field => field.IsDefined(typeof(JsonIncludeAttribute)));
+        return excluded;
+    }
+
+    /// <summary>Returns the fields that hold the value of a property with hand-written accessors. A field that it converts is not among them.</summary>
+    static IEnumerable<FieldInfo> FieldsBehind(PropertyInfo property, List<FieldInfo> fields)
+    {
+        var getter = new FieldUsage(property.GetMethod, fields);
+        var setter = new FieldUsage(property.SetMethod, fields);
+        if (getter.Returned is { } returned) yield return returned;
+        if (getter.Filled is { } filled) yield return filled;
+        if (setter.TakesArgument is { } assigned && getter.Read.Contains(assigned)) yield return assigned;
+
+        // A resource cannot be stored, so the flags that describe it would be wrong in the next turn.
+        var managed = getter.Assigned.Union(setter.Assigned.Intersect(getter.Read)).ToList();
+        if (!managed.Exists(field => TypeRules.WhyUnsupported(field.FieldType) is not null)) yield break;
+        foreach (var field in managed) yield return field;
+    }
+}

@@ -1,0 +1,58 @@
+using System.Runtime.InteropServices;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>What the first pass over an object graph learns, for the second pass and for the comparison.</summary>
+sealed class WalkFindings
+{
+    /// <summary>Up to this number of objects, a linear search is faster than giving each a hash code.</summary>
+    const int FewObjects = 64;
+
+    List<object>? _few;
+    HashSet<object>? _seen;
+
+    /// <summary>Gets the findings of a walk that compares only values, and ignores which objects occur twice.</summary>
+    public static WalkFindings Untracked { get; } = new();
+
+    /// <summary>Gets whether the JSON is never read back as the same type.</summary>
+    public bool IsOutputOnly { get; init; }
+
+    /// <summary>Gets whether <see cref="Seen"/> also includes objects without an identity.</summary>
+    public bool TracksAllObjects { get; init; }
+
+    /// <summary>Gets or sets whether the first pass has ended.</summary>
+    public bool IsComplete { get; set; }
+
+    /// <summary>Gets or sets whether an object refers to an object that encloses it.</summary>
+    public bool HasCycles { get; set; }
+
+    /// <summary>Gets or sets whether the graph has a collection that may enumerate in another order after it was read back.</summary>
+    public bool HasUnstableOrder { get; set; }
+
+    /// <summary>Gets or sets the name of a property that has generated a stored value on its first use, or null.</summary>
+    public string? Generated { get; set; }
+
+    /// <summary>Gets or sets the positions of computed properties in the JSON, in order, or null if it has none.</summary>
+    public List<Range>? Computed { get; set; }
+
+    /// <summary>Gets the objects of the graph that a program can distinguish from a copy.</summary>
+    public HashSet<object> Seen => _seen ??= new(_few ?? [], ReferenceEqualityComparer.Instance);
+
+    /// <summary>Gets or sets the numbers of the objects that occur more than once, or null if there are none.</summary>
+    public Dictionary<object, int>? Shared { get; set; }
+
+    /// <summary>Gets the elements of lazy sequences, which must be enumerated only once.</summary>
+    public Dictionary<object, List<object?>> Snapshots => field ??= new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Adds an object to <see cref="Seen"/>, and returns false if it has occurred before.</summary>
+    public bool Add(object value)
+    {
+        if (this == Untracked) return true;
+        if (_seen is not null || _few?.Count == FewObjects) return Seen.Add(value);
+        _few ??= [];
+        foreach (var earlier in CollectionsMarshal.AsSpan(_few))
+            if (earlier == value) return false;
+        _few.Add(value);
+        return true;
+    }
+}

@@ -1,0 +1,47 @@
+using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Effects;
+
+namespace ActorCluster.Grains;
+
+/// <summary>
+/// Gives one thread the use of a turn's work. A handler can await parallel code, so everything that changes the work on its behalf, and the runtime
+/// whenever that code may be running, holds this lock. The lock is reentrant.
+/// </summary>
+readonly ref struct WorkLock
+{
+    readonly ReplicatedGrain _grain;
+    readonly UnitOfWork? _locked;
+
+    /// <param name="grain">The grain.</param>
+    /// <param name="work">Its running work, or null outside a turn.</param>
+    public WorkLock(ReplicatedGrain grain, UnitOfWork? work)
+    {
+        _grain = grain;
+        _locked = work;
+        if (work is not null) Monitor.Enter(work);
+    }
+
+    /// <summary>Gets the work, or null outside a turn. The turn can have ended while this thread waited for the lock.</summary>
+    public UnitOfWork? Work => _locked is { IsSealed: false } ? _locked : null;
+
+    /// <exception cref="InvalidOperationException">No turn is running, or the cluster does not support effects yet.</exception>
+    public UnitOfWork WorkForEffects
+    {
+        get
+        {
+            if (Work is not { HasEnded: false } work) throw _grain.EffectOutsideTurn();
+            return _grain.Scope.Missing() is { } missing ? throw new InvalidOperationException(missing) : work;
+        }
+    }
+
+    /// <inheritdoc cref="WorkForEffects"/>
+    public EffectsOfTurn Effects => WorkForEffects.Effects;
+
+    /// <exception cref="InvalidOperationException">No turn is running, or the grain cannot use collections.</exception>
+    public CollectionsOfTurn Collections => Work?.Collections ?? throw _grain.CollectionOutsideTurn();
+
+    public void Dispose()
+    {
+        if (_locked is not null) Monitor.Exit(_locked);
+    }
+}
