@@ -51,5 +51,8 @@ sealed class CodeWriter
         return Line("/// </summary>");
     }
 
+    /// <summary>Marks the next declaration as obsolete if a condition holds.</summary>
+    public CodeWriter ObsoleteIf(bool isObsolete) => isObsolete ? Line("[global::System.Obsolete]") : this;
+
     public override string ToString() => _text.ToString();
 }

@@ -10,11 +10,23 @@ namespace ActorCluster;
 [AttributeUsage(AttributeTargets.Assembly, AllowMultiple = true)]
 public sealed class GrainInterfaceAttribute(Type contract, Type reference, string kind) : Attribute
 {
+    /// <summary>Describes an interface that code cannot name, because it is obsolete as an error.</summary>
+    public GrainInterfaceAttribute(Type reference, string kind) : this(ContractOf(reference), reference, kind)
+    {
+    }
+
     public Type Contract { get; } = contract;
 
     public Type Reference { get; } = reference;
 
     public string Kind { get; } = kind;
+
+    /// <summary>Returns the declaration of the interface that a generated class is for, which is the one that inherits the most.</summary>
+    internal static Type ContractOf(Type reference)
+    {
+        var contract = reference.GetInterfaces().MaxBy(implemented => implemented.GetInterfaces().Length)!;
+        return contract.IsGenericType ? contract.GetGenericTypeDefinition() : contract;
+    }
 
     /// <summary>Returns the description of an interface, with its type arguments applied, or null if no code was generated for it.</summary>
     internal static GrainInterfaceAttribute? Of(Type contract)

@@ -27,6 +27,11 @@ public abstract class ObserverReference
 [AttributeUsage(AttributeTargets.Assembly, AllowMultiple = true)]
 public sealed class ObserverInterfaceAttribute(Type contract, Type reference) : Attribute
 {
+    /// <summary>Describes an interface that code cannot name, because it is obsolete as an error.</summary>
+    public ObserverInterfaceAttribute(Type reference) : this(GrainInterfaceAttribute.ContractOf(reference), reference)
+    {
+    }
+
     public Type Contract { get; } = contract;
 
     public Type Reference { get; } = reference;

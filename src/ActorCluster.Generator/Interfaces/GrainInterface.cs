@@ -28,6 +28,8 @@ sealed record GrainInterface(
     /// <summary>The <c>where</c> clauses, each with a leading space.</summary>
     public string Constraints { get; init; } = "";
 
+    public Restrictions Restrictions { get; init; } = Restrictions.None;
+
     public bool IsGeneric => TypeParameters.Count > 0;
 
     public string TypeArguments => IsGeneric ? $"<{string.Join(", ", TypeParameters)}>" : "";

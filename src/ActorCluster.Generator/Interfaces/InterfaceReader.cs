@@ -52,6 +52,7 @@ static class InterfaceReader
             ExtensionClass = ExtensionClass(type),
             TypeParameters = type.TypeParameters.Select(parameter => Escaped(parameter.Name)).ToItems(),
             Constraints = Generics.ConstraintsOf(type, Full),
+            Restrictions = Restrictions.Of(type, methods),
         };
     }
 

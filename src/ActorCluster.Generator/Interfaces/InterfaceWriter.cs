@@ -17,11 +17,15 @@ static class InterfaceWriter
         var (arguments, unbound) = (contract.TypeArguments, contract.IsGeneric ? $"<{new string(',', contract.TypeParameters.Count - 1)}>" : "");
         var kind = contract.IsGeneric ? "string? kind = null" : $"string kind = \"{contract.Kind}\"";
         var code = new CodeWriter($"interface {contract.FullName}");
+        var restrictions = contract.Restrictions;
+        restrictions.WriteSuppressions(code);
+        var declared = restrictions.IncludesContract ? "" : $"typeof(global::{contract.FullName}{unbound}), ";
         code.Line(
-            $"[assembly: {Runtime}GrainInterface(typeof(global::{contract.FullName}{unbound}), "
+            $"[assembly: {Runtime}GrainInterface({declared}"
                 + $"typeof(global::{(contract.Namespace.Length == 0 ? "" : contract.Namespace + ".")}{reference}{unbound}), \"{contract.Kind}\")]");
         if (contract.Namespace.Length > 0) code.Open($"namespace {contract.Namespace}");
         code.Line("/// <summary>A reference to one grain, which calls it on whichever node hosts it.</summary>");
+        code.ObsoleteIf(restrictions.HasErrors);
         code.Open($"{access} sealed class {reference}{arguments} : {Runtime}GrainReferenceBase, {contract.Type}, "
             + $"{Runtime}IGrainReference<{contract.Type}>{contract.Constraints}");
         if (contract.IsGeneric) code.Line($"static readonly string _defaultKind = \"{contract.Kind}\" + {Suffix(contract)};").Line();
@@ -37,6 +41,7 @@ static class InterfaceWriter
         code.Line($"/// <summary>Creates references to grains that implement <see cref=\"{cref}\"/>.</summary>");
         code.Open($"{access} static class {contract.ExtensionClass}");
         code.Line("/// <summary>Returns a reference to the grain with the given identity. The first call activates the grain.</summary>");
+        code.ObsoleteIf(restrictions.IncludesContract);
         code.Line(
             $"public static {contract.Type} {Escaped(contract.Name)}{arguments}(this {Runtime}IGrainCaller caller, string identity, "
                 + $"{kind}){contract.Constraints} => new {reference}{arguments}(caller, identity, kind);");

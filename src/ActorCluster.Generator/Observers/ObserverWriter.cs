@@ -25,7 +25,11 @@ static class ObserverWriter
         var constrained = type.ToDisplayString(Full.AddGenericsOptions(SymbolDisplayGenericsOptions.IncludeTypeConstraints));
 
         var code = new CodeWriter($"interface {type.ToDisplayString()}");
-        code.Line($"[assembly: {Runtime}ObserverInterface({TypeOf(declared)}, typeof({name}{unbound}))]");
+        var restrictions = Restrictions.Of(type, methods);
+        restrictions.WriteSuppressions(code);
+        var declaredArgument = restrictions.IncludesContract ? "" : $"{TypeOf(declared)}, ";
+        code.Line($"[assembly: {Runtime}ObserverInterface({declaredArgument}typeof({name}{unbound}))]");
+        code.ObsoleteIf(restrictions.HasErrors);
         code.Open($"file sealed class {name}{parameters} : {Runtime}ObserverReference, {constrained}");
         for (var i = 0; i < methods.Count; i++) WriteMethod(code, contract, methods[i], i);
         code.Line($"protected override {Runtime}ObserverMethod[] GetMethods() => "

@@ -48,14 +48,14 @@ sealed class ServiceWriter
     {
         var name = _service.Name + "Reference";
         _code.Summary(_service.Comment, $"A reference to one grain of <c>{_service.FullName}</c>, which calls it on whichever node hosts it.");
-        Deprecate(_service.IsDeprecated);
+        _code.ObsoleteIf(_service.IsDeprecated);
         _code.Open($"{_access} sealed class {name}({Runtime}IGrainCaller caller, string identity, string kind = \"{_service.Kind}\")");
         _code.Line("/// <summary>Gets the grain's identity.</summary>").Line("public string Identity => identity;").Line();
         foreach (var method in _service.Methods)
         {
             var (message, given) = method.TakesNothing ? ("", $"new {ServiceMethod.Empty}()") : ($"{method.Message} message, ", "message");
             _code.Summary(method.Comment, $"Calls <c>{method.WireName}</c>. The call takes effect only once, even if it is retried.");
-            Deprecate(method.IsDeprecated);
+            _code.ObsoleteIf(method.IsDeprecated);
             _code.Line($"public {TaskOf(method)} {method.Name}Async({message}{Token} ct = default) =>");
             _code.Line($"    caller.CallAsync({_service.Name}Methods.{method.Name}, kind, identity, {given}, ct);").Line();
         }
@@ -66,7 +66,7 @@ sealed class ServiceWriter
         _code.Summary(
             _service.Comment,
             $"Returns a reference to the grain of <c>{_service.FullName}</c> with the given identity. The first call activates the grain.");
-        Deprecate(_service.IsDeprecated);
+        _code.ObsoleteIf(_service.IsDeprecated);
         _code.Line(
             $"public static {name} {_service.Name}(this {Runtime}IGrainCaller caller, string identity, "
                 + $"string kind = \"{_service.Kind}\") => new(caller, identity, kind);");
@@ -118,11 +118,6 @@ sealed class ServiceWriter
         }
 
         _code.Close().Close().Line();
-    }
-
-    void Deprecate(bool isDeprecated)
-    {
-        if (isDeprecated) _code.Line("[global::System.Obsolete]");
     }
 
     static string TaskOf(ServiceMethod method) => method.ReturnsNothing ? Task : $"{Task}<{method.Reply}>";

@@ -1,4 +1,3 @@
-using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Simulation.Tests.Rules;
 

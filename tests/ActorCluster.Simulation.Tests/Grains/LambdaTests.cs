@@ -62,7 +62,6 @@ public sealed class LambdaRelayState
 
 public sealed class LambdaRelayGrain : Grain<LambdaRelayState>, ILambdaRelay
 {
-#pragma warning disable MA0147 // Users write async lambdas here, which is what these tests are about.
     public Task Act(string how)
     {
         if (how == "reminds twice") Remind("twice", TimeSpan.FromMinutes(1), async grains => await NoteAsync(grains.LambdaRelay(Identity), 2));
@@ -70,7 +69,6 @@ public sealed class LambdaRelayGrain : Grain<LambdaRelayState>, ILambdaRelay
         else Send(async grains => await ActAsync(grains.LambdaRelay("b"), how));
         return Task.CompletedTask;
     }
-#pragma warning restore MA0147
 
     public Task Note(int number) => NoteAndCount();
 

@@ -67,7 +67,7 @@ public sealed class AwaitedDelegateTests : RuleTest
     }
 
     public static IEnumerable<object[]> RecordersAndFaults() =>
-        from recorder in (string[])["Send", "Remind", "RemindAt", "RemindEvery", "RemindByCalendar", "StartTimer"]
+        from recorder in (string[])["Send", "Send with an action", "Remind", "RemindAt", "RemindEvery", "RemindByCalendar", "StartTimer"]
         from fault in (string[])["as planned", "awaits something other"]
         select new object[] { recorder, fault };
 
@@ -92,6 +92,9 @@ public sealed class AwaitedDelegateTests : RuleTest
         public Task Record(string recorder, string fault)
         {
             if (recorder == "Send") Send(to => CallAndFailAsync(to, fault));
+#pragma warning disable ACTOR070, MA0147 // In a program that was compiled against release 0.4.0, an async lambda is an action.
+            if (recorder == "Send with an action") Send(async void (to) => await CallAndFailAsync(to, fault));
+#pragma warning restore ACTOR070, MA0147
             if (recorder == "Remind") Remind("a", Soon, me => CallAndFailAsync(me, fault));
             if (recorder == "RemindAt") RemindAt("a", Now + Soon, me => CallAndFailAsync(me, fault));
             if (recorder == "RemindEvery") RemindEvery("a", Soon, me => CallAndFailAsync(me, fault));
