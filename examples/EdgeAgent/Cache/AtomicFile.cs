@@ -1,3 +1,5 @@
+using ActorCluster.Files;
+
 namespace EdgeAgent.Cache;
 
 /// <summary>Writes files atomically, so that a crash never leaves a partial file. Only the agent's user can read the files.</summary>
@@ -14,10 +16,11 @@ public static class AtomicFile
             using (var file = new FileStream(temporary, Options()))
             {
                 file.Write(content);
-                file.Flush(flushToDisk: true);
+                FileSync.SyncData(file);
             }
 
             File.Move(temporary, path, overwrite: true);
+            FileSync.TrySyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
         }
         finally
         {

@@ -1,15 +1,14 @@
+using ActorCluster.Files;
+
 namespace ActorCluster.Client.Backups;
 
 /// <summary>A backup location in a local folder.</summary>
 public sealed class BackupFolder(string path) : IArchivePlace
 {
-    /// <summary>Gets the function that makes the entries of a directory durable. .NET has none, so a node supplies its own.</summary>
-    internal Action<string>? SyncDirectory { get; init; }
-
-    /// <summary>Creates a file, and the folder if necessary. The file is flushed to disk when the stream is disposed.</summary>
+    /// <summary>Creates a file, and the folder if necessary. Disposing the stream makes the file durable, or throws.</summary>
     public ValueTask<Stream> CreateAsync(string name, CancellationToken ct)
     {
-        Directory.CreateDirectory(path);
+        CreateFolder(new DirectoryInfo(path));
         return ValueTask.FromResult<Stream>(new SyncedFile(Path.Combine(path, name)));
     }
 
@@ -26,12 +25,11 @@ public sealed class BackupFolder(string path) : IArchivePlace
         try
         {
             await using (var file = await CreateAsync(temporary, ct)) await file.WriteAsync(content, ct);
-            SyncDirectory?.Invoke(path); // The new file may refer to earlier ones.
             // On Unix, File.Move checks the destination and renames in two steps.
             await using var exclusive = new FileStream(Path.Combine(path, "lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
             if (await ExistsAsync(name, ct)) return false;
             File.Move(Path.Combine(path, temporary), Path.Combine(path, name));
-            SyncDirectory?.Invoke(path);
+            FileSync.SyncDirectory(path);
             return true;
         }
         finally
@@ -60,14 +58,24 @@ public sealed class BackupFolder(string path) : IArchivePlace
 
     public override string ToString() => path;
 
-    /// <summary>A file stream that is flushed to disk when it is disposed.</summary>
+    static void CreateFolder(DirectoryInfo folder)
+    {
+        if (folder.Exists || folder.Parent is not { } parent) return;
+        CreateFolder(parent);
+        folder.Create();
+        FileSync.TrySyncDirectory(parent.FullName);
+    }
+
+    /// <summary>A file stream that syncs its data and its name when it is disposed, because a later file may refer to it.</summary>
     sealed class SyncedFile(string path) : FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None)
     {
         protected override void Dispose(bool disposing)
         {
             try
             {
-                if (disposing && CanWrite) Flush(flushToDisk: true);
+                if (!disposing || !CanWrite) return;
+                FileSync.SyncData(this);
+                FileSync.TrySyncDirectory(Path.GetDirectoryName(Name)!);
             }
             finally
             {

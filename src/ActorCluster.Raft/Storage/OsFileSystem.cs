@@ -1,3 +1,4 @@
+using ActorCluster.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorCluster.Raft.Storage;
@@ -57,11 +58,7 @@ public sealed class OsFileSystem : IFileSystem
     public void Delete(string path) => InUse.Unlink(path, () => File.Delete(path));
 
     /// <inheritdoc/>
-    public void SyncDirectory(string directory)
-    {
-        // Windows has no documented way to flush a directory, and NTFS journals name changes automatically (docs/internals/disk.md).
-        if (!OperatingSystem.IsWindows()) UnixFile.SyncDirectory(directory);
-    }
+    public void SyncDirectory(string directory) => FileSync.SyncDirectory(directory);
 
     /// <inheritdoc/>
     public IDisposable Lock(string path)
@@ -150,13 +147,7 @@ public sealed class OsFileSystem : IFileSystem
             }
         }
 
-        public void Sync()
-        {
-            // On Windows, .NET throws the errors that FlushFileBuffers reports, except for a read-only handle (dotnet/runtime,
-            // FileStreamHelpers.Windows.cs). On Unix, it hides errors; see UnixFile.Sync.
-            if (OperatingSystem.IsWindows()) RandomAccess.FlushToDisk(_handle);
-            else UnixFile.SyncData(_handle, path);
-        }
+        public void Sync() => FileSync.SyncData(_handle, path);
 
         public void Dispose() => _handle.Dispose();
 

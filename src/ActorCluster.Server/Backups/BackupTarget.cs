@@ -1,5 +1,4 @@
 using ActorCluster.Client.Backups;
-using ActorCluster.Raft.Storage;
 
 namespace ActorCluster;
 
@@ -9,7 +8,7 @@ static class BackupTarget
     /// <exception cref="ArgumentException">The URL is invalid, or its package is missing.</exception>
     public static IArchivePlace Open(string setting) => CloudPlaces.IsCloud(setting)
         ? CloudPlaces.Open(setting, Environment.GetEnvironmentVariable)
-        : new BackupFolder(Path.GetFullPath(setting)) { SyncDirectory = OsFileSystem.Instance.SyncDirectory };
+        : new BackupFolder(Path.GetFullPath(setting));
 
     /// <summary>Returns what is wrong with the setting, or null.</summary>
     public static OptionProblem? Check(ActorClusterOptions options)
