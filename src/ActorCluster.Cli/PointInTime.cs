@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using ActorCluster.Client.Backups;
+using ActorCluster.Indexes;
 
 namespace ActorCluster.Cli;
 
-/// <summary>Parses the time to which a backup is restored. It accepts only forms that mean the same instant in every time zone.</summary>
+/// <summary>Parses the times that options take. It accepts only forms that mean the same instant in every time zone.</summary>
 static partial class PointInTime
 {
     public const string Description = "a time with a zone, such as 2026-03-01T14:05:00Z or 2026-03-01T15:05+01:00, or an age, such as \"10m ago\"";
@@ -21,9 +22,10 @@ static partial class PointInTime
             return now.AddSeconds(-unitSeconds * int.Parse(age.Groups["count"].Value, CultureInfo.InvariantCulture));
         }
 
-        if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
+        var parsed = TimeLiterals.Time(text);
+        if (parsed is null && !TimeLiterals.IsAmbiguous(text))
             throw new FormatException($"{option} '{text}' is not a valid time; expected {Description}");
-        if (!Instant().IsMatch(text)) throw new FormatException($"{option} '{text}' is ambiguous; expected {Description}");
+        if (parsed is not { } time || !Instant().IsMatch(text)) throw new FormatException($"{option} '{text}' is ambiguous; expected {Description}");
         return time <= now + ClockTolerance ? time : throw new FormatException($"{option} '{text}' is in the future; it is now {Format(now)}");
     }
 

@@ -29,6 +29,8 @@ public sealed class TopicCommandsTests
         await RunAsync(ActorCtl.Done, "skip", "amounts", "picky", "ann", "1");
         await UntilAsync(async () => (await grains.CallAsync<CounterValue>("picky", "ann", new CounterGet())).Value == 5);
 
+        foreach (var time in (string[])["01/02/2020", "2020-01-01 10:00"])
+            Assert.Contains($"--from '{time}' is ambiguous", await RunAsync(ActorCtl.Failed, "rewind", "amounts", "picky", "--from", time));
         await RunAsync(ActorCtl.Done, "rewind", "amounts", "picky", "--from", "2020-01-01T00:00:00Z");
         await PickyGrain.UntilParkedAsync(grains);
         Assert.Contains("still handles", await RunAsync(ActorCtl.Failed, "remove", "amounts", "picky"));

@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using ActorCluster.Indexes;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace EdgeControlPlane;
@@ -30,19 +31,25 @@ public static class DeviceEndpoints
             grains.Query<DeviceState>("device").PageAsync(limit, from, device => device.State.Sync?.Device, ct));
         look.MapGet("/{device}", Show);
         look.MapGet("/{device}/telemetry", async (
-            string device, DateTimeOffset? since, DateTimeOffset? until, int? limit, string? from,
+            string device, string? since, string? until, int? limit, string? from,
             TelemetryStore telemetry, IGrainCaller grains, CancellationToken ct) =>
         {
-            var first = from is null ? RecordPlace.Before(since ?? default)
+            var start = TimeOf(nameof(since), since) ?? default;
+            var end = TimeOf(nameof(until), until) ?? DateTimeOffset.MaxValue;
+            var first = from is null ? RecordPlace.Before(start)
                 : RecordPlace.Read(from) ?? throw new InvalidRequestException("from", "is not a valid page cursor");
             var recent = await grains.Device(device).Recent();
-            return await telemetry.PageAsync(device, recent, first, until ?? DateTimeOffset.MaxValue, Paging.Limit(limit), ct);
+            return await telemetry.PageAsync(device, recent, first, end, Paging.Limit(limit), ct);
         });
         look.MapGet("/{device}/conflicts", (string device, int? limit, string? from, Table<ConflictRow> table, CancellationToken ct) =>
             PartAsync(limit, options => table.QueryPartAsync(device, null, options, from, ct), row => row.Conflict));
         look.MapGet("/{device}/commands", (string device, int? limit, string? from, Table<CommandRow> table, CancellationToken ct) =>
             PartAsync(limit, options => table.QueryPartAsync(device, null, options with { Backwards = true }, from, ct), row => row.Command));
     }
+
+    static DateTimeOffset? TimeOf(string parameter, string? text) => string.IsNullOrEmpty(text)
+        ? null
+        : TimeLiterals.Time(text) ?? throw new InvalidRequestException(parameter, "is not a valid time; expected one such as 2026-05-01T12:00:00Z");
 
     static void MapOperate(RouteGroupBuilder operate)
     {

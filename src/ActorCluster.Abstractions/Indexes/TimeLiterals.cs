@@ -5,8 +5,8 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Indexes;
 
 /// <summary>
-/// Parses the dates, times and durations of a filter, or returns null. The parsers of .NET guess the order of day and month, take missing parts from
-/// today's date, and read both <c>24</c> and <c>24:00:00</c> as days.
+/// Parses the dates, times and durations that users write, or returns null. The parsers of .NET guess the order of day and month, take missing parts
+/// from today's date, and read both <c>24</c> and <c>24:00:00</c> as days.
 /// </summary>
 static partial class TimeLiterals
 {
@@ -15,8 +15,11 @@ static partial class TimeLiterals
     public static DateTimeOffset? Time(string text)
     {
         var isUnambiguous = YearFirst().IsMatch(text) || (MonthName().IsMatch(text) && Year().IsMatch(text) && Day().IsMatch(text));
-        return isUnambiguous && DateTimeOffset.TryParse(text, Invariant, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
+        return isUnambiguous ? Guess(text) : null;
     }
+
+    /// <summary>Returns whether a text is a time that <see cref="Time"/> rejects only because it has several meanings.</summary>
+    public static bool IsAmbiguous(string text) => Time(text) is null && Guess(text) is not null;
 
     public static DateOnly? Date(string text) => Time(text) is { TimeOfDay.Ticks: 0 } midnight ? DateOnly.FromDateTime(midnight.Date) : null;
 
@@ -33,6 +36,8 @@ static partial class TimeLiterals
 
         return TimeSpan.TryParse(text, Invariant, out var span) ? span : null;
     }
+
+    static DateTimeOffset? Guess(string text) => DateTimeOffset.TryParse(text, Invariant, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
 
     [GeneratedRegex(@"^\s*[0-9]{4}[-/.][0-9]+[-/.][0-9]")]
     private static partial Regex YearFirst();

@@ -15,7 +15,11 @@ sealed class TopicCommands
     readonly Argument<string> _kind = new("kind") { Description = "the subscribed grain kind" };
     readonly Argument<string> _key = new("key") { Description = "the parked key" };
     readonly Argument<ulong> _position = new("position") { Description = "position of the parked event" };
-    readonly Option<DateTimeOffset?> _from = new("--from") { Description = "time of the first event (default: the oldest)", HelpName = "TIME" };
+    readonly Option<string?> _from = new("--from")
+    {
+        Description = $"time of the first event (default: the oldest): {PointInTime.Description}",
+        HelpName = "TIME",
+    };
 
     public TopicCommands(ActorCtl ctl)
     {
@@ -33,7 +37,7 @@ sealed class TopicCommands
                 _key, _position),
             Change(
                 "rewind", "delivers retained events to a kind again", "Requested the rewind.",
-                (topics, topic, kind, parsed, ct) => topics.RewindAsync(topic, kind, parsed.GetValue(_from), ct), _from),
+                (topics, topic, kind, parsed, ct) => topics.RewindAsync(topic, kind, FromOf(parsed), ct), _from),
             Change(
                 "remove", "deletes a subscription that no node declares any more", "Removed the subscription.",
                 (topics, topic, kind, _, ct) => topics.RemoveAsync(topic, kind, ct)),
@@ -57,6 +61,9 @@ sealed class TopicCommands
                 yield return Invariant($"  {parked.Key} at position {parked.Position}: {parked.Failure}");
         }
     }
+
+    DateTimeOffset? FromOf(ParseResult parsed) =>
+        parsed.GetValue(_from) is { } text ? PointInTime.Parse(text, TimeProvider.System.GetUtcNow(), _from.Name) : null;
 
     async Task<int> ListAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {

@@ -53,6 +53,9 @@ public sealed class DeviceTests(ControlPlane plane)
         var wrong = await plane.SendAsync<ErrorBody>(
             HttpMethod.Get, $"/api/v1/devices/{id}/telemetry?from=noon/a", expected: HttpStatusCode.BadRequest);
         Assert.Equal("from is not a valid page cursor", wrong.Error.Message);
+        var ambiguous = await plane.SendAsync<ErrorBody>(
+            HttpMethod.Get, $"/api/v1/devices/{id}/telemetry?since=01/05/2026", expected: HttpStatusCode.BadRequest);
+        Assert.StartsWith("since is not a valid time", ambiguous.Error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
