@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Client.Hosting;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.DependencyInjection;
@@ -29,7 +30,7 @@ sealed class ClusterHubLifetimeManager<THub> : HubLifetimeManager<THub>, IDispos
     {
         // The caller is resolved after the options, whose validation explains what to do if it is missing.
         var log = new HubLog(services.GetRequiredService<IGrainCaller>(), codec.HubName);
-        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        var time = HostClock.Of(services);
         (_codec, _options) = (codec, options.Value);
         _diagnostics = new BackplaneDiagnostics(codec.HubName, loggers.CreateLogger("ActorCluster.SignalR"));
         _reader = new HubLogReader(log, Execute, () => _connections.CloseAll(CloseReason.Gap), _diagnostics, _stopping.Token);

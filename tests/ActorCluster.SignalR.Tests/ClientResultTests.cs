@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorCluster.SignalR.Tests;
 
@@ -62,6 +63,15 @@ public sealed class ClientResultTests(TwoServers servers)
         await _invoked.Task.WaitAsync(Soon);
         link.Pause();
         await Assert.ThrowsAsync<IOException>(() => request);
+        await Assert.ThrowsAsync<IOException>(() => caller.Clients.Client("unknown").InvokeAsync<int>("think", Soon));
+    }
+
+    [Fact]
+    public async Task A_request_times_out_although_the_clock_of_the_application_is_frozen()
+    {
+        await using var caller = await HubServer.StartAsync(
+            services => services.AddSingleton(servers.Grains).AddSingleton<TimeProvider>(new FakeTimeProvider()),
+            options => options.ServerTimeout = TimeSpan.FromMilliseconds(300));
         await Assert.ThrowsAsync<IOException>(() => caller.Clients.Client("unknown").InvokeAsync<int>("think", Soon));
     }
 

@@ -4,6 +4,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorCluster.Workflows.Tests;
 
@@ -64,6 +65,18 @@ public sealed class HostingTests
     }
 
     [Fact]
+    public async Task A_paused_instance_shows_in_health_although_the_clock_of_the_application_is_frozen()
+    {
+        using var host = await StartAsync((_, _) => new TaskCompletionSource<string>().Task, time: new FakeTimeProvider());
+        var node = host.Services.GetRequiredService<ClusterNode>();
+
+        await RunOf(host).StartAsync("");
+
+        await UntilAsync(() => node.Warnings.Any(warning => warning.Contains("are paused", StringComparison.Ordinal)));
+        await host.StopAsync(Soon);
+    }
+
+    [Fact]
     public async Task A_step_continues_the_trace_of_the_start_and_is_measured()
     {
         using var spans = new ActivityListener
@@ -73,6 +86,7 @@ public sealed class HostingTests
         };
         ActivitySource.AddActivityListener(spans);
         var measured = new ConcurrentBag<string>();
+        var instruments = new ConcurrentBag<Instrument>();
         using var meters = new MeterListener { InstrumentPublished = Listen };
         meters.SetMeasurementEventCallback<long>((instrument, _, tags, _) => measured.Add($"{instrument.Name} {tags[0].Value}"));
         meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) => measured.Add($"{instrument.Name} {tags[0].Value}"));
@@ -86,10 +100,13 @@ public sealed class HostingTests
         string[] names = ["started", "ended", "attempt.duration"];
         await UntilAsync(() => names.All(name => measured.Contains($"actorcluster.workflows.{name} hosted")));
         await host.StopAsync(Soon);
+        Assert.Contains(0.001, Assert.Single(instruments.OfType<Histogram<double>>()).Advice?.HistogramBucketBoundaries ?? []);
 
-        static void Listen(Instrument instrument, MeterListener listener)
+        void Listen(Instrument instrument, MeterListener listener)
         {
-            if (instrument.Meter.Name == "ActorCluster.Workflows") listener.EnableMeasurementEvents(instrument);
+            if (instrument.Meter.Name != "ActorCluster.Workflows") return;
+            instruments.Add(instrument);
+            listener.EnableMeasurementEvents(instrument);
         }
     }
 
@@ -110,12 +127,13 @@ public sealed class HostingTests
 
     static IWorkflowHandle<Hosted> RunOf(IHost host) => host.Services.GetRequiredService<IGrainCaller>().Workflow<Hosted>("a");
 
-    async Task<IHost> StartAsync(Script code, WorkflowOptions? options = null)
+    async Task<IHost> StartAsync(Script code, WorkflowOptions? options = null, TimeProvider? time = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(_log);
         builder.Services.AddWorkflow<Hosted>().AddActorCluster(node => node.RequestTimeout = TimeSpan.FromSeconds(60)).UseTestNode();
         builder.Services.AddScoped(_ => new Connection(code, _log)).AddSingleton(Microsoft.Extensions.Options.Options.Create(options ?? new()));
+        if (time is not null) builder.Services.AddSingleton(time);
         var host = builder.Build();
         await host.StartAsync(Soon);
         return host;

@@ -14,14 +14,17 @@ sealed partial class HostClock(IServiceProvider services)
     /// <summary>A running clock advances within this time, even if it is as coarse as the system's tick count.</summary>
     static readonly TimeSpan CoarsestTick = TimeSpan.FromMilliseconds(50);
 
-    public TimeProvider Time { get; } = Select(services);
+    public TimeProvider Time { get; } = Select(services, services.GetService<ILogger<HostClock>>());
 
-    static TimeProvider Select(IServiceProvider services)
+    /// <summary>Returns the same clock for an optional package. The node or the client logs the warning.</summary>
+    public static TimeProvider Of(IServiceProvider services) => Select(services, logger: null);
+
+    static TimeProvider Select(IServiceProvider services, ILogger? logger)
     {
         if (services is IKeyedServiceProvider && services.GetKeyedService<TimeProvider>(ServiceKey) is { } dedicated) return dedicated;
         if (services.GetService<TimeProvider>() is not { } shared) return TimeProvider.System;
         if (!IsFake(shared.GetType()) && IsRunning(shared)) return shared;
-        if (services.GetService<ILogger<HostClock>>() is { } logger) LogFrozen(logger, shared.GetType().Name, ServiceKey);
+        if (logger is not null) LogFrozen(logger, shared.GetType().Name, ServiceKey);
         return TimeProvider.System;
     }
 

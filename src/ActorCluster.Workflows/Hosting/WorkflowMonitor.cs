@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using ActorCluster.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -27,7 +28,7 @@ sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains) : Backgroun
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var time = host.Services.GetService<TimeProvider>() ?? TimeProvider.System;
+        var time = HostClock.Of(host.Services);
         using var meter = new Meter(WorkflowTelemetry.Name);
         meter.CreateObservableGauge("actorcluster.workflows.paused", _paused.Measure, description: "Paused instances in the cluster, by `workflow`");
         meter.CreateObservableGauge("actorcluster.workflows.runners", () => host.Runners.Used, description: "Instances whose code is in memory");

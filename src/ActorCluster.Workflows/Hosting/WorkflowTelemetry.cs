@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using ActorCluster.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Workflows;
@@ -21,8 +22,8 @@ sealed partial class WorkflowTelemetry(ILogger logger)
     static readonly Counter<long> Deferred =
         Meter.CreateCounter<long>("actorcluster.workflows.deferred", description: "Instances that were unloaded for lack of memory, by `workflow`");
 
-    static readonly Histogram<double> AttemptDuration =
-        Meter.CreateHistogram<double>("actorcluster.workflows.attempt.duration", "s", "Attempts of steps and calls, by `workflow` and `outcome`");
+    static readonly Histogram<double> AttemptDuration = Meter.CreateHistogram<double>(
+        "actorcluster.workflows.attempt.duration", "s", "Attempts of steps and calls, by `workflow` and `outcome`", advice: DurationBuckets.Advice);
 
     public static bool IsReported(Entry entry) =>
         entry.Type is EntryType.Started or EntryType.Ended or EntryType.WorkflowPaused or EntryType.Resumed or EntryType.Restarted
