@@ -32,8 +32,8 @@ static class ApplicationExceptions
             var fields = new JsonObject();
             var serializer = GrainJsonAttribute.SerializerOf(type);
             // Each value is a string, because the serializer's notes may follow its JSON.
-            foreach (var field in FieldsOf(type))
-                fields[KeyOf(field)] = Encoding.UTF8.GetString(serializer.Write(field.FieldType, field.GetValue(error)));
+            foreach (var (key, field) in KeyedFieldsOf(type))
+                fields[key] = Encoding.UTF8.GetString(serializer.Write(field.FieldType, field.GetValue(error)));
             var json = fields.ToJsonString();
             return Encoding.UTF8.GetByteCount(json) <= MaxFieldBytes ? json : "";
         }
@@ -55,9 +55,9 @@ static class ApplicationExceptions
             BaseConstructor.Invoke(error, [detail.Message, failed]);
             var fields = JsonNode.Parse(detail.Fields)!.AsObject();
             var serializer = GrainJsonAttribute.SerializerOf(type);
-            foreach (var field in FieldsOf(type))
+            foreach (var (key, field) in KeyedFieldsOf(type))
             {
-                if (fields[KeyOf(field)]?.GetValue<string>() is { } json)
+                if (fields[key]?.GetValue<string>() is { } json)
                     field.SetValue(error, serializer.Read(field.FieldType, Encoding.UTF8.GetBytes(json)));
             }
 
@@ -91,7 +91,14 @@ static class ApplicationExceptions
         ? []
         : type.GetFields(OwnFields).Concat(FieldsOf(type.BaseType!));
 
-    static string KeyOf(FieldInfo field) => $"{field.DeclaringType!.Name}.{field.Name}";
+    /// <summary>
+    /// A class can share its name, and that of a field, with a base class. The base class keeps the plain key, under which earlier releases send
+    /// its value.
+    /// </summary>
+    static IEnumerable<(string Key, FieldInfo Field)> KeyedFieldsOf(Type type) =>
+        from namesakes in FieldsOf(type).GroupBy(field => $"{field.DeclaringType!.Name}.{field.Name}")
+        from field in namesakes.Reverse().Index()
+        select (field.Index == 0 ? namesakes.Key : $"{namesakes.Key}#{field.Index}", field.Item);
 
     static bool IsUnserializable(Exception e) =>
         e is JsonException or NotSupportedException or InvalidOperationException or InvalidDataException or ArgumentException or NotDeployedException;

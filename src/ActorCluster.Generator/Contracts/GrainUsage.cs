@@ -1,3 +1,4 @@
+using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Operations;
@@ -13,7 +14,7 @@ sealed class GrainUsage(Compilation compilation, CancellationToken ct)
     public IEnumerable<Registration> Registrations() =>
         from tree in compilation.SyntaxTrees
         from call in Calls(tree.GetRoot(ct), "AddGrain", "Add", "Configure")
-        where call.TargetMethod.ContainingType.Name is "GrainServices" or "GrainKinds"
+        where SymbolRules.NameOf(call.TargetMethod.ContainingType) is "ActorCluster.GrainServices" or "ActorCluster.Grains.GrainKinds"
         let created = Argument(call, "make").Descendants().OfType<IObjectCreationOperation>().FirstOrDefault()?.Type
         select new Registration(
             (call.TargetMethod.TypeArguments.FirstOrDefault() ?? created) as INamedTypeSymbol,
@@ -25,7 +26,7 @@ sealed class GrainUsage(Compilation compilation, CancellationToken ct)
         from declaration in DeclarationsOf(type)
         from call in Calls(declaration, "GetDictionary", "GetList", "GetQueue")
         let name = Argument(call, "name")?.ConstantValue.Value as string
-        where name is not null && call.TargetMethod.ContainingType.Name == "ReplicatedGrain"
+        where name is not null && SymbolRules.NameOf(call.TargetMethod.ContainingType) == "ActorCluster.Grains.ReplicatedGrain"
         select (name, call);
 
     /// <summary>Reads the version from an initializer, which can be in the declaration of a variable, a property or a method.</summary>

@@ -22,9 +22,8 @@ public sealed class WorkflowError
 
     internal Error Stored { get; }
 
-    /// <summary>Returns whether the exception had a class, or one that derives from it. Namespaces are ignored, so the class can move.</summary>
-    public bool Is<TException>() where TException : Exception =>
-        Stored.Types_.Any(type => type[(type.LastIndexOfAny(['.', '+']) + 1)..] == typeof(TException).Name);
+    /// <summary>Returns whether the exception had a class, or one that derives from it. The class can move to another namespace.</summary>
+    public bool Is<TException>() where TException : Exception => ErrorTypes.Includes(Stored, typeof(TException));
 
     /// <summary>Returns the class and the message.</summary>
     public override string ToString() => Type.Length > 0 ? $"{Type}: {Message}" : Message;
@@ -36,27 +35,16 @@ public sealed class WorkflowError
     {
         var recorded = error switch
         {
-            WorkflowOperationException failed => Of(failed.Message, failed.Error.Stored.Types_),
-            RequestFailedException { Error: ErrorCode.Refused } => Of(error.Message, NamesOf(typeof(GrainRefusedException))),
-            RequestFailedException { InnerException: RemoteGrainException remote } => Of(remote.Message, NamesOf(remote.TypeName)),
-            _ => Of(error.Message, NamesOf(error.GetType())),
+            WorkflowOperationException failed => Of(failed.Message, failed.Error.Stored),
+            RequestFailedException { Error: ErrorCode.Refused } => Of(error.Message, ErrorTypes.Of(typeof(GrainRefusedException))),
+            RequestFailedException { InnerException: RemoteGrainException remote } => Of(remote.Message, ErrorTypes.Of(remote.TypeName)),
+            _ => Of(error.Message, ErrorTypes.Of(error.GetType())),
         };
         recorded.Detail = Shorten(error.ToString(), MaxDetailLength);
         return recorded;
     }
 
-    static Error Of(string message, IEnumerable<string> types) => new(Of(message)) { Types_ = { types } };
-
-    static IEnumerable<string> NamesOf(string name)
-    {
-        var loaded = AppDomain.CurrentDomain.GetAssemblies().Select(assembly => assembly.GetType(name)).FirstOrDefault(type => type is not null);
-        return loaded is null ? [name, .. NamesOf(typeof(Exception))] : NamesOf(loaded);
-    }
-
-    static IEnumerable<string> NamesOf(Type exception)
-    {
-        for (var type = exception; type.BaseType is { } parent; type = parent) yield return type.ToString().Split('[')[0];
-    }
+    static Error Of(string message, Error classes) => new(classes) { Message = Shorten(message, MaxMessageLength) };
 
     /// <summary>This also replaces unpaired surrogates, which the journal would reject.</summary>
     static string Shorten(string text, int length) => string.Concat(text.EnumerateRunes().Take(length));

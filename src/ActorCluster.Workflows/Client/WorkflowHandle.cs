@@ -19,11 +19,7 @@ sealed class WorkflowHandle<TWorkflow>(IGrainCaller grains, string name, string 
 
     public string Id => id;
 
-    public Task SignalAsync(object signal, CancellationToken ct = default)
-    {
-        var value = Payload.Of(signal.GetType()).WriteValue(signal, "signal");
-        return SendAsync(new SignalWorkflow { Name = SignalTypes.NameOf(signal.GetType()), Value = value, IsSerialized = true }, ct);
-    }
+    public Task SignalAsync(object signal, CancellationToken ct = default) => SendAsync(SignalTypes.Write(signal), ct);
 
     public Task CancelAsync(CancellationToken ct = default) => SendAsync(new CancelWorkflow(), ct);
 

@@ -59,7 +59,7 @@ sealed class Decision
 
     static Entry Deliver(SignalWorkflow signal, string name, Operation wait, Type type)
     {
-        var entry = new Entry(wait.NewEntry(EntryType.OperationCompleted)) { Name = name, Value = signal.Value };
+        var entry = new Entry(wait.NewEntry(EntryType.OperationCompleted)) { Name = name, Value = SignalTypes.JsonOf(signal) };
 
         // If a serialized signal does not fit, the code is wrong, and the instance pauses until a deployment. A user's mistake must not do that.
         if (signal.IsSerialized) return entry;
@@ -91,7 +91,7 @@ sealed class Decision
     {
         var waiting = Open.Where(operation => !operation.IsCanceled && operation.Body is null).ToList();
         if (waiting.Count == 0) return;
-        var oldest = inbox.FindOldest(waiting.SelectMany(operation => operation.Signals?.Keys ?? []));
+        var oldest = inbox.FindOldest(waiting);
         var untilMs = oldest is null ? _nowMs : Math.Min(_nowMs, oldest.Signal.TimeMs - 1);
         var due = waiting.FindAll(operation => operation.DeadlineMs(_nowMs) <= untilMs);
         Add(due.OrderBy(operation => operation.DeadlineMs(_nowMs)).Select(operation => operation.NewEntry(EntryType.OperationCompleted)));
@@ -100,7 +100,7 @@ sealed class Decision
         // An older wait may have lost a Task.WhenAny, in which case no code would see the signal.
         foreach (var wait in Enumerable.Reverse(waiting))
         {
-            if (wait.Signals?.GetValueOrDefault(oldest.Name) is not { } type) continue;
+            if (wait.Signals?.GetValueOrDefault(oldest.Name) is not { } type || !SignalTypes.Is(oldest.Signal, type)) continue;
             inbox.Remove(oldest);
             Add([Deliver(oldest.Signal, oldest.Name, wait, type)]);
             return;

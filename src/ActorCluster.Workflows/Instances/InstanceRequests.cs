@@ -36,7 +36,7 @@ sealed class InstanceRequests(WorkflowGrain grain)
     public void Signal(SignalWorkflow signal)
     {
         Valid("name", () => WorkflowLimits.CheckedName(signal.Name));
-        Valid("value", () => WorkflowLimits.CheckedValue(signal.Value, "signal"));
+        Valid("value", () => WorkflowLimits.CheckedValue(SignalTypes.JsonOf(signal), "signal"));
         if (!signal.IsSerialized && Valid("value", () => JsonElement.Parse(signal.Value)).ValueKind == JsonValueKind.Null)
             throw new GrainRefusedException("invalid value: a signal cannot be null");
         if (State.HasEnded) throw Rejection($"has ended as {State.Status}, so it cannot receive a signal");

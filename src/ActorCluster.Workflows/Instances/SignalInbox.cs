@@ -24,9 +24,12 @@ sealed class SignalInbox(InstanceState state, DurableDictionary<string, SignalWo
         signals.Add(KeyOf(signal.Name, ++state.LastSignal), signal);
     }
 
-    /// <summary>Returns the oldest signal that has one of some names, or null.</summary>
-    public Buffered? FindOldest(IEnumerable<string> names) => state.Signals == 0 ? null : names.Distinct()
-        .SelectMany(name => signals.Range(KeyOf(name, 0), KeyOf(name, long.MaxValue)).Take(1), (name, row) => new Buffered(row.Key, name, row.Value))
+    /// <summary>Returns the oldest signal that one of some operations accepts, or null.</summary>
+    public Buffered? FindOldest(IEnumerable<Operation> waiting) => state.Signals == 0 ? null : waiting
+        .SelectMany(operation => operation.Signals?.AsEnumerable() ?? [])
+        .Distinct()
+        .Select(accepted => FindOldest(accepted.Key, accepted.Value))
+        .OfType<Buffered>()
         .MinBy(found => found.Key[^NumberDigits..], StringComparer.Ordinal);
 
     public void Remove(Buffered consumed)
@@ -37,6 +40,12 @@ sealed class SignalInbox(InstanceState state, DurableDictionary<string, SignalWo
     }
 
     static string KeyOf(string name, long number) => Invariant($"{name.ToUpperInvariant()}\n{number:D19}");
+
+    /// <summary>Namesakes share a range of keys, because that is where a node of release 0.4.0 searches for them.</summary>
+    Buffered? FindOldest(string name, Type type) => signals.Range(KeyOf(name, 0), KeyOf(name, long.MaxValue))
+        .Where(row => SignalTypes.Is(row.Value, type))
+        .Select(row => new Buffered(row.Key, name, row.Value))
+        .FirstOrDefault();
 
     public sealed record Buffered(string Key, string Name, SignalWorkflow Signal);
 }

@@ -28,6 +28,16 @@ sealed record WorkflowType(Type Class, string Name, int Version, Payload Input)
     /// <summary>Returns the workflow of a kind, or null if the kind belongs to none.</summary>
     public static string? NameOf(string? kind) => kind?.StartsWith(KindPrefix, StringComparison.Ordinal) == true ? kind[KindPrefix.Length..] : null;
 
+    /// <summary>Returns whether two types are nested alike in versions of one workflow, as they are after its class was copied.</summary>
+    public static bool AreCopies(Type one, Type other) => PathOf(one) is { } path && path == PathOf(other);
+
+    static string? PathOf(Type type)
+    {
+        if (type.GetCustomAttribute<WorkflowAttribute>() is { } declared) return declared.Name;
+        if (type.DeclaringType is not { } outer || PathOf(outer) is not { } path) return null;
+        return path + type.ToString()[outer.FullName!.Length..];
+    }
+
     static WorkflowType Read(Type type)
     {
         var declared = type.GetCustomAttribute<WorkflowAttribute>() ?? throw new ArgumentException($"{type} has no name. Add [Workflow(\"name\")].");
