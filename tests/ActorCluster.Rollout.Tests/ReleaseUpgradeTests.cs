@@ -9,6 +9,8 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 {
     const uint CurrentCapability = 7;
 
+    static readonly string[] BranchMethods = ["Block", "Callback", "Deposit", "Key", "Reentrant", "Stream", "Topic", "Transaction"];
+
     readonly string _directory = Directory.CreateTempSubdirectory("actorcluster-upgrade-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
@@ -20,18 +22,27 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Empty(result.Failures.Select(attempt => attempt.Error));
     }
 
-    [LongFact(FullSuite.Variable)]
+    [LongFact("ROLLOUTS")]
     public async Task A_ca740df6_cluster_upgrades_node_by_node_under_transactions_callbacks_topics_streams_and_reentrant_calls()
     {
         var result = await UpgradeAsync("ca740df6", capability: 6, version: 3, operationsPerStep: 100);
+        AssertServed(result, BranchMethods);
+    }
 
+    [LongFact(FullSuite.Variable)]
+    public async Task An_a9154996_cluster_upgrades_node_by_node_also_under_workflows_keyed_topics_and_placed_and_in_memory_grains()
+    {
+        var result = await UpgradeAsync("a9154996", capability: 7, version: 4, operationsPerStep: 100);
+        AssertServed(result, [.. BranchMethods, "InMemory", "KeyedTopic", "Placed", "Workflow"]);
+    }
+
+    static void AssertServed(Reconciliation result, string[] methods)
+    {
         // A handover may interrupt a reentrant call between its segments (docs/guides/grain-failures.md).
         var failures = result.Failures.Where(attempt => attempt is not { Method: "Reentrant", Code: "Interrupted" });
         Reconciliation.AssertNone(failures.Select(attempt => ($"{attempt.Method} failed", (object)attempt)));
         Assert.InRange(result.Failures.Count(), 0, result.Attempts.Count(attempt => attempt.Method == "Reentrant") / 5);
-        Assert.Equal(
-            ["Block", "Callback", "Deposit", "Key", "Reentrant", "Stream", "Topic", "Transaction"],
-            result.Attempts.Select(attempt => attempt.Method).Distinct().Order());
+        Assert.Equal(methods.Order(), result.Attempts.Select(attempt => attempt.Method).Distinct().Order());
     }
 
     async Task<Reconciliation> UpgradeAsync(string commit, uint capability, int version, int operationsPerStep)

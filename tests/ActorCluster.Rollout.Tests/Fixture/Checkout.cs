@@ -3,7 +3,7 @@ using System.Reflection;
 
 namespace ActorCluster.Rollout.Tests.Fixture;
 
-/// <summary>A checkout of ActorCluster in which the node and the source generator are built.</summary>
+/// <summary>A checkout of ActorCluster in which the node, the workflows and the source generator are built.</summary>
 sealed record Checkout(string Root, string Configuration)
 {
     /// <summary>The checkout that these tests were built in.</summary>
@@ -34,7 +34,7 @@ sealed record Checkout(string Root, string Configuration)
     /// <summary>Copies a compiled application and the libraries of this checkout into a folder, and returns the assembly to run.</summary>
     public string Install(string compiled, string folder)
     {
-        foreach (var source in new[] { Path.Combine(Root, "src", "ActorCluster.Node", "bin", Configuration, "net10.0"), compiled })
+        foreach (var source in new[] { OutputOf("Node"), compiled })
         {
             foreach (var file in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories))
             {
@@ -44,6 +44,9 @@ sealed record Checkout(string Root, string Configuration)
             }
         }
 
+        // The standalone node does not include workflows, and releases before 0.4.0 have none.
+        var workflows = new FileInfo(Path.Combine(OutputOf("Workflows"), "ActorCluster.Workflows.dll"));
+        if (workflows.Exists) workflows.CopyTo(Path.Combine(folder, workflows.Name));
         return Path.Combine(folder, "Application.dll");
     }
 
@@ -54,6 +57,8 @@ sealed record Checkout(string Root, string Configuration)
         await process.WaitForExitAsync();
         Assert.True(process.ExitCode == 0, $"{program} {string.Join(' ', arguments)} exited with {process.ExitCode}:\n{string.Concat(output)}");
     }
+
+    string OutputOf(string project) => Path.Combine(Root, "src", $"ActorCluster.{project}", "bin", Configuration, "net10.0");
 
     static string Metadata(string key) => typeof(Checkout).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == key).Value!;
 }

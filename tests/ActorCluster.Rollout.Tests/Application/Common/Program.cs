@@ -12,6 +12,9 @@ if (new ConfigurationBuilder().AddCommandLine(args).Build()["Seeds"] is not { } 
     builder.Services
         .AddActorCluster(builder.Configuration.GetSection("ActorCluster"), node => builder.Configuration.Bind("Grains", node.Grains = new()))
         .AddGrains(typeof(Workload).Assembly);
+#if WORKFLOWS
+    ActorCluster.Workflows.WorkflowServices.AddWorkflows(builder.Services, typeof(Workload).Assembly);
+#endif
     await builder.Build().RunAsync();
     return;
 }
