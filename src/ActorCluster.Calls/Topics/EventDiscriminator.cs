@@ -1,4 +1,3 @@
-using System.Reflection;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Calls;
@@ -15,13 +14,7 @@ static class EventDiscriminator
 
     static ReadOnlySpan<byte> Symbols => " \t\n"u8;
 
-    public static byte[] Of(Type type)
-    {
-        var hash = StableHash.Of(type.ToString());
-        byte[] text = [.. Marker, .. new byte[Digits]];
-        for (var i = Marker.Length; i < text.Length; i++, hash /= 3) text[i] = Symbols[(int)(hash % 3)];
-        return text;
-    }
+    public static byte[] Of(Type type) => OfName(type.ToString());
 
     /// <summary>Returns the discriminator of a serialized event, which is empty if the publisher sent none.</summary>
     public static ReadOnlySpan<byte> In(ReadOnlySpan<byte> json)
@@ -31,24 +24,13 @@ static class EventDiscriminator
     }
 
     /// <summary>Returns the discriminators of the other loaded types that have the name of a type.</summary>
-    public static byte[][] OfNamesakes(Type type) =>
-    [
-        .. from assembly in AppDomain.CurrentDomain.GetAssemblies()
-           where assembly.FullName?.StartsWith("System.", StringComparison.Ordinal) == false
-           from other in TypesOf(assembly)
-           where other.Name == type.Name && other.ToString() != type.ToString()
-           select Of(other),
-    ];
+    public static byte[][] OfNamesakes(Type type) => [.. Namesakes.Of(type).Select(OfName)];
 
-    static IEnumerable<Type> TypesOf(Assembly assembly)
+    static byte[] OfName(string fullName)
     {
-        try
-        {
-            return assembly.GetTypes();
-        }
-        catch (ReflectionTypeLoadException e)
-        {
-            return e.Types.OfType<Type>();
-        }
+        var hash = StableHash.Of(fullName);
+        byte[] text = [.. Marker, .. new byte[Digits]];
+        for (var i = Marker.Length; i < text.Length; i++, hash /= 3) text[i] = Symbols[(int)(hash % 3)];
+        return text;
     }
 }

@@ -1,36 +1,39 @@
 using System.Collections.Concurrent;
-using System.Text;
+using System.Reflection;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>Names signals by their types, without the namespace, so that a type can move. <see cref="TypeIdentity"/> separates namesakes.</summary>
+/// <summary>Names signals by their types, without the namespace, so that a type can move. <see cref="SignalIdentity"/> separates namesakes.</summary>
 static class SignalTypes
 {
     static readonly ConcurrentDictionary<Type, SortedDictionary<string, Type>> Known = new();
-    static readonly ConcurrentDictionary<Type, TypeIdentity> Identities = new();
+    static readonly ConcurrentDictionary<Type, SignalIdentity> Identities = new();
 
-    public static string NameOf(Type type) => string.Join('-', [TypeIdentity.ShortNameOf(type), .. type.GenericTypeArguments.Select(NameOf)]);
+    public static string NameOf(Type type)
+    {
+        var name = type.GetCustomAttribute<WireNameAttribute>()?.Name ?? type.Name.Split('`')[0];
+        return string.Join('-', [name, .. type.GenericTypeArguments.Select(NameOf)]);
+    }
 
     /// <exception cref="ArgumentException">The signal is too large.</exception>
     public static SignalWorkflow Write(object signal)
     {
         var type = signal.GetType();
-        var value = Payload.Of(type).WriteValue(signal, "signal") + Encoding.UTF8.GetString(IdentityOf(type).Discriminator);
+        var value = Payload.Of(type).WriteValue(signal, "signal") + IdentityOf(type).Discriminator;
         return new SignalWorkflow { Name = NameOf(type), Value = value, IsSerialized = true };
     }
 
     /// <summary>Returns the value of a signal without its discriminator.</summary>
-    public static string JsonOf(SignalWorkflow signal) =>
-        signal.Value[..^TypeIdentity.DiscriminatorIn(Encoding.UTF8.GetBytes(signal.Value)).Length];
+    public static string JsonOf(SignalWorkflow signal) => signal.Value[..^SignalIdentity.DiscriminatorIn(signal.Value).Length];
 
     /// <summary>Returns whether a signal that has the name of a type is of that type.</summary>
-    public static bool Is(SignalWorkflow signal, Type type) => IdentityOf(type).Accepts(Encoding.UTF8.GetBytes(signal.Value));
+    public static bool Is(SignalWorkflow signal, Type type) => IdentityOf(type).Accepts(signal.Value);
 
     /// <summary>Returns the types that a wait accepts, by name. Users type those names, so letter case is ignored.</summary>
     /// <exception cref="InvalidOperationException">Two of them have the same name.</exception>
     public static IReadOnlyDictionary<string, Type> AcceptedAs(Type awaited) => Known.GetOrAdd(awaited, Find);
 
-    static TypeIdentity IdentityOf(Type type) => Identities.GetOrAdd(type, static type => new TypeIdentity(type, WorkflowType.AreCopies));
+    static SignalIdentity IdentityOf(Type type) => Identities.GetOrAdd(type, static type => new SignalIdentity(type));
 
     static SortedDictionary<string, Type> Find(Type awaited)
     {

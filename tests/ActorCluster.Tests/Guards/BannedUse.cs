@@ -27,16 +27,15 @@ sealed record BannedUse(string Remedy, Func<SyntaxNode, SemanticModel, bool> Mat
             ["src/ActorCluster.Links/ClusterPort.cs"] = "Its private container holds the node's clock.",
             ["examples/"] = "An application's own services use its own clock.",
         }),
-        ["type name"] = new("A simple name does not identify a type. Use the Type, its full name or TypeIdentity.", UsesSimpleName, new()
+        ["type name"] = new("A simple name does not identify a type. Use the Type, its full name or Namesakes.", UsesSimpleName, new()
         {
-            ["src/ActorCluster.Abstractions/Grains/TypeIdentity.cs"] = "It is the shared implementation.",
+            ["src/ActorCluster.Calls/Namesakes.cs"] = "It is the shared implementation.",
             ["src/ActorCluster.Abstractions/Exceptions/ApplicationExceptions.cs"] = "It numbers the namesakes among the classes of one exception.",
             ["src/ActorCluster.Abstractions/Grains/GenericGrains.cs"] = "The names are part of stored identities.",
             ["src/ActorCluster.Abstractions/Serialization/Collections/"] = "It recognizes types of the compiler and the framework.",
             ["src/ActorCluster.Abstractions/Serialization/Contracts/"] = "It finds moved types if they are unique, and recognizes generated ones.",
             ["src/ActorCluster.Abstractions/Serialization/Plans/SequencePlan.cs"] = "It recognizes types of the compiler.",
             ["src/ActorCluster.Calls/Queries/GrainQueryOfState.cs"] = "A namesake of the state counts as another version of it.",
-            ["src/ActorCluster.Calls/Topics/EventDiscriminator.cs"] = "It searches for namesakes.",
             ["src/ActorCluster.Calls/Topics/EventType.cs"] = "It adds a discriminator to the name.",
             ["src/ActorCluster.Grains/Diagnostics/HandlerLog.cs"] = "Namesakes only share a limit on log lines.",
             ["src/ActorCluster.Grains/Features/Queries/Core/StateEvaluator.cs"] = "A namesake of the state counts as another version of it.",
@@ -49,6 +48,7 @@ sealed record BannedUse(string Remedy, Func<SyntaxNode, SemanticModel, bool> Mat
             ["src/ActorCluster.Simulation/Grains/GrainTest.cs"] = "Registration rejects two classes for one kind.",
             ["src/ActorCluster.Tables/Typed/ItemMapper.cs"] = "The name is only displayed.",
             ["src/ActorCluster.Workflows/Model/ErrorTypes.cs"] = "It also compares the qualified name.",
+            ["src/ActorCluster.Workflows/Model/SignalTypes.cs"] = "It adds a discriminator to the name.",
         }),
     };
 
