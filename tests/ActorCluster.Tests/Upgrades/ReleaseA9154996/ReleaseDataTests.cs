@@ -31,7 +31,14 @@ public sealed class ReleaseDataTests : IAsyncLifetime
 
         await CheckItemsAsync(client);
 
-        foreach (var (identity, epoch) in _contents.Epochs) Assert.True((await client.StoredVisitor(identity).Show()).Epoch > epoch);
+        foreach (var (identity, epoch) in _contents.Epochs)
+        {
+            Assert.True((await client.StoredVisitor(identity).Show()).Epoch > epoch);
+            // The stored idempotency key drops the first of the two messages. A backup has no such keys.
+            await client.StoredVisitor(identity).Report();
+            Assert.Equal(["reported", "sent", "sent"], await UntilAsync(client.StoredDiary(identity).Show, notes => notes.Count > 2));
+        }
+
         await UntilAsync(() => _cluster.Nodes[0].Members().Backup?.RestorableMs > (ulong)_contents.Due.ToUnixTimeMilliseconds());
         await Task.WhenAll(_cluster.Nodes.Select(node => node.StopAsync()));
         await BackupClient.VerifyAsync(Archive);
@@ -107,10 +114,7 @@ public sealed class ReleaseDataTests : IAsyncLifetime
         var visitor = client.StoredVisitor(identity);
         var view = await UntilAsync(visitor.Show, view => view.Pages.Length > 1);
         Assert.Equal(["first", "reminded"], view.Pages);
-
-        // The stored idempotency key drops the first of the two messages.
-        await visitor.Report();
-        Assert.Equal(["reported", "sent", "sent"], await UntilAsync(client.StoredDiary(identity).Show, notes => notes.Count > 2));
+        Assert.Equal(["reported", "sent"], await client.StoredDiary(identity).Show());
     }
 
     async Task<ActorClusterClient> StartEmptyClusterAsync()

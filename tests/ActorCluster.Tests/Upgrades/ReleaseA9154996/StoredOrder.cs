@@ -8,7 +8,7 @@ public sealed record OrderPlan(Stage Stage, DateTimeOffset Due);
 
 public sealed record OrderApproval(string By);
 
-/// <summary>Returns who has run its first step and its last one, and who has approved it.</summary>
+/// <summary>Returns the build that ran its first step, its approver, and the build that ran its last step.</summary>
 /// <param name="isRelease">Whether the release runs it. Some stages have a fault that only the release has.</param>
 [Workflow(Name)]
 public sealed class StoredOrder(bool isRelease) : Workflow<OrderPlan, string>
