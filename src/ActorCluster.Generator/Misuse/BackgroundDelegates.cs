@@ -27,10 +27,22 @@ static class BackgroundDelegates
         _ => null,
     };
 
+    /// <summary>Returns whether a receiver runs its delegate after the current turn: in the background, or as a timer's tick or a handler.</summary>
+    public static bool RunsLater(IOperation receiver)
+    {
+        if (NameOf(receiver) is not null) return true;
+        if (receiver is not IInvocationOperation { TargetMethod: var method } || !StateChanges.IsInherited(method)) return false;
+        if (method.Name.StartsWith("On", StringComparison.Ordinal)) return true;
+        return method.Name == "StartTimer" && !method.Parameters.Any(RecordsCall);
+    }
+
     /// <summary>Returns how the delegate of a named receiver can change the state.</summary>
     public static string FixFor(string name) => name == RunInBackground
         ? "Make the change inside work.RunTurnAsync."
         : "Use StartTimer, or call a method of the grain through a reference.";
+
+    static bool RecordsCall(IParameterSymbol parameter) =>
+        parameter.Type is INamedTypeSymbol { DelegateInvokeMethod: { } signature } && GrainSymbols.RecordsCalls(signature);
 
     static bool StartsTask(IMethodSymbol method) =>
         method.Name is "Run" or "StartNew" or "ContinueWith" && method.ContainingNamespace.ToDisplayString() == "System.Threading.Tasks";

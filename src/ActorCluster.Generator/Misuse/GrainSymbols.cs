@@ -14,6 +14,9 @@ static class GrainSymbols
 
     public static bool IsInMemoryGrain(ITypeSymbol type) => DerivesFrom(type, "InMemoryGrain");
 
+    public static bool IsDurableCollection(ITypeSymbol type) =>
+        type.Name is "DurableDictionary" or "DurableList" or "DurableQueue" && StateChanges.IsInherited(type);
+
     /// <summary>Returns whether an operation calls a grain and returns a task for the reply.</summary>
     public static bool IsGrainCall(IInvocationOperation call)
     {

@@ -10,8 +10,9 @@ namespace ActorCluster.Generator.Misuse;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class LostChangeAnalyzer : DiagnosticAnalyzer
 {
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(MisuseRules.ChangeBeforeThrow, MisuseRules.ChangeInDeactivation, MisuseRules.ChangeInBackground);
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(
+        MisuseRules.ChangeBeforeThrow, MisuseRules.ChangeInDeactivation, MisuseRules.ChangeInBackground, MisuseRules.ChangeInConstructor,
+        MisuseRules.ChangeInDisposal);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -60,6 +61,7 @@ public sealed class LostChangeAnalyzer : DiagnosticAnalyzer
         if (StateChanges.IsChange(change) && LaterThrows.Discard(change, grain)) return Diagnostic.Create(MisuseRules.ChangeBeforeThrow, location);
 
         var step = change;
+        var mayRunLater = false;
         for (; step.Parent is { } parent; step = parent)
         {
             if (step is ILocalFunctionOperation) return null;
@@ -70,10 +72,24 @@ public sealed class LostChangeAnalyzer : DiagnosticAnalyzer
 
             // The framework runs a delegate for the surrounding code, as in ForEach. Other receivers, such as StartTimer, can give it a turn.
             if (receiver is not IInvocationOperation call || !RoundTrip.SymbolRules.IsFramework(call.TargetMethod.ContainingType)) return null;
+            mayRunLater |= call.TargetMethod.Name is not ("ForEach" or "For");
         }
 
-        return step.SemanticModel?.GetDeclaredSymbol(step.Syntax) is IMethodSymbol { Name: "OnDeactivateAsync", IsOverride: true }
-            ? Diagnostic.Create(MisuseRules.ChangeInDeactivation, location)
-            : null;
+        if (step.SemanticModel?.GetDeclaredSymbol(step.Syntax) is not IMethodSymbol method) return null;
+        if (method is { Name: "OnDeactivateAsync", IsOverride: true }) return Diagnostic.Create(MisuseRules.ChangeInDeactivation, location);
+        if (DisposalOf(method, grain) is { } disposal) return Diagnostic.Create(MisuseRules.ChangeInDisposal, location, disposal.Name);
+
+        // A constructor often keeps a delegate for later turns, for example in a dictionary of commands.
+        return method.MethodKind == MethodKind.Constructor && !mayRunLater ? Diagnostic.Create(MisuseRules.ChangeInConstructor, location) : null;
+    }
+
+    /// <summary>Returns the member of a disposal interface that a method implements, or null. A grain method may also be named Dispose.</summary>
+    static ISymbol? DisposalOf(IMethodSymbol method, INamedTypeSymbol grain)
+    {
+        var declared = grain.AllInterfaces
+            .Where(contract => RoundTrip.SymbolRules.NameOf(contract) is "System.IDisposable" or "System.IAsyncDisposable")
+            .SelectMany(contract => contract.GetMembers())
+            .FirstOrDefault(member => SymbolEqualityComparer.Default.Equals(grain.FindImplementationForInterfaceMember(member), method));
+        return declared ?? (method.OverriddenMethod is { } overridden ? DisposalOf(overridden, grain) : null);
     }
 }

@@ -31,6 +31,26 @@ static class MisuseRules
         "ACTOR055", "Background code changes the state",
         "This change to State fails or is lost, because the delegate of {0} can run after the turn has ended. {1}");
 
+    public static readonly DiagnosticDescriptor ChangeToCapturedCopy = Warning(
+        "ACTOR061", "A delegate changes a copy from an earlier turn",
+        "{0} refers to a part of State or a value of a durable collection from an earlier turn, so this change is not stored. "
+            + "Capture a key instead, and read the object again in the turn that changes it.");
+
+    public static readonly DiagnosticDescriptor ChangeToCopyInField = Warning(
+        "ACTOR062", "A copy from an earlier turn is changed through a field",
+        "{0} keeps a part of State or a value of a durable collection from an earlier turn, so this change is not stored. "
+            + "Read the object again in every call, for example through a property. If the change is not meant to be stored, "
+            + "mark the field [NonSerialized].");
+
+    public static readonly DiagnosticDescriptor ChangeInConstructor = Warning(
+        "ACTOR063", "A constructor changes the state",
+        "This change to State cannot be stored, because the constructor runs before the first turn. "
+            + "Make the change in OnActivateAsync, or use an initializer in the state's class.");
+
+    public static readonly DiagnosticDescriptor ChangeInDisposal = Warning(
+        "ACTOR064", "Dispose changes the state",
+        "This change to State is discarded, because {0} runs after the activation has ended. Make the change in a grain method or a timer.");
+
     public static DiagnosticDescriptor Warning(string id, string title, string text, params string[] tags) =>
         new(id, title, text, "ActorCluster", DiagnosticSeverity.Warning, isEnabledByDefault: true, customTags: tags);
 }

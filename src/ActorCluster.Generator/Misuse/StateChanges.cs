@@ -29,10 +29,12 @@ static class StateChanges
     /// <summary>Returns whether a member belongs to the base classes of grains.</summary>
     public static bool IsInherited(ISymbol member) => member.ContainingNamespace.ToDisplayString() == "ActorCluster.Grains";
 
+    public static bool IsState(IMemberReferenceOperation reference) =>
+        reference is { Member.Name: "State", Instance: IInstanceReferenceOperation } && IsInherited(reference.Member);
+
     static bool IsInState(IOperation? value) => value switch
     {
-        IPropertyReferenceOperation { Property.Name: "State", Instance: IInstanceReferenceOperation } state => IsInherited(state.Property),
-        IMemberReferenceOperation member => IsInState(member.Instance),
+        IMemberReferenceOperation member => IsState(member) || IsInState(member.Instance),
         IArrayElementReferenceOperation element => IsInState(element.ArrayReference),
         ITupleOperation tuple => tuple.Elements.Any(IsInState),
         _ => false,

@@ -98,9 +98,40 @@ public sealed class LostChangeTests
     [InlineData("Task Work(BackgroundWork work) => work.RunTurnAsync(() => Increment()); RunInBackground(Work);")]
     public async Task A_turn_of_background_work_can_change_the_state(string body) => Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body)));
 
+    [Theory]
+    [InlineData("public TallyGrain() => State.Count = 1;")]
+    [InlineData("public TallyGrain() { State = new(); }")]
+    [InlineData("public TallyGrain() { Increment(); }")]
+    [InlineData("public TallyGrain(List<int> items) { items.ForEach(item => State.Items.Add(item)); }")]
+    public Task A_change_in_a_constructor_is_reported(string member) =>
+        MisuseBuild.AssertWarningAsync(GrainWithMember(member), "ACTOR063", "Make the change in OnActivateAsync");
+
+    [Theory]
+    [InlineData("public TallyGrain() { _field = State.Count; }")]
+    [InlineData("public TallyGrain() { OnEvent<string>(text => { State.Count++; }); }")]
+    [InlineData("public TallyGrain() { StartTimer(TimeSpan.Zero, TimeSpan.MaxValue, Increment); }")]
+    [InlineData("readonly List<Action> _commands = []; public TallyGrain() { _commands.Add(() => State.Count++); _commands.Add(Increment); }")]
+    [InlineData("readonly Action _command; public TallyGrain() { _command = () => State.Count++; }")]
+    [InlineData("public void Dispose() => State.Count++;")]
+    public async Task Other_members_are_not_reported(string member) => Assert.Empty(await MisuseBuild.RunAsync(GrainWithMember(member)));
+
+    [Theory]
+    [InlineData("IDisposable", "public void Dispose() => State.Count++;", "Dispose")]
+    [InlineData("IDisposable", "void IDisposable.Dispose() => Increment();", "Dispose")]
+    [InlineData("IAsyncDisposable", "public async ValueTask DisposeAsync() => await Flush();", "DisposeAsync")]
+    public Task A_change_during_disposal_is_reported(string contract, string member, string method) =>
+        MisuseBuild.AssertWarningAsync(GrainWithMember(member, contract), "ACTOR064", $"because {method} runs after the activation has ended");
+
+    [Fact]
+    public async Task Dispose_can_read_the_state() =>
+        Assert.Empty(await MisuseBuild.RunAsync(GrainWithMember("public void Dispose() => _field = State.Count;", "IDisposable")));
+
     [Fact]
     public async Task Another_property_that_is_named_State_is_not_reported() => Assert.Empty(await MisuseBuild.RunAsync(
         "class Session : InMemoryGrain { int State { get; set; } void Fail() { State++; throw new Exception(); } }"));
+
+    static string GrainWithMember(string member, string contract = "ITally") =>
+        GrainWith("") + $"partial class TallyGrain : {contract} {{ {member} }}";
 
     static string GrainWith(string body, string deactivation = "") => $$"""
         using System.Threading;
@@ -111,7 +142,7 @@ public sealed class LostChangeTests
             public List<int> Items { get; set; } = [];
             public System.Collections.Immutable.ImmutableList<int> Frozen { get; set; } = [];
         }
-        class TallyGrain : Grain<Tally>, ITally
+        partial class TallyGrain : Grain<Tally>, ITally
         {
             int _field;
             Task? _task;

@@ -1,5 +1,6 @@
 using ActorCluster.Generator;
 using ActorCluster.Generator.Misuse;
+using ActorCluster.Generator.Misuse.OldCopies;
 using ActorCluster.Generator.Workflows;
 using ActorCluster.Tests.Contracts;
 using Microsoft.CodeAnalysis;
@@ -15,9 +16,11 @@ static class MisuseBuild
     {
         CSharpGeneratorDriver.Create(new TypedGrainGenerator(), new UnstableIndexGenerator())
             .RunGeneratorsAndUpdateCompilation(ContractBuild.Compile("using System.Linq;\n" + source), out var compiled, out var generated);
-        var analyzed = await compiled
-            .WithAnalyzers([new DiscardedCallAnalyzer(), new IneffectiveAttributeAnalyzer(), new LostChangeAnalyzer(), new WorkflowAnalyzer()])
-            .GetAllDiagnosticsAsync();
+        DiagnosticAnalyzer[] analyzers =
+        [
+            new DiscardedCallAnalyzer(), new IneffectiveAttributeAnalyzer(), new LostChangeAnalyzer(), new OldCopyAnalyzer(), new WorkflowAnalyzer(),
+        ];
+        var analyzed = await compiled.WithAnalyzers([.. analyzers]).GetAllDiagnosticsAsync();
         Assert.DoesNotContain(analyzed, found => found.Severity == DiagnosticSeverity.Error);
         return [.. generated.Where(found => !found.IsSuppressed), .. analyzed.Where(found => !found.Id.StartsWith("CS", StringComparison.Ordinal))];
     }

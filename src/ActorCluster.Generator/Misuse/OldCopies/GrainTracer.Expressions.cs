@@ -1,0 +1,219 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace ActorCluster.Generator.Misuse.OldCopies;
+
+// Expressions and control flow.
+sealed partial class GrainTracer
+{
+    /// <summary>The object of the enclosing initializer.</summary>
+    TracedValue _initialized = TracedValue.None;
+
+    /// <summary>The value before the enclosing <c>?.</c>.</summary>
+    TracedValue _accessed = TracedValue.None;
+
+    TracedValue Trace(IOperation? operation)
+    {
+        if (_nesting > MaxNesting) _steps = MaxStepsPerRun;
+        if (operation is null || _memory.Path.HasLeft) return TracedValue.None;
+        _steps++;
+        if (HasGivenUp) return TracedValue.None;
+
+        _nesting++;
+        var value = Evaluate(operation);
+        _nesting--;
+        if (operation.Type is not { } type) return value;
+        if (GrainSymbols.IsDurableCollection(type)) return TracedMemory.Store(type.WithNullableAnnotation(default).ToDisplayString());
+        return type.IsUnmanagedType || type.SpecialType == SpecialType.System_String ? TracedValue.None : value;
+    }
+
+    TracedValue Evaluate(IOperation operation) => operation switch
+    {
+        ILocalReferenceOperation local => ReadVariable(local.Local),
+        IParameterReferenceOperation parameter => ReadParameter(parameter.Parameter),
+        IInstanceReferenceOperation { ReferenceKind: InstanceReferenceKind.ImplicitReceiver } => _initialized,
+        IInstanceReferenceOperation => _frames.Peek().This,
+        IConditionalAccessInstanceOperation => _accessed,
+        IMemberReferenceOperation member => ReadMember(member),
+        IArrayElementReferenceOperation element => ElementsOf(Trace(element.ArrayReference)),
+        IConversionOperation { OperatorMethod: null } conversion => Trace(conversion.Operand),
+        ITranslatedQueryOperation query => Trace(query.Operation),
+        IAwaitOperation wait => ElementsOf(Trace(wait.Operation)),
+        ISpreadOperation spread => ElementsOf(Trace(spread.Operand)),
+        IVariableDeclaratorOperation variable => Assign(variable, Trace(variable.GetVariableInitializer()?.Value)),
+        ICoalesceAssignmentOperation lazy => Either(() => Trace(lazy.Target), () => Assign(lazy.Target, Trace(lazy.Value))),
+        ICompoundAssignmentOperation compound => Assign(compound.Target, Trace(compound.Value)),
+        IAssignmentOperation assignment => Assign(assignment.Target, Trace(assignment.Value), assignment.Value.Type),
+        IIncrementOrDecrementOperation step => Assign(step.Target, TracedValue.None),
+        IEventAssignmentOperation handler => Subscribe(handler),
+        IInvocationOperation call => Call(call, call.TargetMethod, Trace(call.Instance), call.Arguments),
+        IDelegateCreationOperation creation => CreateDelegate(creation.Target),
+        IObjectCreationOperation creation => Initialize(Construct(creation), creation.Initializer?.Initializers),
+        IAnonymousObjectCreationOperation creation => Initialize(_memory.New(), creation.Initializers),
+        IMemberInitializerOperation member => Initialize(Trace(member.InitializedMember), member.Initializer.Initializers),
+        IWithOperation clone => Initialize(CloneOf(Trace(clone.Operand)), clone.Initializer.Initializers),
+        ITupleOperation tuple => CreateTuple(tuple),
+        ICollectionExpressionOperation collection => _memory.NewCollection(TraceAll(collection.Elements)),
+        IArrayCreationOperation array => _memory.NewCollection(TraceAll(array.Initializer?.ElementValues)),
+        IConditionalAccessOperation access => Access(access),
+        ICoalesceOperation coalesce => Either(() => Trace(coalesce.Value), () => Trace(coalesce.WhenNull)),
+        IConditionalOperation conditional => Branch(conditional),
+        IIsPatternOperation test => Match(test.Pattern, Trace(test.Value)),
+        ISwitchOperation choice => Switch(Trace(choice.Value), choice.Cases),
+        ISwitchExpressionOperation choice => Switch(Trace(choice.Value), choice.Arms),
+        IForEachLoopOperation loop => Iterate(loop),
+        ITryOperation attempt => Try(attempt),
+        IReturnOperation exit => Return(exit),
+        IThrowOperation => Leave(),
+        ILocalFunctionOperation or INameOfOperation or ILiteralOperation or IDefaultValueOperation => TracedValue.None,
+        _ => TraceChildren(operation),
+    };
+
+    TracedValue TraceAll(IEnumerable<IOperation>? operations) => TracedValue.AnyOf(operations?.Select(Trace) ?? []);
+
+    TracedValue TraceChildren(IOperation operation)
+    {
+        TraceAll(operation.ChildOperations);
+        return TracedValue.None;
+    }
+
+    TracedValue ElementsOf(TracedValue collection) => _memory.Read(collection, TracedMemory.Element);
+
+    TracedValue CloneOf(TracedValue originals) => TracedValue.Of(new(_memory.Turn) { Originals = originals });
+
+    TracedValue Initialize(TracedValue created, IEnumerable<IOperation>? initializers)
+    {
+        var outer = _initialized;
+        _initialized = created;
+        TraceAll(initializers);
+        _initialized = outer;
+        return created;
+    }
+
+    TracedValue CreateTuple(ITupleOperation tuple)
+    {
+        var created = _memory.New();
+        for (var i = 0; i < tuple.Elements.Length; i++) _memory.Write(created, TupleItem(i), Trace(tuple.Elements[i]));
+        return created;
+    }
+
+    static string TupleItem(int index) => $"Item{index + 1}";
+
+    TracedValue Access(IConditionalAccessOperation access)
+    {
+        var outer = _accessed;
+        _accessed = Trace(access.Operation);
+        var value = Trace(access.WhenNotNull);
+        _accessed = outer;
+        return value;
+    }
+
+    TracedValue Either(params Func<TracedValue>[] alternatives)
+    {
+        var before = _memory.Path;
+        var value = TracedValue.None;
+        List<CodePath> paths = [];
+        foreach (var alternative in alternatives)
+        {
+            _memory.Path = before;
+            value = value.Or(alternative());
+            paths.Add(_memory.Path);
+        }
+
+        if (paths.Count > 0) _memory.Join(before, paths);
+        return value;
+    }
+
+    TracedValue Branch(IConditionalOperation conditional)
+    {
+        Trace(conditional.Condition);
+        return Either(() => Trace(conditional.WhenTrue), () => Trace(conditional.WhenFalse));
+    }
+
+    TracedValue Switch(TracedValue input, IEnumerable<IOperation> cases)
+    {
+        var before = _memory.Path;
+        var value = Either([.. cases.Select<IOperation, Func<TracedValue>>(section => () => TraceCase(section, input))]);
+        // If every case has left, the code after the switch runs when none matches.
+        if (_memory.Path.HasLeft) _memory.Path = before;
+        return value;
+    }
+
+    TracedValue TraceCase(IOperation section, TracedValue input)
+    {
+        if (section is ISwitchExpressionArmOperation arm)
+        {
+            Match(arm.Pattern, input);
+            Trace(arm.Guard);
+            return Trace(arm.Value);
+        }
+
+        var statements = (ISwitchCaseOperation)section;
+        foreach (var clause in statements.Clauses.OfType<IPatternCaseClauseOperation>()) Match(clause.Pattern, input);
+        return TraceAll(statements.Body);
+    }
+
+    TracedValue Match(IPatternOperation pattern, TracedValue input)
+    {
+        var variable = (pattern as IDeclarationPatternOperation)?.DeclaredSymbol ?? (pattern as IRecursivePatternOperation)?.DeclaredSymbol;
+        if (variable is not null) _memory.Write(variable, input);
+        if (pattern is INegatedPatternOperation or IBinaryPatternOperation)
+            foreach (var operand in pattern.ChildOperations.OfType<IPatternOperation>()) Match(operand, input);
+        foreach (var property in pattern.ChildOperations.OfType<IPropertySubpatternOperation>())
+            if (property.Member is IMemberReferenceOperation member) Match(property.Pattern, ReadMember(member, input));
+        return TracedValue.None;
+    }
+
+    TracedValue Iterate(IForEachLoopOperation loop)
+    {
+        Assign(loop.LoopControlVariable, ElementsOf(Trace(loop.Collection)));
+        var before = _memory.Path;
+        Trace(loop.Body);
+        // The code after a body that always leaves runs for an empty collection.
+        if (_memory.Path.HasLeft) _memory.Path = before;
+        return TracedValue.None;
+    }
+
+    TracedValue Try(ITryOperation attempt)
+    {
+        var frame = _frames.Peek();
+        var firstExit = frame.Exits.Count;
+        var before = _memory.Path;
+        Trace(attempt.Body);
+
+        // A handler is assumed to see the writes of the whole body.
+        var afterBody = _memory.Path;
+        List<CodePath> paths = [afterBody];
+        foreach (var handler in attempt.Catches) paths.Add(TraceFrom(afterBody with { HasLeft = before.HasLeft }, handler.Handler));
+        _memory.Join(before, paths);
+        if (attempt.Finally is null) return TracedValue.None;
+
+        var afterHandlers = _memory.Path;
+        for (var i = firstExit; i < frame.Exits.Count; i++) frame.Exits[i] = TraceFrom(frame.Exits[i], attempt.Finally);
+        TraceFrom(afterHandlers, attempt.Finally);
+        return TracedValue.None;
+    }
+
+    CodePath TraceFrom(CodePath start, IOperation code)
+    {
+        _memory.Path = start;
+        Trace(code);
+        return _memory.Path;
+    }
+
+    TracedValue Return(IReturnOperation exit)
+    {
+        var frame = _frames.Peek();
+        frame.Result = frame.Result.Or(Trace(exit.ReturnedValue));
+        frame.IsIterator |= exit.Kind != OperationKind.Return;
+        if (exit.Kind == OperationKind.YieldReturn) return TracedValue.None;
+        frame.Exits.Add(_memory.Path);
+        return Leave();
+    }
+
+    TracedValue Leave()
+    {
+        _memory.Path = _memory.Path with { HasLeft = true };
+        return TracedValue.None;
+    }
+}

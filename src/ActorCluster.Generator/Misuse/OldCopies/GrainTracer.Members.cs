@@ -1,0 +1,166 @@
+using ActorCluster.Generator.RoundTrip;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace ActorCluster.Generator.Misuse.OldCopies;
+
+// Reads and writes of variables, members and elements.
+sealed partial class GrainTracer
+{
+    const string State = "State";
+
+    TracedValue ReadVariable(ISymbol variable) => _memory.HeldBy(new($"'{variable.Name}'", IsField: false), _memory.Read(variable));
+
+    TracedValue ReadParameter(IParameterSymbol parameter) =>
+        IsPrimaryConstructor(parameter.ContainingSymbol) ? ReadField(_frames.Peek().This, parameter) : ReadVariable(parameter);
+
+    /// <summary>The parameters of a primary constructor are fields. It is the only constructor of a project that has no body.</summary>
+    bool IsPrimaryConstructor(ISymbol function) =>
+        function is IMethodSymbol { MethodKind: MethodKind.Constructor, DeclaringSyntaxReferences.IsEmpty: false } constructor
+        && bodies.Of(constructor) is null;
+
+    TracedValue OwnerOf(IMemberReferenceOperation reference) => reference.Instance is null ? _memory.Grain : Trace(reference.Instance);
+
+    TracedValue ReadMember(IMemberReferenceOperation reference) => ReadMember(reference, OwnerOf(reference));
+
+    TracedValue ReadMember(IMemberReferenceOperation reference, TracedValue owner)
+    {
+        if (StateChanges.IsState(reference)) return _memory.Read(TracedMemory.Store(State), State);
+        if (reference is not IPropertyReferenceOperation { Property: var property } access) return ReadField(owner, reference.Member);
+        if (bodies.Of(property.GetMethod) is not null) return Call(access, property.GetMethod!, owner, access.Arguments);
+
+        TraceAll(access.Arguments);
+        if (LibraryCall.IsContainer(property.ContainingType))
+        {
+            // A dictionary is traced as a collection of its values, and an entry as its value.
+            if (property.Name is "Values" or "Value") return owner;
+            return property.IsIndexer || property.Name is "Result" or "Current" ? ElementsOf(owner) : TracedValue.None;
+        }
+
+        return MayBeComputed(property) ? _memory.New() : ReadField(owner, property);
+    }
+
+    /// <summary>A getter whose code is unknown may return a clone.</summary>
+    static bool MayBeComputed(IPropertySymbol property)
+    {
+        if (property.SetMethod is not null || property.ContainingType.IsAnonymousType) return false;
+        if (!property.DeclaringSyntaxReferences.IsEmpty) return property.IsAbstract;
+        if (SymbolRules.IsAssignableTo(property.ContainingType, "Google.Protobuf.IMessage")) return false;
+        return !GrainSymbols.AttributesOf(property.GetMethod!, "System.Runtime.CompilerServices.CompilerGeneratedAttribute").Any();
+    }
+
+    TracedValue ReadField(TracedValue owner, ISymbol field)
+    {
+        if (IsNotStored(field)) return TracedValue.None;
+        var value = _memory.Read(owner, NameOf(field));
+        return owner.Objects.Contains(_memory.Grain.Objects[0]) ? _memory.HeldBy(new(GrainSymbols.Display(field), IsField: true), value) : value;
+    }
+
+    static string NameOf(ISymbol field) =>
+        field.IsStatic ? field.ToDisplayString() : ((field as IFieldSymbol)?.CorrespondingTupleField ?? field).Name;
+
+    static bool IsNotStored(ISymbol member)
+    {
+        if (SymbolRules.IsIgnored(member)) return true;
+        return member is IPropertySymbol && member.ContainingType.GetMembers($"<{member.Name}>k__BackingField").Any(SymbolRules.IsIgnored);
+    }
+
+    TracedValue Assign(IOperation target, TracedValue value, ITypeSymbol? sourceType = null)
+    {
+        switch (target)
+        {
+            case IVariableDeclaratorOperation variable: _memory.Write(variable.Symbol, value); break;
+            case ILocalReferenceOperation local: _memory.Write(local.Local, value); break;
+            case IParameterReferenceOperation parameter: AssignParameter(parameter, value); break;
+            case IDeclarationExpressionOperation declaration: Assign(declaration.Expression, value, sourceType); break;
+            case ITupleOperation tuple: Deconstruct(tuple, value, sourceType ?? IteratedTypeOf(tuple)); break;
+            case IArrayElementReferenceOperation element: AssignElement(Trace(element.ArrayReference), value, element); break;
+            case IMemberReferenceOperation member: AssignMember(member, value); break;
+        }
+
+        return value;
+    }
+
+    void AssignParameter(IParameterReferenceOperation reference, TracedValue value)
+    {
+        var parameter = reference.Parameter;
+        if (!IsPrimaryConstructor(parameter.ContainingSymbol))
+        {
+            _memory.Write(parameter, value);
+            return;
+        }
+
+        if (parameter.ContainingType.IsReferenceType) NoteChange(_frames.Peek().This, reference);
+        _memory.Write(_frames.Peek().This, parameter.Name, value);
+    }
+
+    void Deconstruct(ITupleOperation targets, TracedValue value, ITypeSymbol? sourceType)
+    {
+        var isEntry = LibraryCall.IsEntry(sourceType);
+        for (var i = 0; i < targets.Elements.Length; i++)
+        {
+            if (isEntry) Assign(targets.Elements[i], i == 0 ? TracedValue.None : value);
+            else Assign(targets.Elements[i], sourceType is { IsTupleType: true } ? _memory.Read(value, TupleItem(i)) : TracedValue.None);
+        }
+    }
+
+    static ITypeSymbol? IteratedTypeOf(ITupleOperation variables) =>
+        variables.Syntax.FirstAncestorOrSelf<ForEachVariableStatementSyntax>() is { } loop
+            ? variables.SemanticModel.GetForEachStatementInfo(loop).ElementType
+            : null;
+
+    void AssignElement(TracedValue collection, TracedValue value, IOperation target)
+    {
+        NoteChange(collection, target);
+        _memory.AddElements(collection, value);
+    }
+
+    void AssignMember(IMemberReferenceOperation target, TracedValue value)
+    {
+        if (StateChanges.IsState(target))
+        {
+            _memory.Write(TracedMemory.Store(State), State, value);
+            return;
+        }
+
+        var owner = OwnerOf(target);
+        if (IsNotStored(target.Member)) return;
+        if (target is IPropertyReferenceOperation { Property: var property } access)
+        {
+            if (bodies.Of(property.SetMethod) is not null)
+            {
+                Inline(property.SetMethod!, owner, [.. access.Arguments.Select(argument => Trace(argument.Value)), value], target);
+                return;
+            }
+
+            if (property.IsIndexer)
+            {
+                AssignElement(owner, value, target);
+                return;
+            }
+        }
+
+        NoteChange(target.Instance?.Type is { IsValueType: true } ? ObjectAround(target.Instance) : owner, target);
+        _memory.Write(owner, NameOf(target.Member), value);
+    }
+
+    /// <summary>Returns the object that contains a struct. A struct in a variable is a copy in plain C# too.</summary>
+    TracedValue ObjectAround(IOperation value) => value switch
+    {
+        IFieldReferenceOperation { Instance: { Type.IsValueType: true } outer } => ObjectAround(outer),
+        IFieldReferenceOperation field => OwnerOf(field),
+        IArrayElementReferenceOperation element => Trace(element.ArrayReference),
+        _ => TracedValue.None,
+    };
+
+    TracedValue Subscribe(IEventAssignmentOperation assignment)
+    {
+        if (assignment.EventReference is not IEventReferenceOperation reference) return TracedValue.None;
+        var owner = OwnerOf(reference);
+        var name = NameOf(reference.Event);
+        _memory.Write(owner, name, assignment.Adds ? Trace(assignment.HandlerValue).Or(_memory.Read(owner, name)) : TracedValue.None);
+        return TracedValue.None;
+    }
+}
