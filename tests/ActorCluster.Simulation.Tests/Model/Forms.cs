@@ -20,6 +20,9 @@ static class Forms
         .Add(Form.OwnFilter.Kind(), () => new OwnFilterStepGrain(time))
         .Add(Form.Placed.Kind(), () => new JsonStepGrain(time, Form.Placed), new() { Placement = new OnFollower() })
         .Add(Form.ShortLived.Kind(), () => new ShortLivedStepGrain(time))
+        .Add(Form.InitOnlyState.Kind(), () => new JsonStepGrain<InitOnlyMarks>(time, Form.InitOnlyState))
+        .Add(Form.PrivateState.Kind(), () => new JsonStepGrain<PrivateMarks>(time, Form.PrivateState))
+        .Add(Form.PolymorphicState.Kind(), () => new JsonStepGrain<PolymorphicMarks>(time, Form.PolymorphicState))
         .AddFilter(new Guard());
 
     public static string Kind(this Form form) => form.ToString().ToLowerInvariant();

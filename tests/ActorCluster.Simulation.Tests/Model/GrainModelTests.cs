@@ -1,16 +1,18 @@
 using System.Globalization;
+using ActorCluster.Simulation.Tests.Model.Data;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Simulation.Tests.Model;
 
 /// <summary>
-/// Compares generated programs on the real runtime with <see cref="SequentialModel"/>. MODEL_PROGRAMS sets the number
-/// of programs, MODEL_FROM the first seed, and MODEL_REPORTS the number of failures to shrink and print.
+/// Compares generated programs on the real runtime with <see cref="SequentialModel"/> and <see cref="DataModel"/>. MODEL_PROGRAMS sets the
+/// number of programs, MODEL_FROM the first seed, and MODEL_REPORTS the number of failures to print.
 /// A seed determines its program. The schedule also depends on the other programs in the same cluster.
 /// </summary>
 public sealed class GrainModelTests(ITestOutputHelper output)
 {
     const int QuickPrograms = 300;
+    const int QuickDataPrograms = 100;
 
     [Fact]
     public void Generated_programs_follow_the_rules()
@@ -40,6 +42,33 @@ public sealed class GrainModelTests(ITestOutputHelper output)
             .. Enum.GetValues<Origin>(), .. Enum.GetValues<Form>(), .. Enum.GetValues<Situation>(),
         ];
         Assert.Empty(all.Except(Seeds(1, QuickPrograms).Select(ProgramGenerator.Generate).SelectMany(FeaturesOf)));
+    }
+
+    [Fact]
+    public void Threads_and_kept_references_lose_no_change()
+    {
+        var count = Setting("MODEL_PROGRAMS", QuickDataPrograms);
+        List<(ulong Seed, DataProgram Program, string? Violation)> failures = [];
+        foreach (var seeds in Seeds(Setting("MODEL_FROM", 1), count).GroupBy(ProgramRunner.ClusterOf))
+        {
+            DataProgram[] programs = [.. seeds.Select(DataGenerator.Generate)];
+            failures.AddRange(seeds.Zip(programs, DataRunner.Check(seeds.First(), programs)).Where(result => result.Third is not null));
+        }
+
+        foreach (var (seed, program, violation) in failures.OrderBy(failure => failure.Program.Steps.Count()).Take(Setting("MODEL_REPORTS", 12)))
+            output.WriteLine($"Seed {seed}: {violation}\n{program}");
+        Assert.True(
+            failures.Count == 0,
+            $"{failures.Count} of {count} programs differ from plain C#. The test's output has the shortest ones. "
+                + $"First seeds: {string.Join(", ", failures.Take(20).Select(failure => failure.Seed))}");
+    }
+
+    [Fact]
+    public void The_quick_data_programs_use_every_step_with_every_type()
+    {
+        var programs = Seeds(1, QuickDataPrograms).Select(DataGenerator.Generate);
+        var all = Enum.GetValues<CounterType>().SelectMany(type => Enum.GetValues<DataOp>().Except([DataOp.Create]).Select(op => (type, op)));
+        Assert.Empty(all.Except(programs.SelectMany(program => program.Steps.Select(step => (program.Type, step.Op)))));
     }
 
     /// <summary>Shrinks small failures first, and skips a program that has all features of a reported one.</summary>

@@ -65,7 +65,7 @@ static class Preconditions
         var isLast = step.Id == handler.Body[^1].Id;
         if (form == Form.Worker && NeedsGrain(step)) return false;
         if (form == Form.InMemory && step.Op == Op.Deactivate) return false;
-        if (form is Form.EventSourced or Form.Journaled && step is { Op: Op.Mutate, Store: Store.State }) return false;
+        if (form is Form.EventSourced or Form.Journaled or Form.InitOnlyState && step is { Op: Op.Mutate, Store: Store.State }) return false;
         if (handler.Method == Method.Synchronous && !step.IsSynchronous()) return false;
         if (step.IsTick() && step.Target != handler.Target) return false;
 

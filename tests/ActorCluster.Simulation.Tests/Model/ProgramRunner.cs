@@ -28,10 +28,10 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
 {
     const int ProgramsPerCluster = 50;
 
-    static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
     static readonly TimeSpan BackgroundTime = TimeSpan.FromSeconds(3);
 
-    static readonly GrainSimulationOptions Options = new()
+    public static readonly GrainSimulationOptions Options = new()
     {
         Nodes = 3,
         Partitions = 2,

@@ -79,7 +79,11 @@ enum Method { Plain, Synchronous, ReadOnly, Transaction, Reentrant, Guarded }
 /// <summary>How a call is made. The forms with "Once" make it twice with the same idempotency key.</summary>
 enum Origin { Await, AwaitOnce, Send, SendOnce, Reminder, Event, KeyedEvent, Timer, DelegateTimer, OneWay, Discard }
 
-enum Form { Json, Unbatched, Batched, Service, EventSourced, Journaled, InMemory, Reentrant, Worker, Filtered, OwnFilter, Placed, ShortLived }
+enum Form
+{
+    Json, Unbatched, Batched, Service, EventSourced, Journaled, InMemory, Reentrant, Worker, Filtered, OwnFilter, Placed, ShortLived,
+    InitOnlyState, PrivateState, PolymorphicState,
+}
 
 /// <summary>One of the grains of a program.</summary>
 readonly record struct Target(int Number, Form Form, bool IsLarge)

@@ -3,14 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Simulation.Tests.Model;
 
-sealed class JsonMarks
-{
-    public List<int> Marks { get; set; } = [];
-
-    public string Padding { get; set; } = "";
-}
-
-class JsonStepGrain : Grain<JsonMarks>, ISteps, ITransactionSteps, IReentrantSteps, IGuardedSteps
+class JsonStepGrain<TState> : Grain<TState>, ISteps, ITransactionSteps, IReentrantSteps, IGuardedSteps where TState : class, IMarkState, new()
 {
     readonly TimeProvider _time;
 
@@ -26,8 +19,9 @@ class JsonStepGrain : Grain<JsonMarks>, ISteps, ITransactionSteps, IReentrantSte
         Send, Remind, StartTimer, StartTimer, StartTimer, Publish, Publish,
         GetDictionary<int, List<int>>, KeepChanges, DeactivateOnIdle, DelayDeactivation)
     {
-        LoadState = () => State.Marks,
-        Pad = padding => State.Padding = padding,
+        LoadState = () => State.Load(),
+        SaveState = marks => State.Save(marks),
+        Pad = padding => State.Pad(padding),
     });
 
     public Task<Observation[]> Plain(Step call) => Interpreter.RunAsync(call);
@@ -47,6 +41,8 @@ class JsonStepGrain : Grain<JsonMarks>, ISteps, ITransactionSteps, IReentrantSte
     [Transaction]
     Task OnTransactionEvent(TransactionEvent published) => Interpreter.RunAsync(published.Call);
 }
+
+class JsonStepGrain(TimeProvider time, Form form) : JsonStepGrain<JsonMarks>(time, form);
 
 [Reentrant]
 sealed class ReentrantStepGrain(TimeProvider time) : JsonStepGrain(time, Form.Reentrant);
