@@ -45,6 +45,7 @@ sealed class GrainFeatures
         var client = shared.Grains ?? throw new ArgumentException("The node has no grain client.", nameof(shared));
         var handlers = shared.Links.Handlers;
         ReportKinds();
+        shared.FaultLog.WatchSerializer();
 
         var hub = client.Observers = new ObserverHub(environment.Observers);
         hub.Serve(handlers);

@@ -4,6 +4,7 @@ using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Statistics;
 using ActorCluster.Protocol;
+using ActorCluster.Serialization;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Grains.Actors;
@@ -121,6 +122,12 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     }
 
     /// <summary>Logs an attribute or an option of a kind that cannot take effect.</summary>
+    /// <summary>Logs the fields that the serializer may exclude against the intention of their author, as it finds them.</summary>
+    public void WatchSerializer() => AmbiguousFields.ReportTo(ReporterOf(logger));
+
+    /// <summary>The serializer keeps the function for as long as the process lives, so it must not refer to the node.</summary>
+    static Action<string> ReporterOf(ILogger logger) => problem => LogAmbiguousField(logger, problem);
+
     public void Ineffective(string kind, string problem) => LogIneffective(logger, kind, problem);
 
     public void Waits(string kind, string identity, string method, string cause, int queued) =>
@@ -216,6 +223,9 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Kind {GrainKind}: {Problem}")]
     static partial void LogIneffective(ILogger logger, string grainKind, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}")]
+    static partial void LogAmbiguousField(ILogger logger, string problem);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "{Method} of grain {GrainKind}/{GrainIdentity} waits for {Cause}; the queue has {Queued} calls")]
     static partial void LogWaits(ILogger logger, string method, string grainKind, string grainIdentity, string cause, int queued);

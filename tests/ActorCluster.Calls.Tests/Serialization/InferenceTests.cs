@@ -24,7 +24,7 @@ public sealed class InferenceTests
     {
         var user = new User { Password = "secret", Hint = "secret", Session = "secret", Token = "secret" };
         user.Scratch.Add("secret");
-        _ = user.Greeting;
+        user.Owner = user.Greeting;
         Assert.Equal("{}", Json(user));
     }
 
@@ -63,6 +63,31 @@ public sealed class InferenceTests
         Assert.Equal((1, 1), (tickets.Next, copy.Next));
         Assert.Equal(("a", "a"), (tickets.Winner, copy.Winner));
         Assert.Equal((true, true), (tickets.IsFirst, copy.IsFirst));
+    }
+
+    [Fact]
+    public void The_getter_of_a_stored_property_does_not_change_the_value_either()
+    {
+        var watched = new Watched { Text = "a" };
+        Assert.Equal((0, 0), (Survives(watched).Reads(), watched.Reads()));
+        Assert.Matches(@"^Sequence\.Next does not survive", Rejection(new Sequence()));
+    }
+
+    [Fact]
+    public void A_field_that_only_the_code_of_a_property_excludes_is_reported()
+    {
+        Assert.Collection(
+            AmbiguousFields.Of(typeof(Ambiguous)),
+            problem => Assert.StartsWith("Ambiguous._first is not stored, because First computes it", problem, StringComparison.Ordinal),
+            problem => Assert.StartsWith("Ambiguous._pending is not stored, because it holds the value", problem, StringComparison.Ordinal));
+        Assert.Empty(AmbiguousFields.Of(typeof(User)).Concat(AmbiguousFields.Of(typeof(Price))));
+    }
+
+    [Fact]
+    public void The_probes_of_a_coverage_tool_change_nothing()
+    {
+        Assert.Equal("""{"Name":"a"}""", Json(new Instrumented()));
+        Assert.Null(((ObjectCodec)States.Catalog.For(typeof(Instrumented))).Contract.GeneratedInitially);
     }
 
     [Fact]
@@ -146,6 +171,10 @@ public sealed class InferenceTests
         List<string>? _scratch;
         Func<string>? _greet;
         bool _isCompiled;
+        WeakReference? _owner;
+
+        [JsonIgnore]
+        public object? Owner { get => _owner?.Target; set => _owner = new(value); }
 
         [JsonIgnore]
         public string? Password { get; set; }
@@ -274,6 +303,85 @@ public sealed class InferenceTests
         public string? Winner => _waiting.Count > 0 ? _waiting.Dequeue() : null;
 
         public bool IsFirst => !_wasAsked && (_wasAsked = true);
+    }
+
+    sealed class Watched
+    {
+        string _text = "";
+        int _reads;
+
+        public string Text
+        {
+            get
+            {
+                _reads++;
+                return _text;
+            }
+
+            set => _text = value;
+        }
+
+        public int Reads() => _reads;
+    }
+
+    sealed class Sequence
+    {
+        int _last;
+
+        public int Next { get => ++_last; set => _last = value; }
+    }
+
+    sealed class Ambiguous
+    {
+        readonly List<string> _pending = [];
+        int? _first;
+
+        [JsonIgnore]
+        int? _confirmed;
+
+        public int Price { get; set; }
+
+        public int First => _first ??= Price;
+
+        public int Confirmed => _confirmed ??= Price;
+
+        [JsonIgnore]
+        public IReadOnlyList<string> Pending => _pending;
+
+        public void Raise(string text) => _pending.Add(text);
+    }
+
+    /// <summary>Has the calls that coverlet inserts.</summary>
+    sealed class Instrumented
+    {
+        static readonly int[] Hits = new int[3];
+        static bool _wasHit;
+
+        readonly string _name = "a";
+        readonly string _secret = "secret";
+
+        public Instrumented() => RecordHit(0);
+
+        public string Name
+        {
+            get
+            {
+                RecordHit(1);
+                return _name;
+            }
+        }
+
+        [JsonIgnore]
+        public string Secret
+        {
+            get
+            {
+                RecordHit(2);
+                return _secret;
+            }
+        }
+
+        static void RecordHit(int location) => _wasHit |= ++Hits[location] > 0;
     }
 
     sealed class Named

@@ -14,6 +14,30 @@ static class Accessors
 
     public static Func<object, object?> Getter(MethodInfo getter) => Getter(getter, getter.ReturnType, il => Call(il, getter));
 
+    /// <summary>
+    /// Returns a getter that leaves some fields as they were if each evaluation changes them, as counting the reads does. A getter that only
+    /// initializes them on first use keeps its effect.
+    /// </summary>
+    public static Func<object, object?> Getter(MethodInfo getter, FieldInfo[] assigned)
+    {
+        var get = Getter(getter);
+        return assigned.Length == 0 ? get : GetWithoutEffect;
+
+        object? GetWithoutEffect(object owner)
+        {
+            var before = ValuesIn(owner);
+            var value = get(owner);
+            var after = ValuesIn(owner);
+            if (before.SequenceEqual(after)) return value;
+            get(owner);
+            if (after.SequenceEqual(ValuesIn(owner))) return value;
+            foreach (var (field, earlier) in assigned.Zip(before)) field.SetValue(owner, earlier);
+            return value;
+        }
+
+        object?[] ValuesIn(object owner) => Array.ConvertAll(assigned, field => field.GetValue(owner));
+    }
+
     public static Action<object, object?> Setter(FieldInfo field) => Setter(field, field.FieldType, il => il.Emit(OpCodes.Stfld, field));
 
     public static Action<object, object?> Setter(MethodInfo setter) =>

@@ -21,9 +21,9 @@ sealed class ConstantCode
     static readonly HashSet<string> PureTypes =
     [
         "ArgumentException", "ArgumentNullException", "ArgumentOutOfRangeException", "Array", "CollectionsMarshal", "Convert", "DateOnly", "DateTime",
-        "DateTimeOffset", "Decimal", "Delegate", "Enum", "Guid", "IDisposable", "ImmutableCollectionsMarshal", "Interlocked", "Math",
+        "DateTimeOffset", "Decimal", "Delegate", "Enum", "Guid", "IDisposable", "ImmutableCollectionsMarshal", "Interlocked", "Math", "MathF",
         "MemoryExtensions", "MemoryMarshal", "Nullable`1", "Object", "ReadOnlySpan`1", "Span`1", "String", "StringComparer", "TimeOnly", "TimeSpan",
-        "Type", "Uri", "Version",
+        "Tuple", "Type", "Uri", "ValueTuple", "Version",
     ];
 
     /// <summary>The members of those types that depend on the clock, on randomness or on the process.</summary>

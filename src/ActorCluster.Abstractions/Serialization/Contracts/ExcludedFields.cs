@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using System.Text.Json.Serialization;
 
@@ -45,7 +46,11 @@ static class ExcludedFields
 
         // A resource cannot be stored, so the flags that describe it would be wrong in the next turn.
         var managed = getter.Assigned.Union(setter.Assigned.Intersect(getter.Read)).ToList();
-        if (!managed.Exists(field => TypeRules.WhyUnsupported(field.FieldType) is not null)) yield break;
+        if (!managed.Exists(field => IsResource(field.FieldType))) yield break;
         foreach (var field in managed) yield return field;
     }
+
+    static bool IsResource(Type type) => TypeRules.WhyUnsupported(type) is not null
+        || type == typeof(WeakReference) || TypeRules.Is(type, typeof(WeakReference<>))
+        || (type.IsInterface && TypeRules.IsFramework(type) && !type.IsAssignableTo(typeof(IEnumerable)));
 }

@@ -84,6 +84,13 @@ sealed class FieldUsage
     public static bool IsAssignedOutside(MethodInfo getter, FieldInfo field) => MethodsOf(field.DeclaringType!).Any(method =>
         !method.HasSameMetadataDefinitionAs(getter) && !IsCopyConstructor(method) && Assigns(method, field));
 
+    /// <summary>Returns whether code other than a property, the constructors and the equality of a record uses a private field.</summary>
+    public static bool IsUsedOutside(PropertyInfo property, FieldInfo field) => MethodsOf(field.DeclaringType!)
+        .Where(method => !method.IsConstructor && method.Name is not (nameof(Equals) or nameof(GetHashCode)))
+        .Where(method => !Array.Exists(property.GetAccessors(nonPublic: true), method.HasSameMetadataDefinitionAs))
+        .Any(method => Assigns(method, field) || Instructions.Of(method).Exists(
+            read => (read.Code == OpCodes.Ldfld || read.Code == OpCodes.Ldflda) && field.HasSameMetadataDefinitionAs(read.Member!)));
+
     static FieldInfo? BackingFieldOf(MethodInfo accessor, IEnumerable<FieldInfo> fields)
     {
         var property = Array.Find(

@@ -159,7 +159,8 @@ sealed class MemberDiscovery
 
         return new StoredMember(_catalog, name, property.PropertyType, property, contract)
         {
-            Get = isReadable ? Accessors.Getter(property.GetMethod!) : null,
+            // A computed property runs on a clone, but a stored one must return the objects of the value itself.
+            Get = isReadable ? Accessors.Getter(property.GetMethod!, isSettable ? [.. getter.Assigned.Union(getter.Referenced)] : []) : null,
             Set = isSettable ? Accessors.Setter(property.SetMethod!) : null,
             HasCustomSetter = true,
             NumberHandling = NumberHandlingOf(property),

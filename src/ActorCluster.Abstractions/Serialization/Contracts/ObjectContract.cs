@@ -46,6 +46,7 @@ sealed class ObjectContract
         }
 
         FindViews();
+        if (!IsOpaque) AmbiguousFields.Check(type);
         (Caches, Events) = (CachedField.Of(type), Subscriptions.EventsOf(type));
         Subscribed = Array.FindAll(Members, IsSubscribed);
         _indexes = new(catalog.NameComparer);
