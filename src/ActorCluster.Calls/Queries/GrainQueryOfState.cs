@@ -15,7 +15,9 @@ public sealed class GrainQuery<TState> : IAsyncEnumerable<GrainEntry<TState>> wh
 {
     static readonly IMessage? Message = typeof(TState).IsAssignableTo(typeof(IMessage)) ? (IMessage)new TState() : null;
     static readonly GraphSerializer Serializer = GrainJsonAttribute.SerializerOf(typeof(TState), Purpose.State);
-    static readonly string[] Members = Message is null ? [.. MemberDiscovery.DataFields(typeof(TState)).Select(MemberDiscovery.SourceName)] : [];
+    static readonly string[] Members = Message is null
+        ? [.. MemberDiscovery.DataFields(typeof(TState)).Where(field => !MemberDiscovery.MayBeLock(field)).Select(MemberDiscovery.SourceName)]
+        : [];
 
     readonly GrainQuery _query;
 
@@ -26,6 +28,7 @@ public sealed class GrainQuery<TState> : IAsyncEnumerable<GrainEntry<TState>> wh
         StateForm = GrainQuerySpec.Types.StateForm.Typed,
         MessageType = Message?.Descriptor.FullName ?? "",
         ClassName = typeof(TState).Name,
+        ClassFullName = typeof(TState).ToString(),
         ClassMembers = { Members },
     });
 

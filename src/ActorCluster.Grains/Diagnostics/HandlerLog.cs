@@ -36,7 +36,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         span?.AddException(error);
         // An exception that the application lets its callers catch is a part of the grain's contract.
         var level = ApplicationExceptions.IsOptedIn(error.GetType()) ? LogLevel.Debug : LogLevel.Warning;
-        if (logger.IsEnabled(level) && IsDue(kind, method, error.GetType().Name, out var suppressed))
+        if (logger.IsEnabled(level) && IsDue(kind, method, error.GetType().ToString(), out var suppressed))
             LogThrew(logger, level, error, kind, Printable.Of(identity), method, suppressed);
     }
 

@@ -126,6 +126,7 @@ public sealed partial class GrainQueryTests : IAsyncLifetime
     {
         Assert.Equal(1, (await _test.Query<InvoiceNumber>("invoice").ToPageAsync()).Items[1].State.Number);
         await FailsAsync(() => _test.Query<Flight>("invoice").ToPageAsync(), "has no property 'Gate'");
+        await FailsAsync(() => _test.Query<Airline.Invoice>("invoice").ToPageAsync(), "has no property 'Seat'");
     }
 
     [Fact]
@@ -160,6 +161,14 @@ public sealed partial class GrainQueryTests : IAsyncLifetime
     public sealed class Flight : InvoiceNumber
     {
         public string? Gate { get; set; }
+    }
+
+    public static class Airline
+    {
+        public sealed class Invoice
+        {
+            public string? Seat { get; set; }
+        }
     }
 
     static async Task<List<int>> NumbersAsync(GrainQuery<Invoice> query)

@@ -31,12 +31,12 @@ sealed class ConstantCode
 
     readonly Dictionary<MemberInfo, bool> _known = [];
 
-    /// <summary>Returns whether a constructor may give a field different values in different runs. Null stands for any member without a field.</summary>
-    public static Func<FieldInfo?, bool> GeneratedBy(ConstructorInfo? constructor)
+    /// <summary>Returns the fields to which a constructor may give different values in different runs.</summary>
+    public static GeneratedFields GeneratedBy(ConstructorInfo? constructor)
     {
         var generated = new List<FieldInfo>();
         var isSeparable = constructor is null || new ConstantCode().TryFindGenerated(constructor, generated);
-        return field => !isSeparable || (field is null ? generated.Count > 0 : generated.Exists(field.HasSameMetadataDefinitionAs));
+        return new GeneratedFields(generated, MayBeAny: !isSeparable);
     }
 
     public static bool IsConstant(MethodBase method) => new ConstantCode().IsPure(method);
@@ -138,4 +138,17 @@ sealed class ConstantCode
     static bool IsLibrary(Type type) => type.IsArray || TypeRules.IsFramework(type) || IsIn(type, "Google.Protobuf");
 
     static bool IsIn(Type type, string prefix) => type.Namespace?.StartsWith(prefix, StringComparison.Ordinal) == true;
+}
+
+/// <summary>The fields whose initial values are not known to be constant.</summary>
+/// <param name="ByInitializer">Those whose own initializer is not.</param>
+/// <param name="MayBeAny">Whether the body of a constructor is not, which can assign any field.</param>
+sealed record GeneratedFields(List<FieldInfo> ByInitializer, bool MayBeAny)
+{
+    public bool IsEmpty => !MayBeAny && ByInitializer.Count == 0;
+
+    /// <summary>A member without a field of its own can show any field.</summary>
+    public bool Includes(FieldInfo? field) => MayBeAny || HasInitializer(field);
+
+    public bool HasInitializer(FieldInfo? field) => field is null ? ByInitializer.Count > 0 : ByInitializer.Exists(field.HasSameMetadataDefinitionAs);
 }

@@ -7,9 +7,6 @@ namespace ActorCluster.Serialization;
 /// <summary>Reads the IL of a method.</summary>
 static class Instructions
 {
-    /// <summary>The high byte of the token of a method in the same module. Resolving such a token loads no assembly.</summary>
-    const int MethodDefinitionTable = 0x06;
-
     static readonly Dictionary<short, OpCode> OpCodesByValue = typeof(OpCodes)
         .GetFields().Select(f => (OpCode)f.GetValue(null)!).ToDictionary(o => o.Value);
 
@@ -29,10 +26,14 @@ static class Instructions
         return code;
     }
 
-    /// <summary>A probe passes its number to a static method of a class that the tool adds to the assembly.</summary>
-    static bool IsProbe(Instruction number, Instruction call) =>
-        number.Code.Name!.StartsWith("ldc.i4", StringComparison.Ordinal) && call.Code == OpCodes.Call && call.Token >> 24 == MethodDefinitionTable
-        && call.Member is MethodInfo { IsStatic: true } probe && probe.ReturnType == typeof(void) && probe.GetParameters().Length == 1;
+    /// <summary>A probe passes its number to a static method without a result. Reading the method's signature loads no assembly.</summary>
+    static bool IsProbe(Instruction number, Instruction call)
+    {
+        const int GenericMethodTable = 0x2B;
+        ReadOnlySpan<byte> staticVoidOfInt32 = [0x00, 0x01, 0x01, 0x08]; // ECMA-335, II.23.2.1
+        if (call.Code != OpCodes.Call || !number.Code.Name!.StartsWith("ldc.i4", StringComparison.Ordinal)) return false;
+        return call.Token >> 24 != GenericMethodTable && staticVoidOfInt32.SequenceEqual(call.Method.Module.ResolveSignature(call.Token));
+    }
 
     static IEnumerable<Instruction> Decode(MethodBase? method)
     {

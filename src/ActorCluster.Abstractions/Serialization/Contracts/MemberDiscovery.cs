@@ -218,6 +218,10 @@ sealed class MemberDiscovery
         || (field != typeof(string) && property != typeof(string) && TypeRules.ArgumentsOf(field, typeof(IEnumerable<>)) is [var element]
             && TypeRules.ArgumentsOf(property, typeof(IEnumerable<>))?[0] == element && !TypeRules.Is(element, typeof(KeyValuePair<,>)));
 
+    /// <summary>Returns whether a field is declared as a lock commonly is. Its value decides whether it is one.</summary>
+    public static bool MayBeLock(FieldInfo field) =>
+        field is { IsInitOnly: true, IsPublic: false, Name: not ['<', ..] } && field.FieldType == typeof(object);
+
     public static bool CanBox(Type type) => !(type.IsPointer || type.IsFunctionPointer || type.IsByRef || type.IsByRefLike);
 
     static bool Has(List<(MemberInfo? Source, JsonPropertyInfo? Contract)> found, MemberInfo member) =>

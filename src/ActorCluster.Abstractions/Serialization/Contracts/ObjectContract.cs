@@ -28,17 +28,18 @@ sealed class ObjectContract
         (Type, Info, Members, ExtensionData, IsOpaque) = (type, info, [.. found.Members], found.ExtensionData, found.IsOpaque);
         RestoredFields = [.. found.RestoredFields];
         Factory = new ObjectFactory(type, found.Members);
-        var isGenerated = ConstantCode.GeneratedBy(Factory.Constructor);
+        var generated = ConstantCode.GeneratedBy(Factory.Constructor);
         foreach (var member in Members.Where(m => m.IsStored))
         {
             LearnInitial(member);
-            member.IsGenerated = isGenerated(member.Field);
+            member.IsGenerated = generated.Includes(member.Field);
+            // Other readers see messages and items, so a mere doubt does not add a property to those.
+            member.HasVaryingInitial = catalog.Purpose == Purpose.State ? member.IsGenerated : generated.HasInitializer(member.Field);
         }
 
-        var isGeneratedInitially = type.GetConstructor([]) is var parameterless && parameterless == Factory.Constructor
-            ? isGenerated
-            : ConstantCode.GeneratedBy(parameterless);
-        GeneratedInitially = Array.Find(Members, m => m.IsStored && isGeneratedInitially(m.Field)) is { } generated ? Describe(generated) : null;
+        var parameterless = type.GetConstructor([]);
+        if (parameterless != Factory.Constructor) generated = ConstantCode.GeneratedBy(parameterless);
+        GeneratedInitially = Array.Find(Members, m => m.IsStored && generated.Includes(m.Field)) is { } first ? Describe(first) : null;
         foreach (var (position, index) in Factory.Parameters.Index())
         {
             Members[index].IsIgnoredByJsonSerializer = false;

@@ -78,11 +78,14 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     /// <summary>Gets or sets whether the constructor may give the member another value in each instance.</summary>
     public bool IsGenerated { get; set; }
 
+    /// <summary>Gets or sets whether <see cref="Initial"/> is only a sample, so that the reader cannot supply an omitted value.</summary>
+    public bool HasVaryingInitial { get; set; }
+
     /// <summary>Gets or sets whether the member is written only if it differs from its initial value.</summary>
     public bool OmitsInitial { get; set; }
 
-    /// <summary>Gets whether the member is a field that is commonly a lock. Its value decides whether it is one.</summary>
-    public bool MayBeLock => Field is { IsInitOnly: true, IsPublic: false, Name: not ['<', ..] } && type == typeof(object);
+    /// <inheritdoc cref="MemberDiscovery.MayBeLock"/>
+    public bool MayBeLock => type == typeof(object) && Field is not null && MemberDiscovery.MayBeLock(Field);
 
     /// <summary>Gets whether the result of the getter depends only on its object.</summary>
     public bool HasConstantGetter => _hasConstantGetter ??= source is PropertyInfo { GetMethod: { } getter } && ConstantCode.IsConstant(getter);
@@ -121,7 +124,7 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     {
         JsonIgnoreCondition.WhenWritingNull => value is null && IsDefaultWhenAbsent,
         JsonIgnoreCondition.WhenWritingDefault => Equals(value, _default) && IsDefaultWhenAbsent,
-        _ => IsExcluded(owner, value) || IsLock(owner, value) || (OmitsInitial && HasInitial && !IsGenerated && Equals(value, Initial)),
+        _ => IsExcluded(owner, value) || IsLock(owner, value) || (OmitsInitial && HasInitial && !HasVaryingInitial && Equals(value, Initial)),
     };
 
     public bool IsDefaultIn(object owner) => Equals(Get!(owner), _default);
@@ -156,7 +159,7 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
         : note == "empty" || IsEmptyWhenAbsent || (hasNotes && Codec is CollectionCodec { IsSet: true } && IsEmpty(Initial)) ? Empty
         : default;
 
-    bool IsDefaultWhenAbsent => Set is null || (HasInitial && !IsGenerated && Equals(Initial, _default) && !IsRequired);
+    bool IsDefaultWhenAbsent => Set is null || (HasInitial && !HasVaryingInitial && Equals(Initial, _default) && !IsRequired);
 
     static bool IsEmpty(object? set) => set is IEnumerable elements && !elements.Cast<object>().Any();
 }

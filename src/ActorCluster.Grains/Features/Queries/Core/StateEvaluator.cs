@@ -1,4 +1,5 @@
 using System.Reflection;
+using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol;
@@ -32,8 +33,9 @@ sealed class StateEvaluator
         _stateType = initial.GetType();
         if (query.StateForm == StateForm.Typed && query.MessageType != ((initial as IMessage)?.Descriptor.FullName ?? ""))
             throw new FormatException($"the query has the wrong state type; kind '{query.Kind}' stores {_stateType}");
-        // A class with the same name may be a newer version of the state, with more properties.
-        if (query.ClassName != _stateType.Name && query.ClassMembers.FirstOrDefault(name => !IsStored(name)) is { } missing)
+        // A class with the same name may be a newer version of the state, with more properties, unless this node has both.
+        var isOtherClass = query.ClassName != _stateType.Name || Namesakes.Of(_stateType).Contains(query.ClassFullName);
+        if (isOtherClass && query.ClassMembers.FirstOrDefault(name => !IsStored(name)) is { } missing)
             throw new FormatException(
                 $"the query has the wrong state type; kind '{query.Kind}' stores {_stateType}, which has no property '{Printable.Of(missing)}'");
         _tests = [.. query.Conditions.Select(condition => TestOf(condition, new StatePath(_stateType, condition.Path)))];

@@ -88,7 +88,7 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
         /// <summary>Gets the name of a member of a new state that is not known to be constant, or null. A hot reload can change it.</summary>
         string? GeneratedInitially => Serializer.Catalog.For(typeof(TState)) is ObjectCodec codec
             ? codec.Contract.GeneratedInitially
-            : ConstantCode.GeneratedBy(typeof(TState).GetConstructor([]))(null) ? typeof(TState).Name : null;
+            : ConstantCode.GeneratedBy(typeof(TState).GetConstructor([])).IsEmpty ? null : typeof(TState).Name;
 
         public override Decoded Decode(ByteString bytes)
         {
