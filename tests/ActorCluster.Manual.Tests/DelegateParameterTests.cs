@@ -19,7 +19,7 @@ public sealed class DelegateParameterTests
 
     /// <summary>The layers below the grains, which run no application code, and the tools of the build.</summary>
     static readonly string[] Exempt =
-        ["Keyspace", "Links", "Membership", "Raft", "Remoting", "RocksDb", "TableStore", "Analyzers", "Generator", "Manual.Tests"];
+        ["Keyspace", "Links", "Membership", "Raft", "Remoting", "DiskStore", "TableStore", "Analyzers", "Generator", "Manual.Tests"];
 
     /// <summary>Calls of grains and observers are recorded before they return, so a <see cref="ValueTask"/> of theirs needs no await.</summary>
     static readonly string[] Recorders = ["ObserverManager`2.Notify"];

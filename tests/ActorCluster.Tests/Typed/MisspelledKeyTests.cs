@@ -1,6 +1,5 @@
 using ActorCluster.Grains;
 using ActorCluster.Tests.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Tests.Typed;
 
