@@ -27,7 +27,8 @@ static class GrainSymbols
 
     /// <summary>Returns whether a function has the signature with which <c>Send</c>, reminders and timers record calls.</summary>
     public static bool RecordsCalls(IMethodSymbol function) =>
-        function is { ReturnsVoid: true, Parameters.Length: 1 } && SymbolRules.NameOf(function.Parameters[0].Type) == Caller;
+        function is { Parameters.Length: 1 } and ({ ReturnsVoid: true } or { MethodKind: MethodKind.AnonymousFunction or MethodKind.DelegateInvoke })
+        && SymbolRules.NameOf(function.Parameters[0].Type) == Caller;
 
     public static bool IsServiceBase(INamedTypeSymbol type) =>
         IsGrainClass(type) && type.GetMembers("AddMethods").Any(member => member.IsOverride);

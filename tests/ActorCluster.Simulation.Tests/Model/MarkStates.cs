@@ -43,6 +43,9 @@ sealed class PrivateMarks : IMarkState
 {
     (List<int> Marks, string Padding) _content = ([], "");
 
+    /// <summary>Gets the marks. A read-only method may change a private field that no public member shows.</summary>
+    public int[] Marks => [.. _content.Marks];
+
     public IList<int> Load() => _content.Marks;
 
     public void Pad(string padding) => _content.Padding = padding;
