@@ -30,7 +30,8 @@ public sealed class DelegateAnalyzer : DiagnosticAnalyzer
     {
         var created = (IDelegateCreationOperation)context.Operation;
         var (member, type) = ReceiverOf(created);
-        if (member is null || !ArgumentRules.IsOfRuntime(member) || type is not INamedTypeSymbol { DelegateInvokeMethod: { } declared }) return;
+        if (member is null || type is not INamedTypeSymbol { DelegateInvokeMethod: { } declared }) return;
+        if (!ArgumentRules.IsOfRuntime(member) && !IsLoopInGrain(member, context.ContainingSymbol)) return;
 
         var name = member is IMethodSymbol { MethodKind: MethodKind.Constructor } ? member.ContainingType.Name : member.Name;
         var recordsCalls = GrainSymbols.IsGrainClass(member.ContainingType) && declared.Parameters.Any(RecordedAwaits.IsCaller);
@@ -42,6 +43,11 @@ public sealed class DelegateAnalyzer : DiagnosticAnalyzer
         void Report(DiagnosticDescriptor rule, string detail) =>
             context.ReportDiagnostic(Diagnostic.Create(rule, created.Syntax.GetLocation(), name, detail));
     }
+
+    /// <summary>The body of such a loop looks like a part of its turn.</summary>
+    static bool IsLoopInGrain(ISymbol member, ISymbol caller) => member.Name is "For" or "ForEach" or "ForAll"
+        && SymbolRules.NameOf(member.ContainingType).StartsWith("System.", StringComparison.Ordinal)
+        && caller.ContainingType is { } type && GrainSymbols.IsGrainClass(type);
 
     /// <summary>Returns the member that gets a delegate, and the delegate's type without the type arguments that this use has inferred.</summary>
     static (ISymbol? Member, ITypeSymbol? Type) ReceiverOf(IOperation value) => value.Parent switch
@@ -90,6 +96,7 @@ public sealed class DelegateAnalyzer : DiagnosticAnalyzer
     static string RemedyFor(ISymbol member, IMethodSymbol declared)
     {
         if (Awaitables.DepthOf(declared.ReturnType) > 0) return "Await the inner task too, or call Unwrap().";
+        if (!ArgumentRules.IsOfRuntime(member)) return "Use a foreach loop or Parallel.ForEachAsync.";
         var acceptsTask = member.ContainingType.GetMembers(member.Name).OfType<IMethodSymbol>()
             .SelectMany(overload => overload.Parameters)
             .Any(parameter => Awaitables.DepthOf((parameter.Type as INamedTypeSymbol)?.DelegateInvokeMethod?.ReturnType) > 0);

@@ -38,7 +38,7 @@ public sealed class DiscardedCallAnalyzer : DiagnosticAnalyzer
         });
     }
 
-    static bool IsDiscarded(IOperation task) => task.Parent switch
+    internal static bool IsDiscarded(IOperation task) => task.Parent switch
     {
         IExpressionStatementOperation or ISimpleAssignmentOperation { Target: IDiscardOperation } => true,
         IConversionOperation or IConditionalAccessOperation or IConditionalOperation => IsDiscarded(task.Parent),

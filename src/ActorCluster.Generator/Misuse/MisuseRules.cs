@@ -39,8 +39,8 @@ static class MisuseRules
     public static readonly DiagnosticDescriptor ChangeToCopyInField = Warning(
         "ACTOR062", "A copy from an earlier turn is changed through a field",
         "{0} keeps a part of State or a value of a durable collection from an earlier turn, so this change is not stored. "
-            + "Read the object again in every call, for example through a property. If the change is not meant to be stored, "
-            + "mark the field [NonSerialized].");
+            + "Read the object again in every call, for example through a property. If the grain stores the object again later, "
+            + "mark the field [NonSerialized], which disables this check.");
 
     public static readonly DiagnosticDescriptor ChangeInConstructor = Warning(
         "ACTOR063", "A constructor changes the state",

@@ -11,7 +11,8 @@ static class FieldUses
     public static bool IsLock(IFieldSymbol field)
     {
         if (field is not { IsReadOnly: true, AssociatedSymbol: null, Type.SpecialType: SpecialType.System_Object }) return false;
-        var initializers = field.DeclaringSyntaxReferences.Select(reference => (reference.GetSyntax() as VariableDeclaratorSyntax)?.Initializer?.Value);
+        var initializers = field.DeclaringSyntaxReferences
+            .Select(reference => (reference.GetSyntax() as VariableDeclaratorSyntax)?.Initializer?.Value);
         var assigned = NamesOf(field).Select(name => name.FirstAncestorOrSelf<AssignmentExpressionSyntax>(one => one.Left.Contains(name))?.Right);
         return initializers.Concat(assigned).All(value => value is null or BaseObjectCreationExpressionSyntax or ThisExpressionSyntax);
     }

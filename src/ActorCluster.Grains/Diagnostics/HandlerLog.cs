@@ -85,7 +85,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
             LogChangeDiscarded(logger, kind, Printable.Of(identity), method, suppressed);
     }
 
-    /// <summary>Logs a change to an object of the grain's own that an earlier turn has stored. The grain may store it again, so no call fails.</summary>
+    /// <summary>Logs a change to a grain's own object that an earlier turn has stored. The grain may store it again, so no call fails.</summary>
     public void LentObjectChanged(string kind, string identity, string holder)
     {
         if (IsDue(kind, holder, nameof(LentObjectChanged), out var suppressed))

@@ -1,6 +1,7 @@
 using ActorCluster.Grains;
 using ActorCluster.Simulation.Grains;
 using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Caching.Memory;
 
 namespace ActorCluster.Simulation.Tests.Copies;
 
@@ -13,6 +14,7 @@ public sealed class OldCopyTests : WorkshopTest
         ["delegate"] = (job => () => job, kept => ((Func<Job>)kept)()),
         ["task"] = (job => Task.FromResult(job), kept => ((Task<Job>)kept).GetAwaiter().GetResult()),
         ["query"] = (job => new[] { job }.Where(one => one is not null), kept => ((IEnumerable<Job>)kept).First()),
+        ["memory cache"] = (InMemoryCache, kept => ((IMemoryCache)kept).Get<Job>(1)!),
         ["long list"] = (job => Enumerable.Range(0, 5000).Select(_ => new Job()).Append(job).ToList(), kept => ((List<Job>)kept)[^1]),
     };
 
@@ -38,6 +40,53 @@ public sealed class OldCopyTests : WorkshopTest
         await Read(me => me.Jobs.ToList().ForEach(entry => me.Cache[entry.Key] = entry.Value));
         foreach (var i in Enumerable.Range(0, 100).Select(i => i * count / 100))
             Assert.Contains("WorkshopGrain.Cache refers to a value of collection 'jobs'", await FailureOf(Call(me => me.Cache[i].Pay())));
+    });
+
+    [Theory]
+    [InlineData(300, 0)]
+    [InlineData(10_000, 0)]
+    [InlineData(10_000, 300)]
+    public void A_copy_that_is_added_to_a_large_field_is_checked(int others, int callsBetween) => InWorkshop(async () =>
+    {
+        await Call(me => Enumerable.Range(1, others).ToList().ForEach(i => me.Cache[i] = new Job()));
+        await Call(me => me.Jobs[0] = new Job());
+        await Call(me => (me.Cache[0], me.Cache[-1]) = (me.Jobs[0], me.State.ById[1] = new Job()));
+        for (var i = 0; i < callsBetween; i++) await Call(me => me.State.Messages++);
+        Assert.Contains("WorkshopGrain.Cache refers to a value of collection 'jobs'", await FailureOf(Call(me => me.Cache[0].Pay())));
+        Assert.Contains("WorkshopGrain.Cache refers to a part of State", await FailureOf(Call(me => me.Cache[-1].Pay())));
+    });
+
+    [Fact]
+    public void A_large_field_may_store_its_own_objects_from_time_to_time() => InWorkshop(async () =>
+    {
+        await Call(me => Enumerable.Range(1, 10_000).ToList().ForEach(i => me.Cache[i] = new Job()));
+        await Call(me => me.State.Messages++);
+        await Call(me => me.Cache[0] = new Job());
+        for (var i = 0; i < 300; i++)
+        {
+            await Call(me => (me.Jobs[0], me.State.ById[1]) = (me.Cache[0], me.Cache[1]));
+            await Call(me => me.Cache[0].IsDone = me.Cache[1].IsDone = !me.Cache[1].IsDone);
+        }
+
+        Assert.Contains("changed an object in Cache that an earlier turn has stored", Log);
+    });
+
+    [Fact]
+    public void A_copy_that_a_failed_turn_has_left_in_a_field_is_checked() => InWorkshop(async () =>
+    {
+        await Call(me => me.State.ById[1] = new Job());
+        await FailureOf(Call(me => throw new InvalidOperationException($"{me.Kept = me.State.ById[1]}")));
+        Assert.Contains("WorkshopGrain.Kept refers to a part of State", await FailureOf(Call(me => ((Job)me.Kept!).Pay())));
+    });
+
+    [Fact]
+    public void A_suspended_method_that_has_not_used_the_state_can_change_what_it_is_handed() => InWorkshop(async () =>
+    {
+        var waiting = CallReentrant(async me => (await me.Handover.Task).Pay());
+        await Delay(10);
+        await Call(me => me.Handover.SetResult(me.State.ById[1] = new Job()));
+        await waiting;
+        await Read(me => Assert.True(me.State.ById[1].IsPaid()));
     });
 
     [Fact]
@@ -162,6 +211,13 @@ public sealed class OldCopyTests : WorkshopTest
         using var test = GrainTest.Of<ProtobufKeeper>();
         test.Call<Empty>(new Empty());
         Assert.Contains("ProtobufKeeper._paths refers to", Assert.ThrowsAny<Exception>(() => test.Call<Empty>(new Empty())).Message);
+    }
+
+    static MemoryCache InMemoryCache(Job job)
+    {
+        var cache = new MemoryCache(new MemoryCacheOptions());
+        cache.Set(1, job);
+        return cache;
     }
 
     sealed class ConstructingGrain : Grain<Workshop>

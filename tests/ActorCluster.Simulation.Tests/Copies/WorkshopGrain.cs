@@ -61,6 +61,8 @@ public sealed class WorkshopGrain(IReadOnlyList<Func<WorkshopGrain, Task>> scrip
 
     public Clipboard Clipboard { get; } = new();
 
+    public TaskCompletionSource<Job> Handover { get; } = new();
+
     public object? Kept { get; set; }
 
     public void SendCount() => Send(to => to.Workshop(Identity).Count());

@@ -13,7 +13,11 @@ public abstract class WorkshopTest : RuleTest, IDisposable
 
     protected void InWorkshop(Func<Task> scenario) => Run(kinds => kinds.Add("workshop", () => new WorkshopGrain(_scripts)), scenario);
 
-    public void Dispose() => _log.Dispose();
+    public void Dispose()
+    {
+        _log.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     protected Task Call(Action<WorkshopGrain> body, string identity = "a") => Client.Workshop(identity).Plain(Add(body));
 

@@ -27,7 +27,9 @@ public sealed class StateShapeTests
         var random = new Random((2 * Seed) + (int)level);
         var source = new StateShapes(random).Generate(Shapes);
         var compilation = Compiler.Create($"States{level}", source, level);
-        var reported = Compiler.Diagnose(compilation).Where(diagnostic => diagnostic.Id == "ACTOR012").Select(warning => warning.Properties["Member"]!);
+        var reported = Compiler.Diagnose(compilation)
+            .Where(diagnostic => diagnostic.Id == "ACTOR012")
+            .Select(warning => warning.Properties["Member"]!);
         var oracle = new FieldOracle(reported.ToHashSet());
         var assembly = Compiler.Load(compilation);
         var losses = new List<string>();

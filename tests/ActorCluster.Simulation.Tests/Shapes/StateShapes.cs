@@ -29,7 +29,7 @@ sealed class StateShapes(Random random)
             _nested.Clear();
             for (var level = random.Next(3); level > 0; level--) Declare($"S{i}N{level}", Pick("class", "record", "record", "record struct"));
             Declare($"S{i}", Pick("class", "record"));
-            _source.Append($"public interface IUsesS{i} : IGrain {{ Task Use(S{i} value); }}\n");
+            _source.Append(System.Globalization.CultureInfo.InvariantCulture, $"public interface IUsesS{i} : IGrain {{ Task Use(S{i} value); }}\n");
         }
 
         return _source.ToString();

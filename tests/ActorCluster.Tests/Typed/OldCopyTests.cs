@@ -178,6 +178,30 @@ public sealed class OldCopyTests
             }
             """));
 
+    [Theory]
+    [InlineData("_ = FinishLaterAsync(State.Current);")]
+    [InlineData("FinishLater(Jobs[id]);")]
+    public Task An_unawaited_method_that_changes_its_argument_after_an_await_is_reported(string call) =>
+        MisuseBuild.AssertWarningAsync(GrainWith(call), "ACTOR061", "An argument of the unawaited method");
+
+    [Theory]
+    [InlineData("await FinishLaterAsync(State.Current);")]
+    [InlineData("var task = FinishLaterAsync(State.Current); await task;")]
+    [InlineData("_ = FinishLaterAsync(State.Current.Clone());")]
+    [InlineData("_ = FinishFirstAsync(State.Current);")]
+    [InlineData("var job = State.Current; State.Open.Remove(job); StartTimer(Due, Due, () => { _list.Remove(job); });")]
+    public async Task Awaited_changes_and_other_removals_are_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body)));
+
+    [Fact]
+    public Task Removing_an_old_copy_by_reference_is_reported() =>
+        AssertCapturedAsync("var job = new Job(); State.Open.Add(job); StartTimer(Due, Due, () => { State.Open.Remove(job); });");
+
+    [Theory]
+    [InlineData("State.Open.ForEach(async job => { await Task.Delay(1); Console.WriteLine(job); });")]
+    [InlineData("Parallel.For(0, 2, async i => await Task.Delay(i));")]
+    public Task An_async_lambda_in_a_synchronous_loop_is_reported(string loop) =>
+        MisuseBuild.AssertWarningAsync(GrainWith(loop), "ACTOR070", "does not wait for the asynchronous work");
+
     [Fact]
     public Task A_protobuf_state_is_checked() =>
         MisuseBuild.AssertWarningAsync(ProtobufGrainWith("State.Paths"), "ACTOR061", "'paths' refers to a part of State");
@@ -255,6 +279,9 @@ public sealed class OldCopyTests
             void FinishSelected() => _job.Finish();
             void Later(Action tick) => StartTimer(Due, Due, tick);
             static void Finish(Job finished) => finished.IsDone = true;
+            static async Task FinishLaterAsync(Job finished) { await Task.Delay(1); Finish(finished); }
+            static async Task FinishFirstAsync(Job finished) { Finish(finished); await Task.Delay(1); }
+            static async void FinishLater(Job finished) { await Task.Delay(1); finished.Tags.Clear(); }
             public async Task Start(int id, Job given) { {{first}} }
             public async Task Continue(int id) { {{second}} }
         }

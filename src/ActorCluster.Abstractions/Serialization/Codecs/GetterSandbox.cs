@@ -9,7 +9,7 @@ sealed class GetterSandbox(WalkFindings findings)
     /// <summary>A getter may compare a member with a static instance by reference.</summary>
     readonly ObjectCloner _cloner = new(static (value, layout) => layout.IsStaticInstance(value));
 
-    /// <summary>The results for the objects of a graph that shares some. The reader recognizes an object by its JSON, so that must not vary.</summary>
+    /// <summary>The results in a graph with shared objects. The reader recognizes an object by its JSON, so that must not vary.</summary>
     readonly Dictionary<object, Dictionary<StoredMember, object?>> _results = new(ReferenceEqualityComparer.Instance);
 
     public object? Evaluate(ObjectContract contract, StoredMember member, object owner)

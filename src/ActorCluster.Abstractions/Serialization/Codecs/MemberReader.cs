@@ -30,6 +30,7 @@ static class MemberReader
         var instance = contract.Factory.Create(arguments);
         reader.Constructed(instance);
         var subscribed = contract.Subscribed.Length == 0 ? [] : ValuesOf(contract.Subscribed, instance);
+        var aliased = contract.Aliases?.ValuesOf(instance);
         contract.Info?.OnDeserializing?.Invoke(instance);
         for (var i = 0; i < members.Length; i++)
         {
@@ -49,6 +50,7 @@ static class MemberReader
         for (var i = 0; contract.HasCustomSetters && i < members.Length; i++)
             if (slots[i].HasValue && !members[i].HasCustomSetter && members[i].Set is not null) reader.Assign(members[i], instance, slots[i].Value);
 
+        contract.Aliases?.Redirect(instance, aliased!);
         if (unknown is not null && catalog.Purpose == Purpose.Message) reader.Renamed ??= FindRenamed(contract, slots.ToArray(), unknown);
         if (unknown is not null) Keep(reader, contract, instance, unknown);
         contract.Info?.OnDeserialized?.Invoke(instance);

@@ -52,8 +52,12 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
     {
         if (json.ValueKind != JsonValueKind.Object) throw info is null ? new UntypedJsonException(Mismatch(json).Message) : Mismatch(json);
         var contract = ContractOf(ReadType(reader, json, initial));
-        if (contract.StaticInstances.Length > 0 && StaticInstance(contract, json) is { } known) return known;
-        return MemberReader.Read(catalog, reader, contract, json, _listed?.TypeDiscriminatorPropertyName);
+        var named = StaticInstancesIn(contract, json);
+        if (named is [{ IsElement: false } known, ..]) return known.Value;
+        var value = MemberReader.Read(catalog, reader, contract, json, _listed?.TypeDiscriminatorPropertyName);
+        foreach (var (_, element) in named)
+            if (FieldComparer.FindDifference(element, value) is null) return element;
+        return value;
     }
 
     public override bool Same(GraphComparer comparer, object original, object copy)
@@ -86,7 +90,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
             if (member.IsLock(original, value))
             {
                 if (member.Get(copy)?.GetType() == value!.GetType()) continue;
-                return comparer.Differs(member.Name, "it holds an object that no constructor creates again. Declare the field as that object's type.");
+                return comparer.Differs(member.Name, "it holds an object that no constructor creates again. Declare the field as its type.");
             }
 
             if (!member.IsExcluded(original, value) && !comparer.Same(new Step(member.Name), member.Codec, value, member.Get(copy))) return false;
@@ -117,8 +121,10 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         $"it is declared as {TypeNames.Display(Type)}, but {TypeNames.Display(actual)} is a collection or has its own converter. "
         + $"Declare it as {TypeNames.Display(actual)}, or add a JsonConverter to {TypeNames.Display(Type)}.");
 
-    static object? StaticInstance(ObjectContract contract, JsonElement json) =>
-        json.TryGetProperty(Metadata.Instance, out var name) ? Array.Find(contract.StaticInstances, one => name.ValueEquals(one.Name)).Value : null;
+    static StaticInstance[] StaticInstancesIn(ObjectContract contract, JsonElement json) =>
+        contract.StaticInstances.Length > 0 && json.TryGetProperty(Metadata.Instance, out var name) ? Named(contract.StaticInstances, name) : [];
+
+    static StaticInstance[] Named(StaticInstance[] instances, JsonElement name) => Array.FindAll(instances, one => name.ValueEquals(one.Name));
 
     void WriteUnknown(Utf8JsonWriter json, List<KeyValuePair<string, byte[]>> properties)
     {

@@ -13,7 +13,7 @@ static class AmbiguousFields
 
     static Action<string>? _report;
 
-    /// <summary>Passes each field of this process to a function once, including those that were found earlier. Only the first function counts.</summary>
+    /// <summary>Passes each field of this process to a function once, including earlier findings. Only the first function counts.</summary>
     public static void ReportTo(Action<string> report)
     {
         lock (Found)

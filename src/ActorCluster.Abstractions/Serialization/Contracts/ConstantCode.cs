@@ -100,12 +100,18 @@ sealed class ConstantCode
         var type = field.DeclaringType!;
         // The compiler keeps delegates and the data of arrays in static fields.
         if (IsLibrary(type) || type.IsDefined(typeof(CompilerGeneratedAttribute))) return true;
-        var canChange = !IsLibrary(field.FieldType) && !field.FieldType.IsValueType
-            && (field.FieldType.IsAbstract || MemberDiscovery.FieldsOf(field.FieldType).Any(part => !part.IsInitOnly));
-        if (!field.IsInitOnly || canChange) return false;
+        if (!field.IsInitOnly || CanChange(field)) return false;
         var generated = new List<FieldInfo>();
         return type.TypeInitializer is null
             || (TryFindGenerated(type.TypeInitializer, generated) && !generated.Exists(field.HasSameMetadataDefinitionAs));
+    }
+
+    static bool CanChange(FieldInfo field)
+    {
+        var declared = field.FieldType;
+        if (IsLibrary(declared) || declared.IsValueType) return false;
+        var actual = declared.IsAbstract && !field.DeclaringType!.ContainsGenericParameters ? field.GetValue(null)?.GetType() ?? declared : declared;
+        return actual.IsAbstract || MemberDiscovery.FieldsOf(actual).Any(part => !part.IsInitOnly);
     }
 
     /// <summary>A member that is being checked counts as pure, so that recursion ends. Its other instructions decide.</summary>
@@ -118,9 +124,10 @@ sealed class ConstantCode
         {
             return _known[member] = check();
         }
-        catch (Exception e) when (e is IOException or TypeLoadException or MissingMemberException or BadImageFormatException)
+        catch (Exception e)
+            when (e is IOException or TypeLoadException or MissingMemberException or BadImageFormatException or TargetInvocationException)
         {
-            return _known[member] = false; // The code refers to an assembly that is not deployed.
+            return _known[member] = false; // The code refers to an assembly that is not deployed, or a static initializer throws.
         }
     }
 

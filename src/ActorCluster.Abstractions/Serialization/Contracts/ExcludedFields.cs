@@ -35,7 +35,7 @@ static class ExcludedFields
         return excluded;
     }
 
-    /// <summary>Returns the fields that hold the value of a property with hand-written accessors. A field that it converts is not among them.</summary>
+    /// <summary>Returns the fields that hold the value of a property with hand-written accessors. One that it converts is not among them.</summary>
     static IEnumerable<FieldInfo> FieldsBehind(PropertyInfo property, List<FieldInfo> fields)
     {
         var getter = new FieldUsage(property.GetMethod, fields);

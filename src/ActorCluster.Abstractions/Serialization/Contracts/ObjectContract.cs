@@ -20,7 +20,7 @@ sealed class ObjectContract
     readonly Identity _identity;
 
     /// <summary>The static instances of a record, such as <c>Money.Zero</c>. They are copied, so that using one twice keeps a state plain.</summary>
-    readonly (string Name, object Value)[] _constants = [];
+    readonly StaticInstance[] _constants = [];
 
     public ObjectContract(CodecCatalog catalog, Type type, JsonTypeInfo? info)
     {
@@ -50,6 +50,7 @@ sealed class ObjectContract
         if (!IsOpaque) AmbiguousFields.Check(type);
         (Caches, Events) = (CachedField.Of(type), Subscriptions.EventsOf(type));
         Subscribed = Array.FindAll(Members, IsSubscribed);
+        Aliases = InitialAliases.Find(this);
         _indexes = new(catalog.NameComparer);
         foreach (var (index, member) in Members.Index()) _indexes.TryAdd(member.Name, index);
         foreach (var name in found.IgnoredNames.Concat(Members.Select(m => m.FallbackName).OfType<string>())) _indexes.TryAdd(name, Ignored);
@@ -59,7 +60,7 @@ sealed class ObjectContract
         var fields = MemberDiscovery.DataFields(type);
         var isAssignable = Array.Exists(fields, field => !field.IsInitOnly);
         var comparesByReference = type.GetMethod(nameof(Equals), [typeof(object)])!.DeclaringType == typeof(object);
-        StaticInstances = type.IsValueType || isAssignable || !comparesByReference ? [] : FindStaticInstances(type);
+        StaticInstances = type.IsValueType || isAssignable || !comparesByReference ? [] : StaticInstance.FindAll(type);
         if (type.IsValueType) return;
 
         // A record compares its collections by reference, so it does not equal its copy.
@@ -69,7 +70,7 @@ sealed class ObjectContract
         // Reflection can change any object, as configuration binding does. That matters in a state, which outlives the code that built it.
         var isCopied = isInterchangeable && (catalog.Purpose != Purpose.State || IsDeclaredImmutable);
         _identity = isAssignable || comparesByReference ? Identity.Required : isCopied ? Identity.None : Identity.Preferred;
-        if (isInterchangeable && !isCopied) _constants = FindStaticInstances(type);
+        if (isInterchangeable && !isCopied) _constants = StaticInstance.FindAll(type);
     }
 
     public Type Type { get; }
@@ -96,6 +97,8 @@ sealed class ObjectContract
     /// <summary>Gets the members whose initial value has event handlers, which the stored value takes over.</summary>
     public StoredMember[] Subscribed { get; }
 
+    public InitialAliases? Aliases { get; }
+
     /// <summary>Gets whether only the public members are stored, so that instances must be verified as a whole.</summary>
     public bool IsOpaque { get; }
 
@@ -107,7 +110,7 @@ sealed class ObjectContract
     public bool IsDeclaredImmutable { get; }
 
     /// <summary>Gets the immutable instances that the type publishes in static members, as enumeration classes do.</summary>
-    public (string Name, object Value)[] StaticInstances { get; }
+    public StaticInstance[] StaticInstances { get; }
 
     /// <summary>Returns whether an instance that occurs twice in a value stays one object.</summary>
     public Identity IdentityOf(object instance)
@@ -182,13 +185,4 @@ sealed class ObjectContract
     bool IsRefillable(StoredMember member) =>
         member is { Source: FieldInfo { IsInitOnly: true } or PropertyInfo { CanWrite: false }, Initial: not Array }
         && ((CollectionCodec)member.Codec).IsMutable(member.Initial!) && member.Get!(Factory.Create(Factory.NewArguments())) != member.Initial;
-
-    public static (string Name, object Value)[] FindStaticInstances(Type type) =>
-    [
-        .. TypeRules.Hierarchy(type)
-            .SelectMany(level => level.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
-            .Where(field => field.IsInitOnly && field.FieldType.IsAssignableFrom(type))
-            .Select(field => (Name: MemberDiscovery.SourceName(field), Value: field.GetValue(null)!))
-            .Where(instance => instance.Value?.GetType() == type),
-    ];
 }

@@ -78,7 +78,7 @@ sealed class ObjectLayout
 
     object[] StaticInstances => field ??= IsContainer && !MemberDiscovery.IsRecord(_type)
         ? []
-        : Array.ConvertAll(ObjectContract.FindStaticInstances(_type), instance => instance.Value);
+        : Array.ConvertAll(StaticInstance.FindAll(_type), instance => instance.Value);
 
     /// <summary>Returns whether a static field of the object's own class holds it.</summary>
     public bool IsStaticInstance(object value)

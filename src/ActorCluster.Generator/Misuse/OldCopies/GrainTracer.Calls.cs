@@ -71,7 +71,21 @@ sealed partial class GrainTracer
     TracedValue CallUnknown(IOperation call, IMethodSymbol method, TracedValue target, TracedValue[] arguments)
     {
         if (call is IInvocationOperation && Mutations.MutatedBy(call).Any()) NoteChange(target, call);
+        var isCurrent = target.Objects.Any(traced => traced is { IsLoaded: true, IsOldCopy: false });
+        if (isCurrent && RemovesByReference(method)) NoteChange(arguments[0], call);
         return new LibraryCall(_memory, method, Invoke).Trace(target, arguments);
+    }
+
+    /// <summary>Such a method does not find an old copy in the collection of the current turn.</summary>
+    static bool RemovesByReference(IMethodSymbol method) =>
+        method is { Name: "Remove", Parameters: { Length: 1 } parameters } && parameters[0].Type is { TypeKind: TypeKind.Class } element
+        && SymbolRules.Hierarchy(element).All(level => level.SpecialType == SpecialType.System_Object || level.GetMembers("Equals").IsEmpty);
+
+    TracedValue Await(IAwaitOperation wait)
+    {
+        var result = ElementsOf(Trace(wait.Operation));
+        _frames.Peek().HasAwaited = true;
+        return result;
     }
 
     TracedValue RunLater(IMethodSymbol receiver, TracedValue[] arguments)
@@ -122,7 +136,8 @@ sealed partial class GrainTracer
         if (isRecursive || _memory.Path.HasLeft || bodies.Of(function) is not { } body) return TracedValue.None;
 
         foreach (var parameter in function.Parameters) _memory.Write(parameter, arguments.ElementAtOrDefault(parameter.Ordinal) ?? TracedValue.None);
-        var frame = new Frame(function, target, site);
+        var isUnawaited = function.IsAsync && site is IInvocationOperation && (function.ReturnsVoid || DiscardedCallAnalyzer.IsDiscarded(site));
+        var frame = new Frame(function, target, site) { UnawaitedArguments = isUnawaited ? TracedValue.AnyOf(arguments) : null };
         var before = _memory.Path;
         _frames.Push(frame);
         Trace(body);
@@ -155,6 +170,11 @@ sealed partial class GrainTracer
         public TracedValue Result { get; set; } = TracedValue.None;
 
         public bool IsIterator { get; set; }
+
+        /// <summary>Gets the arguments of a method that its caller does not await, or null.</summary>
+        public TracedValue? UnawaitedArguments { get; init; }
+
+        public bool HasAwaited { get; set; }
 
         /// <summary>Gets the paths that end at a <c>return</c>.</summary>
         public List<CodePath> Exits { get; } = [];

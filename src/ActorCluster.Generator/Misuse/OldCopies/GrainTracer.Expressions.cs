@@ -38,7 +38,7 @@ sealed partial class GrainTracer
         IArrayElementReferenceOperation element => ElementsOf(Trace(element.ArrayReference)),
         IConversionOperation { OperatorMethod: null } conversion => Trace(conversion.Operand),
         ITranslatedQueryOperation query => Trace(query.Operation),
-        IAwaitOperation wait => ElementsOf(Trace(wait.Operation)),
+        IAwaitOperation wait => Await(wait),
         ISpreadOperation spread => ElementsOf(Trace(spread.Operand)),
         IVariableDeclaratorOperation variable => Assign(variable, Trace(variable.GetVariableInitializer()?.Value)),
         ICoalesceAssignmentOperation lazy => Either(() => Trace(lazy.Target), () => Assign(lazy.Target, Trace(lazy.Value))),

@@ -94,9 +94,15 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies)
     {
         // A getter that fills a cache does not change the data.
         if (_frames.Any(frame => frame.Function.MethodKind == MethodKind.PropertyGet)) return;
-        if (changed.Objects.FirstOrDefault(traced => traced.IsOldCopy) is not { } copy) return;
         var site = _frames.Select(frame => frame.Site).Prepend(change).FirstOrDefault(IsInGrainClass)?.Syntax;
-        if (site is not null) _changesOfRun.Add(new(site, changed.Holder ?? new("The result of RunTurnAsync", IsField: false), copy));
+        if (site is null) return;
+        if (changed.Objects.FirstOrDefault(traced => traced.IsOldCopy) is { } copy)
+            _changesOfRun.Add(new(site, changed.Holder ?? new("The result of RunTurnAsync", IsField: false), copy));
+        foreach (var frame in _frames.Where(frame => frame is { HasAwaited: true, UnawaitedArguments: not null }))
+        {
+            if (_memory.Reachable(frame.UnawaitedArguments!).Intersect(changed.Objects).FirstOrDefault(traced => traced.IsLoaded) is { } given)
+                _changesOfRun.Add(new(site, new($"An argument of the unawaited method {frame.Function.Name}", IsField: false), given));
+        }
     }
 
     bool IsInGrainClass(IOperation? operation) => operation is not null && grain.DeclaringSyntaxReferences

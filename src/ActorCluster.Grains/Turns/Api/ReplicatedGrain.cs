@@ -76,7 +76,7 @@ public abstract partial class ReplicatedGrain : IAddressable
         }
     }
 
-    /// <summary>The work of the running turn of this grain that the current code belongs to, or null. Changing it needs <see cref="LockWork"/>.</summary>
+    /// <summary>The work of this grain's turn that the current code belongs to, or null. Changing it needs <see cref="LockWork"/>.</summary>
     internal UnitOfWork? RunningWork
     {
         get

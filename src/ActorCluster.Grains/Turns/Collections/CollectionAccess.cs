@@ -1,6 +1,6 @@
 namespace ActorCluster.Grains.Collections;
 
-/// <summary>Opens one collection in the running turn. Each operation holds the turn's lock, so parallel code of a handler can use the collection.</summary>
+/// <summary>Opens one collection in the running turn. Each operation holds the turn's lock, so a handler's parallel code can use it.</summary>
 sealed class CollectionAccess(ReplicatedGrain grain, string name, string shape)
 {
     public string Name => name;

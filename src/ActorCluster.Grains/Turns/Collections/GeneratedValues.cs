@@ -64,7 +64,8 @@ sealed class GeneratedValues(ReplicatedGrain grain)
 
     void ForgetStored()
     {
-        foreach (var turn in _completed.Values.Select(completed => completed.Stored).Where(task => task.IsCompleted).Distinct().ToList()) Forget(turn);
+        var ended = _completed.Values.Select(completed => completed.Stored).Where(task => task.IsCompleted).Distinct().ToList();
+        foreach (var turn in ended) Forget(turn);
     }
 
     /// <summary>If the turn has failed, the next read generates the values again, and requests another turn.</summary>

@@ -160,7 +160,7 @@ public sealed class GrainTurns
         if (result.Failure is not null)
         {
             _shared?.Undo(work);
-            if (!work.IsReadOnly || !_isWriting) _fields?.Rebase();
+            WatchDroppedCopies(work);
         }
 
         if (!work.IsReadOnly) _isWriting = false;
@@ -196,8 +196,17 @@ public sealed class GrainTurns
     {
         _fields?.Check(work, isAlone: !work.IsReadOnly || !_isWriting);
         if (work.Delegates is not { } delegates) return;
-        var current = new TurnParts(work.Copies, work);
+        var current = TurnParts.Of(work);
         foreach (var captured in delegates) captured.Check(current, work.SharesCopies);
+    }
+
+    /// <summary>Fields and timers outlive a failed turn, and so do the copies that they have kept from it.</summary>
+    void WatchDroppedCopies(UnitOfWork work)
+    {
+        if (_fields is null && work.Delegates is null) return;
+        var dropped = TurnParts.None.WithOld([.. work.Copies, .. work.RolledBackCopies]);
+        _fields?.AfterFailure(dropped, isAlone: !work.IsReadOnly || !_isWriting);
+        foreach (var captured in work.Delegates ?? []) captured.AfterFailure(dropped);
     }
 
     TurnResult AddChanges(UnitOfWork work, string method, TurnResult reply)

@@ -23,6 +23,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     CollectionsOfTurn? _collections;
     EffectsOfTurn? _effects;
     Checkpoint? _continued;
+    HashSet<WorkingCopy>? _rolledBack;
     (ByteString State, int Reminders)? _atDeletion;
     (Revision Revision, Action Restore)? _kept;
     ByteString? _acceptedState;
@@ -74,6 +75,9 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     /// <summary>Gets the state and the collection values that application code can change in place.</summary>
     public IEnumerable<WorkingCopy> Copies => _state is null ? _collections?.Copies ?? [] : _collections?.Copies.Append(_state) ?? [_state];
 
+    /// <summary>Gets the copies that the turn had when it rolled something back. Application code may still refer to them.</summary>
+    public IReadOnlyCollection<WorkingCopy> RolledBackCopies => _rolledBack ?? (IReadOnlyCollection<WorkingCopy>)[];
+
     /// <summary>Gets or sets whether the turn needs a log entry even without changes, to consume its call's sequence number or key.</summary>
     public bool IsAlwaysLogged { get; set; }
 
@@ -105,6 +109,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
         _releasedState = _state?.Bytes ?? _releasedState;
         _state = null;
         _collections?.ReleaseCopies();
+        _rolledBack = null;
         Delegates = null;
     }
 
@@ -185,6 +190,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
         var acceptedState = _acceptedState;
         return () =>
         {
+            (_rolledBack ??= []).UnionWith(Copies);
             _state = state?.Copy;
             _atDeletion = atDeletion;
             _acceptedState = acceptedState;
@@ -200,6 +206,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     public void RollBack()
     {
         if (TryReturnToKept()) return;
+        (_rolledBack ??= []).UnionWith(Copies);
         _state = null;
         _acceptedState = null;
         _collections = null;
@@ -218,7 +225,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     /// <summary>Keeps the state, and the values that a method has used, valid for that method's next turn.</summary>
     public void KeepFor(ObjectClaim claim)
     {
-        if (!HasCopies) return;
+        if (!HasCopies && !(claim.IsShared && GrainFields.CanHandOver(grain))) return;
         claim.Values.UnionWith(_collections?.UsedValues ?? []);
         (Claims ??= []).Add(claim);
     }

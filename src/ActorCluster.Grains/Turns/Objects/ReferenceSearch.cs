@@ -18,7 +18,7 @@ sealed class ReferenceSearch(Type[] services)
     static readonly string[] HolderPrefixes =
     [
         "System.Linq.", "System.Lazy`1", "System.Runtime.CompilerServices.StrongBox`1", "System.Threading.Channels.",
-        "System.Threading.Tasks.TaskCompletionSource`1",
+        "System.Threading.Tasks.TaskCompletionSource`1", "Microsoft.Extensions.Caching.Memory.",
     ];
 
     static readonly TypeCache<bool> Enterable = new(CanEnter);
@@ -32,8 +32,9 @@ sealed class ReferenceSearch(Type[] services)
     public static bool IsRuntime(Type type) => InRuntime.Of(type);
 
     /// <summary>Returns whether an object can pass a value to a method that awaits it.</summary>
-    public static bool IsSignal(object value) =>
-        value is Task || value.GetType().Namespace is "System.Threading.Channels" or "System.Threading.Tasks";
+    public static bool IsSignal(object value) => value is Task || IsSignal(value.GetType());
+
+    public static bool IsSignal(Type type) => type.Namespace is "System.Threading.Channels" or "System.Threading.Tasks";
 
     /// <summary>Searches from some objects, and returns the number of references that it has followed.</summary>
     /// <param name="roots">The first objects.</param>

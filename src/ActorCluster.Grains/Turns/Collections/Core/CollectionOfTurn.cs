@@ -71,7 +71,9 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
         object? boxed = value;
         var unknown = turn.UnknownOf(boxed, codec, replaces is null ? null : _tracked.GetValueOrDefault(RowOf(replaces)).Copy?.Unknown);
         var decoded = new Decoded(boxed, unknown);
-        return new TrackedValue(codec, codec.Track(decoded, Checked(codec.Write(decoded))));
+        var copy = codec.Track(decoded, Checked(codec.Write(decoded)));
+        copy.IsAssigned = true;
+        return new TrackedValue(codec, copy);
     }
 
     /// <summary>Stores a value.</summary>

@@ -1,6 +1,6 @@
 namespace ActorCluster.Grains;
 
-/// <summary>Fails a turn of a timer or of background work that changes a copy of stored data which its delegate has captured in an earlier turn.</summary>
+/// <summary>Fails a turn of a timer or of background work that changes an old copy of stored data, which its delegate has captured.</summary>
 sealed class CapturedObjects
 {
     readonly ReplicatedGrain _grain;
@@ -40,6 +40,13 @@ sealed class CapturedObjects
     {
         if (!RunsBetweenTurns || _areShared) _watch.Rebase();
         else if (_watch.TakeLostChange(TurnParts.None) is not null) _grain.FaultLog?.ChangeDiscarded(_grain.Kind, _grain.Identity, _name);
+    }
+
+    /// <summary>Accepts what a turn has done to the objects, because it has failed anyway, and finds those that it has captured.</summary>
+    public void AfterFailure(TurnParts dropped)
+    {
+        _watch.Rebase();
+        _watch.Update([_code, LatestTurn], dropped, static (_, wasOwn) => wasOwn);
     }
 
     /// <summary>Checks the objects after a turn that has run or created the delegate, and finds those that it captures from now on.</summary>

@@ -6,27 +6,24 @@ namespace ActorCluster.Grains;
 /// <summary>Fails a turn that changes a copy of stored data through a field of the grain, which has kept that copy from an earlier turn.</summary>
 sealed class GrainFields
 {
-    /// <summary>A field with at most this many references is searched after every turn, and so is any field that keeps a copy.</summary>
-    const int FewSteps = 256;
-
-    /// <summary>Any other field is searched only as often as this average allows. The compiler reports what is added to it in between.</summary>
-    const int StepsPerTurn = 32;
-
     static readonly TypeCache<ClassFields> Known = new(static type => new ClassFields(type));
 
     readonly ReplicatedGrain _grain;
     readonly ClassFields _class;
-    readonly Watched?[] _watched;
+    readonly FieldWatch?[] _watched;
 
     GrainFields(ReplicatedGrain grain, ClassFields fields)
     {
         _grain = grain;
         _class = fields;
-        _watched = new Watched?[fields.Fields.Length];
+        _watched = new FieldWatch?[fields.Fields.Length];
     }
 
     /// <summary>Returns the search that suits a grain's class.</summary>
     public static ReferenceSearch SearchOf(ReplicatedGrain grain) => Known.Of(grain.GetType()).Search;
+
+    /// <summary>Returns whether a field of a grain can pass an object to a suspended method, as a task or a channel does.</summary>
+    public static bool CanHandOver(ReplicatedGrain grain) => Known.Of(grain.GetType()).HasSignals;
 
     /// <summary>Returns null for most grains, whose fields hold only services and scalars.</summary>
     /// <param name="grain">A new grain.</param>
@@ -48,10 +45,13 @@ sealed class GrainFields
         where value is not null && !declared.IsInjected
         select (value, declared.Info.IsInitOnly);
 
-    /// <summary>Accepts what a turn has done to the kept objects, because it has failed anyway.</summary>
-    public void Rebase()
+    /// <summary>Accepts what a turn has done to the kept objects, because it has failed anyway, and finds those that it has kept.</summary>
+    /// <param name="dropped">The turn's copies.</param>
+    /// <param name="isAlone">Whether no other turn can have changed the objects.</param>
+    public void AfterFailure(TurnParts dropped, bool isAlone)
     {
-        foreach (var watched in _watched) watched?.Watch.Rebase();
+        for (var i = 0; isAlone && i < _watched.Length; i++) _watched[i]?.Rebase();
+        Search(dropped, mayBorrow: true);
     }
 
     /// <summary>Checks the kept objects after a turn has saved its copies, and finds those that are kept from now on.</summary>
@@ -60,14 +60,15 @@ sealed class GrainFields
     /// <exception cref="InvalidOperationException">A kept object has changed.</exception>
     public void Check(UnitOfWork work, bool isAlone)
     {
-        if (!work.HasCopies && Array.TrueForAll(_watched, static watched => watched?.Watch.IsEmpty != false)) return;
-        var current = new TurnParts(work.Copies, work);
+        var hasNoCopies = !work.HasCopies && work.RolledBackCopies.Count == 0;
+        if (hasNoCopies && Array.TrueForAll(_watched, static watched => watched?.IsEmpty != false)) return;
+        var current = TurnParts.Of(work);
         string? problem = null;
         for (var i = 0; isAlone && i < _watched.Length; i++)
         {
-            if (_watched[i]?.Watch.TakeLostChange(current) is not { } lost) continue;
+            if (_watched[i]?.TakeLostChange(current) is not { } lost) continue;
             // A read stores nothing anyway, and may fill a private cache of a value.
-            if (work.IsReadOnly && !lost.IsInState) continue;
+            if (work.IsReadOnly && lost.Collection is not null) continue;
             var name = _class.Fields[i].Name;
             if (lost.IsBorrowed) _grain.FaultLog?.LentObjectChanged(_grain.Kind, _grain.Identity, name);
             else problem = $"{_grain.GetType().Name}.{name} refers to {lost.Description}";
@@ -77,7 +78,8 @@ sealed class GrainFields
         if (problem is null) return;
         throw new InvalidOperationException(
             $"{problem} from an earlier turn, and a change to that copy is not stored. " +
-            "Read it again in every call, for example through a property. If the field is not meant to be stored, mark it [NonSerialized].");
+            "Read it again in every call, for example through a property. If the grain stores the object again later, mark the field " +
+            "[NonSerialized], which disables this check.");
     }
 
     void Search(TurnParts current, bool mayBorrow)
@@ -87,23 +89,9 @@ sealed class GrainFields
             var field = _class.Fields[i];
             var value = field.Info.GetValue(_grain);
             if (value is null && _watched[i] is null) continue;
-            var watched = _watched[i] ??= new Watched(new ObjectWatch(field.IsInjected ? _class.SearchOfServices : _class.Search));
-            if (watched.TurnsToSkip-- > 0 && watched.Skipped == value) continue;
-            var steps = watched.Watch.Update([value], current, (part, wasOwn) => mayBorrow && (part == value ? field.Info.IsInitOnly : wasOwn));
-            var skips = steps > FewSteps && watched.Watch.IsEmpty;
-            watched.TurnsToSkip = skips ? steps / StepsPerTurn : 0;
-            watched.Skipped = skips ? value : null;
+            var watched = _watched[i] ??= new FieldWatch(field.IsInjected ? _class.SearchOfServices : _class.Search);
+            watched.Update(value, current, (part, wasOwn) => mayBorrow && (part == value ? field.Info.IsInitOnly : wasOwn));
         }
-    }
-
-    sealed class Watched(ObjectWatch watch)
-    {
-        public ObjectWatch Watch => watch;
-
-        public int TurnsToSkip { get; set; }
-
-        /// <summary>Gets or sets the value of the field while its search is skipped.</summary>
-        public object? Skipped { get; set; }
     }
 
     readonly record struct Field(FieldInfo Info, string Name, bool IsInjected);
@@ -130,6 +118,7 @@ sealed class GrainFields
                    select new Field(field, MemberDiscovery.SourceName(field), isInjected),
             ];
             HasHelpers = Array.Exists(Fields, field => !ObjectLayout.OfType(field.Info.FieldType).IsContainer);
+            HasSignals = Array.Exists(Fields, field => PassesObjects(field.Info.FieldType));
         }
 
         public Field[] Fields { get; }
@@ -140,5 +129,10 @@ sealed class GrainFields
         public ReferenceSearch Search { get; }
 
         public ReferenceSearch SearchOfServices { get; }
+
+        public bool HasSignals { get; }
+
+        static bool PassesObjects(Type type) => Array.Exists(
+            type.GenericTypeArguments, argument => ReferenceSearch.IsSignal(type) ? ObjectLayout.CanRefer(argument) : PassesObjects(argument));
     }
 }

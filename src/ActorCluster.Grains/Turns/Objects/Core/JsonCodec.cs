@@ -29,9 +29,9 @@ class JsonCodec(Type type, Type grain) : ValueCodec
         {
             return Serializer.Encode(part.GetType(), part).StoredMembers();
         }
-        catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            return null; // The part needs the converter of the member that holds it.
+            return null; // The part needs the converter of the member that holds it, or a failed turn has left it invalid.
         }
     }
 

@@ -2,6 +2,15 @@ using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains;
 
+/// <summary>A change to the copy of an earlier turn that no turn stores.</summary>
+/// <param name="Collection">The name of the copy's collection, or null if it is a state.</param>
+/// <param name="Objects">The objects that have changed.</param>
+/// <param name="IsBorrowed">Whether the code had them before the copy did, so that it may store them again when it chooses to.</param>
+sealed record LostChange(string? Collection, List<object> Objects, bool IsBorrowed)
+{
+    public string Description => Collection is null ? "a part of State" : $"a value of collection '{Collection}'";
+}
+
 /// <summary>A part of a turn's copy that application code keeps beyond that turn. A later change to it would never be stored.</summary>
 /// <param name="value">The object.</param>
 /// <param name="collection">The name of its collection, or null if it is a part of the state.</param>
@@ -12,11 +21,7 @@ sealed class KeptObject(object value, string? collection, ValueCodec? codec)
     ObjectImage _image = new(value);
     byte[]? _fingerprint = codec?.FingerprintOf(value);
 
-    public bool IsInState => collection is null;
-
-    public string Description => collection is null ? "a part of State" : $"a value of collection '{collection}'";
-
-    /// <summary>Gets whether the code had the object before the copy did, so that it may store the object again when it chooses to.</summary>
+    /// <inheritdoc cref="LostChange.IsBorrowed"/>
     public bool IsBorrowed { get; init; }
 
     /// <summary>Gets or sets the number of the last search that has found it.</summary>
@@ -30,22 +35,24 @@ sealed class KeptObject(object value, string? collection, ValueCodec? codec)
         _fingerprint = codec?.FingerprintOf(value);
     }
 
-    /// <summary>Returns whether the object has a change that a turn does not store. It then accepts the change, so that only one turn fails.</summary>
-    public bool TakeLostChange(TurnParts current)
+    /// <summary>Returns a change that a turn does not store, or null. It then accepts the change, so that only one turn fails.</summary>
+    public LostChange? TakeLostChange(TurnParts current)
     {
-        if (_image.IsCurrent()) return false;
+        if (_image.IsCurrent()) return null;
         var before = _image;
         var fingerprint = _fingerprint;
         Rebase();
-        if (current.OwnerOf(value) is not null) return false;
+        if (current.OwnerOf(value) is not null) return null;
 
         var changed = before.ChangedObjects().ToList();
         var hasSameData = fingerprint is null ? changed.Count == 0 : fingerprint.AsSpan().SequenceEqual(_fingerprint);
-        if (hasSameData) return false;
+        if (hasSameData) return null;
 
         var storedAgain = before.Objects.Where(part => current.OwnerOf(part) is not null).ToArray();
         var stored = new ObjectGraph(storedAgain, static (_, layout) => layout.IsData).Objects;
-        if (changed.Count > 0 && changed.TrueForAll(stored.Contains)) return false;
-        return _fingerprint is null || !current.StoresEqualOf(value, _fingerprint);
+        var hasChangedObjects = changed.Count > 0;
+        changed.RemoveAll(stored.Contains);
+        if (hasChangedObjects && changed.Count == 0) return null;
+        return _fingerprint is not null && current.StoresEqualOf(value, _fingerprint) ? null : new LostChange(collection, changed, IsBorrowed);
     }
 }

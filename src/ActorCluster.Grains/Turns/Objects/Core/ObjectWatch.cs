@@ -2,12 +2,9 @@ using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains;
 
-/// <summary>The parts of earlier copies that one field or one delegate refers to. Their number has no limit but what that code keeps itself.</summary>
+/// <summary>The parts of earlier copies that one field or one delegate refers to. Its size follows that of what the code keeps itself.</summary>
 sealed class ObjectWatch(ReferenceSearch search)
 {
-    /// <summary>The size up to which the objects of the last search are remembered.</summary>
-    const int MaxRemembered = 4096;
-
     Dictionary<object, KeptObject>? _kept;
     HashSet<object>? _ownObjects;
     int _searches;
@@ -21,13 +18,18 @@ sealed class ObjectWatch(ReferenceSearch search)
         foreach (var kept in _kept.Values) kept.Rebase();
     }
 
-    /// <summary>Returns an object with a change that a turn does not store, or null. It prefers one that is not borrowed.</summary>
-    public KeptObject? TakeLostChange(TurnParts current)
+    public bool Contains(object value) => _kept?.ContainsKey(value) == true;
+
+    /// <summary>Returns whether the last search has reached an object that was not a part of a copy.</summary>
+    public bool WasOwn(object value) => _ownObjects?.Contains(value) == true;
+
+    /// <summary>Returns a change that a turn does not store, or null. It prefers one to an object that is not borrowed.</summary>
+    public LostChange? TakeLostChange(TurnParts current)
     {
         if (_kept is null) return null;
-        KeptObject? lost = null;
+        LostChange? lost = null;
         foreach (var kept in _kept.Values)
-            if (kept.TakeLostChange(current) && lost?.IsBorrowed != false) lost = kept;
+            if (kept.TakeLostChange(current) is { } change && lost?.IsBorrowed != false) lost = change;
         return lost;
     }
 
@@ -41,7 +43,7 @@ sealed class ObjectWatch(ReferenceSearch search)
         _searches++;
         var visited = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var steps = search.Run(roots, visited, Keeps);
-        _ownObjects = visited.Count <= MaxRemembered ? visited : null;
+        _ownObjects = visited;
         if (_kept is null) return steps;
         foreach (var (value, kept) in _kept)
             if (kept.LastFound != _searches) _kept.Remove(value);
@@ -51,9 +53,9 @@ sealed class ObjectWatch(ReferenceSearch search)
         {
             if (_kept?.GetValueOrDefault(value) is not { } kept)
             {
-                if (current.OwnerOf(value) is not { } copy || ObjectLayout.Of(value).IsImmutable) return false;
+                if (current.OriginOf(value) is not { } copy || ObjectLayout.Of(value).IsImmutable) return false;
                 copy.IsKept = true;
-                kept = new KeptObject(value, copy.Collection, copy.Codec) { IsBorrowed = isBorrowed(value, _ownObjects?.Contains(value) == true) };
+                kept = new KeptObject(value, copy.Collection, copy.Codec) { IsBorrowed = isBorrowed(value, WasOwn(value)) };
                 (_kept ??= new(ReferenceEqualityComparer.Instance))[value] = kept;
             }
 

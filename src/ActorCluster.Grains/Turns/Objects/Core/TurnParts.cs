@@ -1,3 +1,5 @@
+using ActorCluster.Serialization;
+
 namespace ActorCluster.Grains;
 
 /// <summary>The objects of the copies that a turn has saved. It lists them only when a search needs them.</summary>
@@ -7,12 +9,37 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
 {
     readonly WorkingCopy[] _copies = [.. copies];
     Dictionary<object, WorkingCopy>? _owners;
+    Dictionary<object, WorkingCopy>? _oldOwners;
 
     public static TurnParts None { get; } = new([], null);
 
-    public bool IsEmpty => _copies.Length == 0;
+    /// <summary>Gets the copies that the turn has saved, and the old ones.</summary>
+    public IEnumerable<WorkingCopy> All => _copies.Union(Old);
 
-    /// <summary>Returns the copy that an object is a part of, or null.</summary>
+    /// <summary>Gets the copies that the turn does not store, but that application code may have kept too.</summary>
+    WorkingCopy[] Old { get; init; } = [];
+
+    /// <summary>Returns the saved copies of a turn, with those that it has rolled back.</summary>
+    public static TurnParts Of(UnitOfWork work) => new(work.Copies, work) { Old = [.. work.RolledBackCopies] };
+
+    public TurnParts WithOld(IEnumerable<WorkingCopy> others) => others.Any() ? new(_copies, work) { Old = [.. Old.Union(others)] } : this;
+
+    /// <summary>Returns the saved or old copy that an object is a part of, or null.</summary>
+    public WorkingCopy? OriginOf(object value)
+    {
+        if (OwnerOf(value) is { } owner) return owner;
+        if (Old.Length == 0) return null;
+        if (_oldOwners is not null) return _oldOwners.GetValueOrDefault(value);
+        _oldOwners = new(ReferenceEqualityComparer.Instance);
+        foreach (var copy in Old)
+        {
+            foreach (var part in UnsavedPartsOf(copy)) _oldOwners[part] = copy;
+        }
+
+        return _oldOwners.GetValueOrDefault(value);
+    }
+
+    /// <summary>Returns the saved copy that an object is a part of, or null.</summary>
     public WorkingCopy? OwnerOf(object value)
     {
         if (_owners is not null) return _owners.GetValueOrDefault(value);
@@ -43,4 +70,9 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
         int CountIn(WorkingCopy copy) =>
             copy.Parts.Count(part => part.GetType() == old.GetType() && fingerprint.AsSpan().SequenceEqual(copy.Codec?.FingerprintOf(part)));
     }
+
+    /// <summary>The serializer cannot list these, because a failed turn may have left the value invalid.</summary>
+    static IEnumerable<object> UnsavedPartsOf(WorkingCopy copy) =>
+        new ObjectGraph(copy.Value, static (_, layout) => layout is { IsData: true, IsImmutable: false }).Objects
+            .Where(part => part is not (ValueType or Array { Length: 0 }) && copy.MayContain(part) && !ObjectLayout.Of(part).IsStaticInstance(part));
 }

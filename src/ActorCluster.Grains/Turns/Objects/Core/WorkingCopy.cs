@@ -16,6 +16,9 @@ abstract class WorkingCopy(object? value, ByteString bytes)
     /// <summary>Gets or sets the name of the value's collection, or null for a state.</summary>
     public string? Collection { get; set; }
 
+    /// <summary>Gets or sets whether application code has given the value to a collection, instead of reading it from there.</summary>
+    public bool IsAssigned { get; set; }
+
     /// <summary>Gets or sets whether application code is known to keep the value beyond its turn.</summary>
     public bool IsKept { get; set; }
 

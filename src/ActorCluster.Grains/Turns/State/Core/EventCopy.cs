@@ -21,8 +21,8 @@ sealed class EventCopy<TState>(EventSourcedGrain<TState> grain, EventState<TStat
     /// <summary>The approximate size of an archived event in the log, excluding the event.</summary>
     const int OverheadBytes = 64;
 
-    readonly TState _state = state;
     readonly List<RaisedEvent> _raised = [];
+    TState _state = state;
     int _archived;
     int _archivedBytes;
 
@@ -75,7 +75,13 @@ sealed class EventCopy<TState>(EventSourcedGrain<TState> grain, EventState<TStat
         return saved.Bytes;
     }
 
-    protected override void OnRestored() => StartFrom(model.Parse(Bytes));
+    protected override void OnRestored()
+    {
+        OnReplaced();
+        StartFrom(model.Parse(Bytes));
+    }
+
+    protected override void OnReplaced() => _state = (TState)Value!;
 
     void StartFrom(EventState<TState>.ParsedLog log)
     {
