@@ -132,7 +132,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         {
             findings.Shared ??= new(ReferenceEqualityComparer.Instance);
             findings.Shared.TryAdd(value, findings.Shared.Count + 1);
-            // The object may be read as two, and the objects within it must then stay shared by themselves.
+            // The object may be read as two, and the objects within it must then stay shared too.
             if (identity == Identity.Preferred) return true;
             json.WriteNullValue();
             return false;

@@ -20,7 +20,7 @@ sealed class DurableSequence<T>(ReplicatedGrain grain, string name)
         }
     }
 
-    /// <summary>Makes several operations one, as far as parallel code can tell.</summary>
+    /// <summary>Makes several operations atomic for parallel code.</summary>
     public WorkLock Lock() => grain.LockWork();
 
     public void Add(T item)

@@ -36,7 +36,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     public bool IsReadOnly => isReadOnly;
 
-    /// <summary>Gets the state. This is safe from any thread: if several load it at once, all get the copy of the first.</summary>
+    /// <summary>Gets the state. This is safe from any thread: if several load it concurrently, all get the copy of the first.</summary>
     public WorkingCopy State => _state ?? Interlocked.CompareExchange(ref _state, LoadState(), null) ?? _state;
 
     /// <summary>Gets the state if a handler has used it.</summary>

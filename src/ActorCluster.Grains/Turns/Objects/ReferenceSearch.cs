@@ -40,7 +40,7 @@ sealed class ReferenceSearch(Type[] services)
     /// <param name="roots">The first objects.</param>
     /// <param name="visited">Receives the objects that it has reached, except those at which it stops.</param>
     /// <param name="stopsAt">Returns whether the search ends at an object. It can be called several times for one.</param>
-    /// <param name="maxSteps">The number of references after which it gives up.</param>
+    /// <param name="maxSteps">The number of references after which it stops.</param>
     public int Run(IEnumerable<object?> roots, HashSet<object> visited, Func<object, bool> stopsAt, int maxSteps = int.MaxValue)
     {
         var pending = new Stack<object?>(roots);

@@ -42,10 +42,13 @@ sealed class FieldWatch(ReferenceSearch search)
     public LostChange? TakeLostChange(TurnParts current)
     {
         var lost = _watch.TakeLostChange(current);
+        HashSet<object>? reached = null;
         foreach (var (copy, kept) in _unsearched)
         {
             if (kept.TakeLostChange(current) is not { } change || lost?.IsBorrowed == false) continue;
-            lost = change with { IsBorrowed = copy.IsAssigned || !IsForeignAndReachable(change.Objects) };
+            var foreign = copy.IsAssigned ? [] : change.Objects.FindAll(part => !_watch.WasOwn(part) && !_watch.Contains(part));
+            // If the field does not lead to the objects, the change may have been made on purpose, through other code.
+            lost = change with { IsBorrowed = foreign.Count == 0 || !(reached ??= UnwatchedObjects()).Overlaps(foreign) };
         }
 
         return lost;
@@ -84,12 +87,11 @@ sealed class FieldWatch(ReferenceSearch search)
         return true;
     }
 
-    /// <summary>Returns whether the field leads to a changed object that is neither its own nor watched by itself.</summary>
-    bool IsForeignAndReachable(List<object> changed)
+    /// <summary>Returns the objects that the field leads to, except the parts of copies that are watched individually.</summary>
+    HashSet<object> UnwatchedObjects()
     {
         var reached = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var foreign = changed.FindAll(part => !_watch.WasOwn(part));
-        if (foreign.Count > 0) search.Run([_searched], reached, _watch.Contains);
-        return reached.Overlaps(foreign);
+        search.Run([_searched], reached, _watch.Contains);
+        return reached;
     }
 }
