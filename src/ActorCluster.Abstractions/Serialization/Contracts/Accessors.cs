@@ -56,6 +56,26 @@ static class Accessors
         return method.CreateDelegate<FieldReference<TOwner, TValue>>(field);
     }
 
+    /// <summary>Returns a function that assigns all fields of one instance of a class to a second one, faster than a memberwise clone.</summary>
+    public static Action<object, object> FieldCopier(Type type)
+    {
+        Type[] parameters = [typeof(object), typeof(object), typeof(object)];
+        var method = new DynamicMethod(type.Name, typeof(void), parameters, typeof(Accessors).Module, skipVisibility: true);
+        var il = method.GetILGenerator();
+        foreach (var field in MemberDiscovery.FieldsOf(type))
+        {
+            il.Emit(OpCodes.Ldarg_2);
+            il.Emit(OpCodes.Castclass, type);
+            il.Emit(OpCodes.Ldarg_1);
+            il.Emit(OpCodes.Castclass, type);
+            il.Emit(OpCodes.Ldfld, field);
+            il.Emit(OpCodes.Stfld, field);
+        }
+
+        il.Emit(OpCodes.Ret);
+        return method.CreateDelegate<Action<object, object>>(type);
+    }
+
     static Func<object, object?> Getter(MemberInfo member, Type type, Action<ILGenerator> load)
     {
         var (method, il) = Start(member, typeof(object), [typeof(object)]);

@@ -1,5 +1,5 @@
-using System.Linq.Expressions;
 using System.Reflection;
+using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
@@ -18,21 +18,38 @@ static class ShallowEquality
 
     static Func<T, T, bool> CompileFields<T>(Type type)
     {
-        var left = Expression.Parameter(typeof(T));
-        var right = Expression.Parameter(typeof(T));
-        Expression same = Expression.Constant(true);
-        foreach (var field in MemberDiscovery.FieldsOf(type))
+        var fields = MemberDiscovery.FieldsOf(type).ToList();
+        if (fields.Exists(field => field.FieldType.IsPointer || field.FieldType.IsFunctionPointer)) return static (_, _) => false;
+        // A delegate is faster with a target, so the method has an unused first parameter.
+        Type[] parameters = [typeof(object), typeof(T), typeof(T)];
+        var method = new DynamicMethod(type.Name, typeof(bool), parameters, typeof(ShallowEquality).Module, skipVisibility: true);
+        var il = method.GetILGenerator();
+        var differs = il.DefineLabel();
+        foreach (var field in fields)
         {
-            if (field.FieldType.IsPointer || field.FieldType.IsFunctionPointer) return static (_, _) => false;
-            var one = Expression.Field(Expression.Convert(left, type), field);
-            var other = Expression.Field(Expression.Convert(right, type), field);
-            var compared = field.FieldType.IsValueType ? field.FieldType : typeof(object);
-            same = Expression.AndAlso(same, Expression.Call(Generic(nameof(Same), compared), one, other));
+            Load(OpCodes.Ldarg_1, field);
+            Load(OpCodes.Ldarg_2, field);
+            if (field.FieldType.IsValueType) il.Emit(OpCodes.Call, Generic(nameof(Same), field.FieldType));
+            else il.Emit(OpCodes.Ceq);
+            il.Emit(OpCodes.Brfalse, differs);
         }
 
-        return Expression.Lambda<Func<T, T, bool>>(same, left, right).Compile();
+        il.Emit(OpCodes.Ldc_I4_1);
+        il.Emit(OpCodes.Ret);
+        il.MarkLabel(differs);
+        il.Emit(OpCodes.Ldc_I4_0);
+        il.Emit(OpCodes.Ret);
+        return method.CreateDelegate<Func<T, T, bool>>(type);
+
+        void Load(OpCode argument, FieldInfo field)
+        {
+            il.Emit(argument);
+            if (typeof(T) != type) il.Emit(type.IsValueType ? OpCodes.Unbox : OpCodes.Castclass, type);
+            il.Emit(OpCodes.Ldfld, field);
+        }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     static bool Same<T>(T left, T right)
     {
         if (!typeof(T).IsValueType) return ReferenceEquals(left, right);
@@ -56,6 +73,7 @@ static class ShallowEquality
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     static ReadOnlySpan<byte> BytesOf<T>(ReadOnlySpan<T> values) =>
         MemoryMarshal.CreateReadOnlySpan(ref Unsafe.As<T, byte>(ref MemoryMarshal.GetReference(values)), values.Length * Unsafe.SizeOf<T>());
 

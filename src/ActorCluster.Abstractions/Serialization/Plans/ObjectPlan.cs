@@ -26,12 +26,16 @@ sealed class ObjectPlan<T> : Plan<T>
         HasGetters = Array.Exists(values, value => value?.HasGetters != false);
     }
 
+    Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);
+
+    Action<object, object> CopyFields => field ??= Accessors.FieldCopier(_type);
+
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
         if (!typeof(T).IsValueType)
         {
             if (IsDerived(value) || (_contract.IdentityOf(value) != Identity.None && !walk.Add(value))) return false;
-            if (_isFlat && ReferenceEquals(value, plain)) return true;
+            if (_isFlat && (ReferenceEquals(value, plain) || HaveSameFields(value, plain))) return true;
         }
 
         foreach (var member in _members)
@@ -41,8 +45,13 @@ sealed class ObjectPlan<T> : Plan<T>
 
     protected override T CopyValue(T plain)
     {
-        if (_isFlat) return (T)ObjectCloner.MemberwiseClone(plain);
         var copy = NewInstance();
+        if (_isFlat)
+        {
+            CopyFields(plain, copy);
+            return copy;
+        }
+
         foreach (var member in _members) member.Copy(ref plain, ref copy);
         return copy;
     }
