@@ -52,6 +52,8 @@ sealed class WalkFindings
         _few ??= [];
         foreach (var earlier in CollectionsMarshal.AsSpan(_few))
             if (earlier == value) return false;
+        // Most values have very few objects. The others skip two steps of growth.
+        if (_few.Count == 4) _few.Capacity = FewObjects / 2;
         _few.Add(value);
         return true;
     }

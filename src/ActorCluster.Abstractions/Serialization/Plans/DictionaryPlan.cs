@@ -26,12 +26,12 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
         return true;
     }
 
-    protected override T CopyValue(T plain)
+    protected override T CopyValue(T plain, WrittenJsonCopier? earlier)
     {
         var entries = EntriesOf(plain);
         if (values.IsImmutable) return (T)(object)new Dictionary<TKey, TValue?>(entries, _comparer);
         var copy = new Dictionary<TKey, TValue?>(entries.Count, _comparer);
-        foreach (var (key, entry) in entries) copy.Add(key, values.Copy(entry));
+        foreach (var (key, entry) in entries) copy.Add(key, values.Copy(entry, earlier));
         return (T)(object)copy;
     }
 

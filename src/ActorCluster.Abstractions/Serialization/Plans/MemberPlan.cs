@@ -12,7 +12,7 @@ abstract class MemberPlan<TOwner>
 
     public abstract bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk);
 
-    public abstract void Copy(ref TOwner from, ref TOwner to);
+    public abstract void Copy(ref TOwner from, ref TOwner to, WrittenJsonCopier? earlier);
 
     public abstract bool TryWrite(GraphWriter writer, ref TOwner owner);
 
@@ -28,7 +28,8 @@ abstract class MemberPlan<TOwner>
 
         public override bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk) => value.Same(_field(ref owner), _field(ref plain), walk);
 
-        public override void Copy(ref TOwner from, ref TOwner to) => _field(ref to) = value.Copy(_field(ref from));
+        public override void Copy(ref TOwner from, ref TOwner to, WrittenJsonCopier? earlier) =>
+            _field(ref to) = value.Copy(_field(ref from), earlier);
 
         public override bool TryWrite(GraphWriter writer, ref TOwner owner)
         {
@@ -45,7 +46,7 @@ abstract class MemberPlan<TOwner>
     {
         public override bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk) => true;
 
-        public override void Copy(ref TOwner from, ref TOwner to)
+        public override void Copy(ref TOwner from, ref TOwner to, WrittenJsonCopier? earlier)
         {
         }
 

@@ -17,7 +17,7 @@ sealed class NullablePlan<T> : Plan<T?>
     protected override bool SameValue(T? value, T? plain, WalkFindings walk) =>
         _underlying.Same(value.GetValueOrDefault(), plain.GetValueOrDefault(), walk);
 
-    protected override T? CopyValue(T? plain) => _underlying.Copy(plain.GetValueOrDefault());
+    protected override T? CopyValue(T? plain, WrittenJsonCopier? earlier) => _underlying.Copy(plain.GetValueOrDefault(), earlier);
 
     protected override bool TryWriteValue(GraphWriter writer, T? value) => _underlying.TryWrite(writer, value.GetValueOrDefault());
 

@@ -43,8 +43,9 @@ sealed class ObjectPlan<T> : Plan<T>
         return true;
     }
 
-    protected override T CopyValue(T plain)
+    protected override T CopyValue(T plain, WrittenJsonCopier? earlier)
     {
+        if (_isFlat && earlier?.FindEqual(plain, this, depth: 0) is { } equal) return (T)equal.Value;
         var copy = NewInstance();
         if (_isFlat)
         {
@@ -52,7 +53,7 @@ sealed class ObjectPlan<T> : Plan<T>
             return copy;
         }
 
-        foreach (var member in _members) member.Copy(ref plain, ref copy);
+        foreach (var member in _members) member.Copy(ref plain, ref copy, earlier);
         return copy;
     }
 

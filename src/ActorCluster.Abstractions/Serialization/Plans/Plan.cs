@@ -24,7 +24,7 @@ abstract class Plan
     public abstract bool SameRoot(object? value, object? plain, WalkFindings walk);
 
     /// <inheritdoc cref="Plan{T}.Copy"/>
-    public abstract object? CopyRoot(object? plain);
+    public abstract object? CopyRoot(object? plain, WrittenJsonCopier? earlier = null);
 
     /// <inheritdoc cref="Plan{T}.TryWrite"/>
     public abstract bool TryWriteRoot(GraphWriter writer, object? value);
@@ -49,7 +49,9 @@ abstract class Plan<T> : Plan
     }
 
     /// <summary>Returns a value that shares no mutable object with a plain one.</summary>
-    public T? Copy(T? plain) => IsImmutable || plain is null ? plain : CopyValue(plain);
+    /// <param name="plain">The value.</param>
+    /// <param name="earlier">Supplies equal objects for a copy that no application code will see, or null.</param>
+    public T? Copy(T? plain, WrittenJsonCopier? earlier) => IsImmutable || plain is null ? plain : CopyValue(plain, earlier);
 
     /// <summary>Writes a value that equals itself, and returns false if one of its scalars is not plain. The output is then incomplete.</summary>
     public bool TryWrite(GraphWriter writer, T? value)
@@ -68,7 +70,7 @@ abstract class Plan<T> : Plan
 
     public sealed override bool SameRoot(object? value, object? plain, WalkFindings walk) => value is T typed && Same(typed, (T?)plain, walk);
 
-    public sealed override object? CopyRoot(object? plain) => Copy((T?)plain);
+    public sealed override object? CopyRoot(object? plain, WrittenJsonCopier? earlier = null) => Copy((T?)plain, earlier);
 
     public sealed override bool TryWriteRoot(GraphWriter writer, object? value) => TryWrite(writer, (T?)value);
 
@@ -81,7 +83,7 @@ abstract class Plan<T> : Plan
 
     protected abstract bool SameValue([DisallowNull] T value, [DisallowNull] T plain, WalkFindings walk);
 
-    protected abstract T CopyValue([DisallowNull] T plain);
+    protected abstract T CopyValue([DisallowNull] T plain, WrittenJsonCopier? earlier);
 
     protected abstract bool TryWriteValue(GraphWriter writer, [DisallowNull] T value);
 

@@ -43,7 +43,8 @@ sealed class PlanCatalog(CodecCatalog codecs, JsonSerializerOptions declared)
             var walk = new WalkFindings();
             if (!plan.SameRoot(value, value, walk)) return null;
             // No other code can change the copy, so it equals the JSON even if the value changes meanwhile.
-            var copy = plan.CopyRoot(value);
+            // A computed property could change an object that the copy shares with the previous one.
+            var copy = plan.CopyRoot(value, plan.HasGetters ? null : NewCopier(records: false));
             using var output = JsonOutput.Rent(codecs.WriterOptions);
             var writer = new GraphWriter(codecs, output.Json, walk, null) { Copier = NewCopier(records: codecs.Purpose == Purpose.State) };
             if (!plan.TryWriteRoot(writer, copy)) return null;

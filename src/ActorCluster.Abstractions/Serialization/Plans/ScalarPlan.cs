@@ -47,7 +47,7 @@ sealed class ScalarPlan<T> : Plan<T>
         _ => EqualityComparer<T>.Default.Equals(value, plain),
     };
 
-    protected override T CopyValue(T plain) => plain is byte[] bytes ? (T)bytes.Clone() : plain;
+    protected override T CopyValue(T plain, WrittenJsonCopier? earlier) => plain is byte[] bytes ? (T)bytes.Clone() : plain;
 
     protected override bool TryWriteValue(GraphWriter writer, T value)
     {

@@ -34,11 +34,11 @@ sealed class SequencePlan<T, TElement> : Plan<T>
         return true;
     }
 
-    protected override T CopyValue(T plain)
+    protected override T CopyValue(T plain, WrittenJsonCopier? earlier)
     {
         var elements = new List<TElement?>(plain);
         if (_element.IsImmutable) return Build(elements);
-        foreach (ref var element in CollectionsMarshal.AsSpan(elements)) element = _element.Copy(element);
+        foreach (ref var element in CollectionsMarshal.AsSpan(elements)) element = _element.Copy(element, earlier);
         return Build(elements);
     }
 

@@ -22,20 +22,26 @@ sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records)
     public bool TryCopy<T>(GraphWriter writer, T value, Plan<T> plan)
         where T : notnull
     {
-        if (earlier is null) return false;
-        var entries = CollectionsMarshal.AsSpan(earlier.Entries);
+        if (FindEqual(value, plan, writer.Json.CurrentDepth) is not { } entry) return false;
+        writer.Json.WriteRawValue(earlier!.Json.AsSpan(entry.Start, entry.Length), skipInputValidation: true);
+        Record(writer, value, start: writer.Position - entry.Length);
+        return true;
+    }
+
+    /// <summary>Returns the entry of an equal object that has at least some depth, or null. No entry is returned twice.</summary>
+    public WrittenObject? FindEqual<T>(T value, Plan<T> plan, int depth)
+        where T : notnull
+    {
+        var entries = CollectionsMarshal.AsSpan(earlier?.Entries);
         for (var i = _next; i < entries.Length && i < _next + Lookahead; i++)
         {
             ref readonly var entry = ref entries[i];
-            if (entry.Value.GetType() != typeof(T) || entry.Depth < writer.Json.CurrentDepth) continue;
-            if (!plan.Same(value, (T)entry.Value, WalkFindings.Untracked)) continue;
-            writer.Json.WriteRawValue(earlier.Json.AsSpan(entry.Start, entry.Length), skipInputValidation: true);
-            Record(writer, value, start: writer.Position - entry.Length);
+            if (entry.Value.GetType() != typeof(T) || entry.Depth < depth || !plan.Same(value, (T)entry.Value, WalkFindings.Untracked)) continue;
             _next = i + 1;
-            return true;
+            return entry;
         }
 
-        return false;
+        return null;
     }
 
     /// <summary>Records the object that was just written, unless it contains a recorded one.</summary>
