@@ -161,6 +161,7 @@ sealed class QueryService(GrainHost.Shared shared, IndexService indexes)
                 EnumNames = query.EnumNames,
                 MessageType = query.MessageType,
                 ClassName = query.ClassName,
+                ClassFullName = query.ClassFullName,
                 ClassMembers = { query.ClassMembers },
             },
             Grains = { batch },
