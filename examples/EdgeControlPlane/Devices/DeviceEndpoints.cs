@@ -1,5 +1,5 @@
+using System.Globalization;
 using System.Security.Claims;
-using ActorCluster.Indexes;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace EdgeControlPlane;
@@ -47,9 +47,15 @@ public static class DeviceEndpoints
             PartAsync(limit, options => table.QueryPartAsync(device, null, options with { Backwards = true }, from, ct), row => row.Command));
     }
 
-    static DateTimeOffset? TimeOf(string parameter, string? text) => string.IsNullOrEmpty(text)
-        ? null
-        : TimeLiterals.Time(text) ?? throw new InvalidRequestException(parameter, "is not a valid time; expected one such as 2026-05-01T12:00:00Z");
+    /// <summary>Accepts only ISO 8601, because ASP.NET Core guesses the order of day and month when it binds a date.</summary>
+    static DateTimeOffset? TimeOf(string parameter, string? text)
+    {
+        if (string.IsNullOrEmpty(text)) return null;
+        string[] formats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd"];
+        return DateTimeOffset.TryParseExact(text, formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : throw new InvalidRequestException(parameter, "is not a valid time; expected one such as 2026-05-01T12:00:00Z");
+    }
 
     static void MapOperate(RouteGroupBuilder operate)
     {
