@@ -150,6 +150,8 @@ public sealed class LiveStateTests
             Add(GrainHandler.Of<Int32Value>() with { Run = Read, IsReadOnly = true });
         }
 
+        /// <summary>Gets or sets the code of a test, whose closure keeps the copies that it inspects.</summary>
+        [field: NonSerialized]
         public Action<Catalog> Handler { get; set; } = _ => { };
 
         public List<int>? Kept { get; set; }

@@ -20,6 +20,8 @@ public sealed class ArgumentAnalyzerTests
     [InlineData("Send(to => CountAsync());", "async lambda")]
     [InlineData("new ObserverManager<IScreen>().Notify(screen => BookAsync());", "async lambda")]
     [InlineData("OnEvent<Sold>(e => Task.Factory.StartNew(async () => await BookAsync()));", "inner task")]
+    [InlineData("new List<int>().ForEach(_ => BookAsync());", "foreach loop")]
+    [InlineData("Parallel.For(0, 2, async i => await Task.Delay(i));", "foreach loop")]
     [InlineData("OnEvent<Sold>(Nested);", "inner task")]
     [InlineData("RunInBackground(work => { return Task.Delay(1).ContinueWith(_ => BookAsync()); });", "inner task")]
     [InlineData("Grains.RunTransactionAsync(async () => BookAsync());", "inner task")]
@@ -57,7 +59,7 @@ public sealed class ArgumentAnalyzerTests
     [InlineData("StartTimer(default, default, me => me.Till(Identity).Peek()); StartTimer(default, default, me => me.Till(Identity).Count());")]
     [InlineData("Send(to => to.Till(\"a\").Peek()); Send(async to => await to.Till(\"a\").Count()); Send(to => CountOnceAsync(to));")]
     [InlineData("Send(async to => { await to.Till(\"a\").Ring(); await to.PublishAsync(Topic, []); await to.Till(\"a\").Count(); });")]
-    [InlineData("new ObserverManager<IScreen>().Notify(screen => screen.Show()); new List<int>().ForEach(_ => BookAsync());")]
+    [InlineData("new ObserverManager<IScreen>().Notify(screen => screen.Show()); _ = new Progress<int>(_ => BookAsync());")]
     [InlineData("Grains.RunTransactionAsync(async () => await Grains.Till(\"a\").Count()); flow.Call(\"a\", to => CountTwiceAsync(to));")]
     [InlineData("Publish(Topic, id, new Sold()); Publish(Topic, id.ToString(\"D\"), new Sold()); Grains.Till(id.ToString());")]
     public async Task Correct_code_is_not_reported(string statements) => Assert.Empty(await AnalyzeAsync(statements));

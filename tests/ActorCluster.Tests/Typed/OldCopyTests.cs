@@ -196,12 +196,6 @@ public sealed class OldCopyTests
     public Task Removing_an_old_copy_by_reference_is_reported() =>
         AssertCapturedAsync("var job = new Job(); State.Open.Add(job); StartTimer(Due, Due, () => { State.Open.Remove(job); });");
 
-    [Theory]
-    [InlineData("State.Open.ForEach(async job => { await Task.Delay(1); Console.WriteLine(job); });")]
-    [InlineData("Parallel.For(0, 2, async i => await Task.Delay(i));")]
-    public Task An_async_lambda_in_a_synchronous_loop_is_reported(string loop) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(loop), "ACTOR070", "does not wait for the asynchronous work");
-
     [Fact]
     public Task A_protobuf_state_is_checked() =>
         MisuseBuild.AssertWarningAsync(ProtobufGrainWith("State.Paths"), "ACTOR061", "'paths' refers to a part of State");

@@ -60,7 +60,7 @@ static class Accessors
     public static Action<object, object> FieldCopier(Type type)
     {
         Type[] parameters = [typeof(object), typeof(object), typeof(object)];
-        var method = new DynamicMethod(type.Name, typeof(void), parameters, typeof(Accessors).Module, skipVisibility: true);
+        var method = new DynamicMethod("CopyFields", typeof(void), parameters, typeof(Accessors).Module, skipVisibility: true);
         var il = method.GetILGenerator();
         foreach (var field in MemberDiscovery.FieldsOf(type))
         {

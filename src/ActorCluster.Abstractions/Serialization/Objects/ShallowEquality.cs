@@ -22,7 +22,7 @@ static class ShallowEquality
         if (fields.Exists(field => field.FieldType.IsPointer || field.FieldType.IsFunctionPointer)) return static (_, _) => false;
         // A delegate is faster with a target, so the method has an unused first parameter.
         Type[] parameters = [typeof(object), typeof(T), typeof(T)];
-        var method = new DynamicMethod(type.Name, typeof(bool), parameters, typeof(ShallowEquality).Module, skipVisibility: true);
+        var method = new DynamicMethod("SameFields", typeof(bool), parameters, typeof(ShallowEquality).Module, skipVisibility: true);
         var il = method.GetILGenerator();
         var differs = il.DefineLabel();
         foreach (var field in fields)

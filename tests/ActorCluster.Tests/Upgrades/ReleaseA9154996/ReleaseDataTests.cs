@@ -82,7 +82,9 @@ public sealed class ReleaseDataTests : IAsyncLifetime
     {
         var topic = StoredPurchasesGrain.Topic;
         var operations = new TopicOperations(client);
-        var parked = Assert.Single((await operations.GetStatusAsync(topic.Name)).Parked);
+        // The release has also parked the keys of the kind that it lacked, which this deployment retries.
+        var status = await UntilAsync(() => operations.GetStatusAsync(topic.Name), found => found.Parked.Count <= 1);
+        var parked = Assert.Single(status.Parked);
         Assert.Equal((StoredKinds.Purchases, StoredContents.ParkedKey), (parked.Subscription, parked.Key));
         await operations.RetryAsync(topic.Name, parked.Subscription, parked.Key);
 
