@@ -25,7 +25,7 @@ public sealed class CoordinatorLeader(MembershipService membership, NodeLinks li
 
     /// <summary>Sends a request to the coordinator's leader, whichever node that is.</summary>
     /// <param name="question">Creates the request. It is called once per attempt.</param>
-    /// <param name="failureOf">Extracts the failure from a response. On <see cref="ErrorCode.NotLeader"/>, another node is tried.</param>
+    /// <param name="failureOf">Extracts the failure from a response. If a node has rejected the request as not the leader, another is tried.</param>
     /// <param name="ct">Cancels further attempts. The request may still be executed.</param>
     /// <returns>The leader's response, or the reason that there is none.</returns>
     public async Task<(LinkMessage? Answer, Failure? Failure)> AskAsync(
@@ -46,6 +46,7 @@ public sealed class CoordinatorLeader(MembershipService membership, NodeLinks li
                 var failure = answer is null ? Failures.NotExecuted(ErrorCode.NoQuorum, why) : answer.Failure;
                 if (failure is null && (failure = failureOf(answer!)) is not { Code: ErrorCode.NotLeader }) return (answer, null);
                 // The request may have been executed, in which case a retry would be rejected.
+                if (failure.Outcome == OutcomeKind.Unknown) return (null, failure);
                 if (outcome == LinkOutcome.Unknown)
                     return (
                         null,
