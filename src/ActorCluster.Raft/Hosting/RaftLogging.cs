@@ -46,6 +46,9 @@ static partial class RaftLogging
         Message = "group {Group}: this replica is suspect and neither votes nor counts toward a quorum until a leader has repaired it: {Suspicion}")]
     public static partial void Suspect(ILogger logger, GroupId group, Suspicion suspicion);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "group {Group}: this replica was moved away earlier, and votes again once it is current")]
+    public static partial void Rejoining(ILogger logger, GroupId group);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "group {Group}: this replica was repaired by {Leader} and is trusted again")]
     public static partial void Trusted(ILogger logger, GroupId group, NodeUid leader);
 

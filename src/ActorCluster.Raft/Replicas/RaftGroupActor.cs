@@ -67,7 +67,8 @@ sealed class RaftGroupActor : IActor
         _status = new StatusReport(host, core, handle, _surroundings, divergence, growth, _applying, logger);
         _behavior.Become(AsFollower);
         _check.Recover();
-        if (core.Suspicion is { } suspicion) RaftLogging.Suspect(logger, core.Group, suspicion);
+        if (core.Suspicion is { IsForgotten: true, TermIsLost: false }) RaftLogging.Rejoining(logger, core.Group);
+        else if (core.Suspicion is { } suspicion) RaftLogging.Suspect(logger, core.Group, suspicion);
         if (host.Options.LeaseReads) handle.Lease = new LeaseGate(() => !divergence.IsOwn && IsCurrentUnderLease());
     }
 

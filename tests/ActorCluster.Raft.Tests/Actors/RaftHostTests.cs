@@ -198,6 +198,7 @@ public sealed class RaftHostTests
         await UntilAsync(() => back.Status is { Suspicion: null, IsLeftOut: false });
         var read = await back.ReadAsync(m => ((WordList)m).Words.ToArray(), TestCluster.Soon());
         Assert.Equal(["alpha", "beta"], read.Value!);
+        Assert.DoesNotContain(cluster.Log.Lines, line => line.Contains("is suspect", StringComparison.Ordinal));
 
         await left.KillAsync();
         left = await cluster.StartNodeAsync(left.Uid.Value);

@@ -19,3 +19,15 @@ sealed class WarningLog : ILogger
         if (IsEnabled(logLevel)) _lines.Enqueue(formatter(state, exception));
     }
 }
+
+/// <summary>Gives every category the same logger.</summary>
+sealed class SingleLoggerFactory(ILogger logger) : ILoggerFactory
+{
+    public ILogger CreateLogger(string categoryName) => logger;
+
+    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("This factory has only one logger.");
+
+    public void Dispose()
+    {
+    }
+}
