@@ -125,6 +125,31 @@ public sealed class KeyedTopicTests : RuleTest
     });
 
     [Fact]
+    public void A_shorter_retention_applies_only_after_the_events_of_the_longer_one_have_expired() => Run(async () =>
+    {
+        var brief = new KeyedTopic(Topic.Name) { Shards = 1, Retention = TimeSpan.FromSeconds(1) };
+        await Client.PublishAsync(Topic, Postings("a", 1, 2, 3));
+        await Delay(5_000);
+        await Client.PublishAsync(brief, Postings("a", 4));
+        await Delay(100_000);
+        Assert.Equal(4ul, (await Operator.GetStatusAsync(Topic.Name)).Events);
+
+        await Delay(100_000);
+        await Client.PublishAsync(brief, Postings("a", 5));
+        await Delay(5_000);
+        Assert.Equal(0ul, (await Operator.GetStatusAsync(Topic.Name)).Events);
+    });
+
+    [Fact]
+    public void A_publisher_with_a_smaller_size_removes_no_event_of_another() => Run(async () =>
+    {
+        var roomy = new KeyedTopic(Topic.Name) { Shards = 1, Retention = Topic.Retention };
+        await Client.PublishAsync(roomy, Enumerable.Range(0, 30).Select(i => new KeyedEvent("a", new Posting("test", i, Large))));
+        await Client.PublishAsync(Topic, Postings("a", 30));
+        Assert.Equal(31ul, (await Operator.GetStatusAsync(Topic.Name)).Events);
+    });
+
+    [Fact]
     public void A_rewind_skips_no_unhandled_event_and_names_the_oldest_time() => Run(AddPicky, async () =>
     {
         var start = Cluster.Time.GetUtcNow();

@@ -77,7 +77,7 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
     TopicPublished Append(TopicAppend append)
     {
         Validate(append);
-        State.Settings = append.Settings;
+        ShardSettings.Adopt(State, append.Settings, (ulong)Now.ToUnixTimeMilliseconds());
         Change(_ =>
         {
             var events = _sources.Accept(append);
