@@ -13,7 +13,7 @@ public sealed class DelegateParameterTests
     [
         "ActorClusterEndpoints.MapActorCluster", "ActorClusterServices.AddActorCluster", "BackplaneServices.AddActorCluster", "GrainTest.OfKinds",
         "BackgroundWork.RunTurnAsync", "EventSourcedGrain`1.Apply",
-        "GrainRuntime.Start", "PartitionRequest.Of", "Stage..ctor", "TableAdmin.ChangeAsync", "TableAdmin.DeleteAsync", "TableCaller.WriteAllAsync",
+        "GrainRuntime.Start", "PartitionRequest.Of", "TableAdmin.ChangeAsync", "TableAdmin.DeleteAsync", "TableCaller.WriteAllAsync",
         "GroupSimulation.Run", "SimNetwork.Post", "SimNetwork.Send", "SimTrace.set_Listener", "SimWorld.After",
     ];
 
