@@ -100,6 +100,8 @@ public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture
 
         await using var writer = await SignInAsync(AccessRole.Writer, "workflow?name=shipment&id=big");
         await ConfirmAsync(writer, "Resume");
+        // The page ignores input until the response closes the modal dialog.
+        await UntilAsync(async () => await writer.Page.Locator("dialog[open]").CountAsync() == 0);
         await writer.Page.FillAsync("#timeline [name=text]", "resumed");
         await writer.ShowsAsync("#timeline-rows", "Resumed");
     }
