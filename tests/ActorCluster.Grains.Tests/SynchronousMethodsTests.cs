@@ -1,4 +1,5 @@
 using System.Reflection;
+using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains.Tests;
 
@@ -22,7 +23,7 @@ public sealed class SynchronousMethodsTests
 
     static MethodInfo[] Declared<T>() => typeof(T).GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly);
 
-    public sealed class Synchronous
+    public sealed class Synchronous : ReplicatedGrain<Empty>
     {
         readonly List<int> _numbers = [];
 
@@ -37,6 +38,25 @@ public sealed class SynchronousMethodsTests
         public ValueTask Default() => default;
 
         public async Task<int> AsyncWithoutAwait() => _numbers.Count;
+
+        public Task Sends()
+        {
+            Send(to => Call(to));
+            return Task.CompletedTask;
+        }
+
+        public Task Reminds()
+        {
+            Remind("once", TimeSpan.Zero, me => Call(me));
+            RemindAt("at", Now, me => Call(me));
+            RemindEvery("every", TimeSpan.FromHours(1), me => Call(me));
+            RemindByCalendar("daily", "0 0 * * *", "UTC", me => Call(me));
+            StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, me => Call(me));
+            return Task.CompletedTask;
+        }
+
+        Task<Empty> Call(IGrainCaller caller) => caller.CallAsync(
+            new GrainMethod<Empty, Empty>("/a/b", GrainFormat.Protobuf<Empty>(), GrainFormat.Protobuf<Empty>()), Kind, Identity, new Empty());
     }
 
     public class MayAwait(Func<Task> callback, Stream stream)

@@ -66,11 +66,15 @@ static class SynchronousMethods
         if (hasNext && called.DeclaringType == typeof(Func<Task>)) return true;
         if (called is ConstructorInfo) return !IsTask(called.DeclaringType!) || WrapsResult(called);
         var method = (MethodInfo)called;
-        if (!IsTask(method.ReturnType)) return !method.IsDefined(typeof(AsyncStateMachineAttribute));
+        if (!IsTask(method.ReturnType) || IsRecordedLambda(code, method)) return !method.IsDefined(typeof(AsyncStateMachineAttribute));
         if (IsTask(method.DeclaringType!)) return method.Name is "FromResult" or "get_CompletedTask" or "FromException" or "FromCanceled" or "AsTask";
         var mayBeOverridden = code != OpCodes.Call && method is { IsVirtual: true, IsFinal: false };
         return !mayBeOverridden && !TypeRules.IsFramework(method.DeclaringType!) && NeverAwaits(method, depth - 1, hasNext);
     }
+
+    /// <summary>The lambda of <c>Send</c>, a reminder or a timer returns the task of a call that is only recorded.</summary>
+    static bool IsRecordedLambda(OpCode code, MethodInfo method) =>
+        code == OpCodes.Ldftn && method.GetParameters() is [var only] && only.ParameterType == typeof(IGrainCaller);
 
     /// <summary>Returns whether a constructor is that of a <see cref="ValueTask{TResult}"/> with a result, or with a task that was checked.</summary>
     static bool WrapsResult(MethodBase constructor) => constructor.DeclaringType!.IsValueType && constructor.GetParameters().Length == 1;
