@@ -9,17 +9,28 @@ namespace ActorCluster.Remoting.Tests;
 public sealed class EndedEndpointTests
 {
     [Fact]
-    public async Task A_request_whose_endpoint_ends_between_being_found_and_being_used_has_an_unknown_outcome()
+    public async Task A_request_whose_endpoint_ends_between_being_found_and_being_used_has_an_unknown_outcome() =>
+        Assert.IsType<UnknownOutcomeException>(await RequestThroughEndedEndpointAsync(failsToConnectFirst: false));
+
+    [Fact]
+    public async Task Such_a_request_is_undelivered_if_the_endpoint_has_ended_because_it_could_not_connect() =>
+        Assert.IsAssignableFrom<DeadLetterException>(await RequestThroughEndedEndpointAsync(failsToConnectFirst: true));
+
+    static async Task<Exception?> RequestThroughEndedEndpointAsync(bool failsToConnectFirst)
     {
-        var target = PID.FromAddress(Ports.TakeAddress(), "echo");
+        var address = Ports.TakeAddress();
         await using var system = new ActorSystem(ActorSystemConfig.Setup().ForActorCluster());
         var found = new FoundTooEarly(system);
-        system.ProcessRegistry.RegisterHostResolver(_ => found); // Registered before Proto.Actor's own resolver.
+        system.ProcessRegistry.RegisterHostResolver(pid => pid.Id == "echo" ? found : null!); // Registered before Proto.Actor's own resolver.
         system.WithClientRemote(GrpcNetRemoteConfig.BindToLocalhost());
-        found.Endpoint = new ClientRemoteEndpoint(system, system.Remote().Config, target.Address);
+        await system.Remote().StartAsync();
+        if (failsToConnectFirst) await RequestAsync("other");
+        found.Endpoint = new ClientRemoteEndpoint(system, system.Remote().Config, address);
         await found.Endpoint.DisposeAsync();
+        return await RequestAsync("echo");
 
-        await Assert.ThrowsAsync<UnknownOutcomeException>(() => system.Root.RequestAsync<Empty>(target, new Empty(), TestNode.Soon()));
+        Task<Exception?> RequestAsync(string actor) =>
+            Record.ExceptionAsync(() => system.Root.RequestAsync<Empty>(PID.FromAddress(address, actor), new Empty(), TestNode.Soon()));
     }
 
     /// <summary>Sends through a Proto.Remote endpoint without checking whether it has been closed.</summary>

@@ -43,7 +43,9 @@ sealed class PromptRootContext(IRootContext context) : RootContextDecorator(cont
         }
         catch (ObjectDisposedException)
         {
-            // Proto.Actor throws this if the endpoint was closed between being looked up and being used.
+            // Proto.Actor throws this if the endpoint was closed between being looked up and being used. It may have queued the message.
+            if (!loss.IsCancellationRequested && endpoints.WhyNotConnected(target.Address) is { } reason)
+                throw new UndeliveredException(target, reason);
             throw Lost();
         }
         catch (TimeoutException) when (loss.IsCancellationRequested && !ct.IsCancellationRequested)
