@@ -147,10 +147,10 @@ sealed class GrainFeatures
 
     PID StartDeliveries(GrainService calls, GrainEnvironment environment)
     {
-        var (state, links, kinds, options, time, _) = _shared;
+        var (state, links, _, options, time, _) = _shared;
         new ChannelService(state, environment.Keyspace, links.Deadlines).Serve(links.Handlers);
         var services = new EffectsActor.Services(
-            state, environment.Deliveries, calls, kinds.HandlesUndelivered, options.ToDeliveryLimits(), options, links.Deadlines, time)
+            state, environment.Deliveries, calls, Hosts.HandlesUndelivered, options.ToDeliveryLimits(), options, links.Deadlines, time)
         {
             Memory = environment.Keyspace.Memory,
             Pacer = new BackgroundPacer(_shared.Background, time),

@@ -44,6 +44,7 @@ public sealed class GrainHost : IActor, IActivationHost
     EventStreamSubscription<object>? _removals;
     Action? _buildsChanged;
     ITimer? _sweep;
+    TimeSpan? _shortestIdle;
 
     GrainHost(ActorSystem system, IContext context, Shared shared)
     {
@@ -107,8 +108,8 @@ public sealed class GrainHost : IActor, IActivationHost
         internal ConcurrentDictionary<string, PID> Adopted { get; } = new(StringComparer.Ordinal);
 
         /// <summary>Returns whether the grains of a kind outlast their leaders.</summary>
-        internal bool KeepsSurvivors(string kind) => Options.KeepsSurvivors && State.Members.Capability >= Capabilities.Survivors
-            && (Kinds.Contains(kind) ? Kinds.IsInMemory(kind) : Hosts.Catalog.Find(kind)?.Manifest.IsInMemory == true);
+        internal bool KeepsSurvivors(string kind) =>
+            Options.KeepsSurvivors && State.Members.Capability >= Capabilities.Survivors && Hosts.IsInMemory(kind);
 
         /// <summary>Runs application code, which never runs in a mailbox.</summary>
         internal Action<Action> Background => Execution.Scheduler.Schedule;
@@ -133,6 +134,7 @@ public sealed class GrainHost : IActor, IActivationHost
                     + $"the cluster has capability level {State.Members.Capability}, but level {Capabilities.Effects} is required")
         {
             Level = () => State.Members.Capability,
+            ClusterId = () => State.Members.ClusterId,
         };
     }
 
@@ -169,6 +171,7 @@ public sealed class GrainHost : IActor, IActivationHost
                 LeadershipChanged(context, leadership);
                 break;
             case BuildsChanged:
+                ScheduleSweeps();
                 foreach (var kind in _shared.Hosts.Singletons) Keep(context, kind);
                 break;
             case RejoiningAfterRemoval removal:
@@ -223,17 +226,26 @@ public sealed class GrainHost : IActor, IActivationHost
     void Start(IContext context)
     {
         var (root, self) = (context.System.Root, context.Self);
-        var idle = GrainOptions.Limited(_shared.Kinds.ShortestIdle(_shared.Options.Idle));
-        var every = TimeSpan.FromMilliseconds(Math.Max(50, idle.TotalMilliseconds / 4));
         _events = context.System.EventStream.Subscribe<PartitionLeadership>(change => root.Send(self, change));
         _removals = context.System.EventStream.Subscribe<RejoiningAfterRemoval>(removal => root.Send(self, removal));
-        _sweep = _shared.Time.CreateTimer(_ => root.Send(self, Sweep.Instance), null, every, every);
+        _sweep = _shared.Time.CreateTimer(_ => root.Send(self, Sweep.Instance), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _shared.Hosts.Changed += _buildsChanged = () =>
         {
             if (_shared.Hosts.Catalog.IsMixed) root.Send(self, new BuildsChanged());
         };
+        ScheduleSweeps();
         // Pick up the partitions that this node already leads, because their events are not published again after this actor restarts.
         foreach (var leadership in _shared.State.Led) LeadershipChanged(context, leadership);
+    }
+
+    /// <summary>Another node can bring a kind with a shorter idle time.</summary>
+    void ScheduleSweeps()
+    {
+        var idle = _shared.Hosts.ShortestIdle(_shared.Options.Idle);
+        if (idle == _shortestIdle) return;
+        _shortestIdle = idle;
+        var every = TimeSpan.FromMilliseconds(Math.Max(50, GrainOptions.Limited(idle).TotalMilliseconds / 4));
+        _sweep?.Change(every, every);
     }
 
     async Task StopAsync(IContext context)
@@ -490,7 +502,7 @@ public sealed class GrainHost : IActor, IActivationHost
         var (divisor, reason) = _table.Count * 10L >= _shared.Options.MaxActivations * 9L ? (8, "idle, and the node is near its activation limit")
             : _shared.Options.IsMemoryShort() ? (8, "idle, and memory is low")
             : (1, "idle");
-        var shortestMs = (long)_shared.Kinds.ShortestIdle(_shared.Options.Idle).TotalMilliseconds / divisor;
+        var shortestMs = (long)_shared.Hosts.ShortestIdle(_shared.Options.Idle).TotalMilliseconds / divisor;
         foreach (var activation in _table.IdleFor(shortestMs, _shared.NowMs))
         {
             var options = _shared.Hosts.OptionsOf(activation.Kind);

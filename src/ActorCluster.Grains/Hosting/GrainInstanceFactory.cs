@@ -104,7 +104,7 @@ static class GrainInstanceFactory
         if (grain is TopicGrain topic)
         {
             topic.PositionFloor = PositionFloor();
-            topic.OptionsOf = shared.Kinds.OptionsOf;
+            topic.UnsubscribesOnDelete = shared.Hosts.UnsubscribesOnDelete;
         }
         else if (grain is TopicShardGrain shard)
         {

@@ -63,8 +63,8 @@ public sealed class TopicGrain : ReplicatedGrain<TopicState>
     /// <summary>Gets or sets a position above all that the topic can have had before a restore or a forced recovery.</summary>
     internal ulong PositionFloor { get; set; }
 
-    /// <summary>Gets or sets the function that finds the options of a subscriber's kind.</summary>
-    internal Func<string, GrainKindOptions>? OptionsOf { get; set; }
+    /// <summary>Gets or sets the function that returns whether a subscriber's kind has <see cref="GrainKindOptions.UnsubscribeOnDelete"/>.</summary>
+    internal Func<string, bool>? UnsubscribesOnDelete { get; set; }
 
     static GrainRef Sender => Turn.Current!.Caller ?? throw new ArgumentException("grain is missing; it is required when the caller is not a grain");
 
@@ -98,7 +98,7 @@ public sealed class TopicGrain : ReplicatedGrain<TopicState>
     {
         if (GrainAddress.CheckKind(grain.Kind) is { } wrong) throw new ArgumentException(wrong);
         if (Keyspace.RequestValidation.CheckKey(grain.Identity) is { } invalid) throw new ArgumentException(invalid.Message);
-        if (OptionsOf?.Invoke(grain.Kind).UnsubscribeOnDelete == true && !grain.Equals(Turn.Required.Caller))
+        if (UnsubscribesOnDelete?.Invoke(grain.Kind) == true && !grain.Equals(Turn.Required.Caller))
             Send(grain.Kind, grain.Identity, new TopicSubscribe());
         if (State.StoredSubscribers > 0 ? Stored.ContainsKey(KeyOf(grain)) : IndexOf(grain) >= 0) return Subscribers();
         var limit = CanChangeCollections ? SubscriberLimit : MaxSubscribers;

@@ -3,6 +3,7 @@ using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
 namespace ActorCluster.Grains.Deployments;
@@ -40,6 +41,25 @@ sealed class KindHosts(GrainHost.Shared shared)
         && catalog.Find(kind) is { } foreign
             ? foreign.Options
             : shared.Kinds.OptionsOf(kind);
+
+    /// <summary>Returns whether any node's grains of a kind may want to be notified of undeliverable messages.</summary>
+    public bool HandlesUndelivered(string kind)
+    {
+        var catalog = Catalog;
+        // A notice must not be lost because the only nodes that have the kind are down.
+        if (!IsKnown(kind)) return catalog.Expects(kind, _ => false);
+        return shared.Kinds.HandlesUndelivered(kind) || catalog.Builds.Any(build => build.Handles(kind, Undelivered.Descriptor.FullName));
+    }
+
+    /// <summary>Returns whether any node's grains of a kind may keep track of their subscriptions.</summary>
+    public bool UnsubscribesOnDelete(string kind) =>
+        ManifestsOf(kind).Any(manifest => manifest.UnsubscribesOnDelete) || (!IsKnown(kind) && Catalog.Expects(kind, _ => false));
+
+    /// <summary>Returns the shortest time after which a grain of any node's kinds is idle.</summary>
+    public TimeSpan ShortestIdle(TimeSpan usual) => Names.Select(kind => OptionsOf(kind).IdleOr(usual)).Append(usual).Min();
+
+    public bool IsInMemory(string kind) =>
+        shared.Kinds.Contains(kind) ? shared.Kinds.IsInMemory(kind) : Catalog.Find(kind)?.Manifest.IsInMemory == true;
 
     /// <summary>Sends a request to this node if it has a kind, and otherwise to the nodes that have it, until one of them responds.</summary>
     /// <param name="kind">The kind whose code the request needs.</param>

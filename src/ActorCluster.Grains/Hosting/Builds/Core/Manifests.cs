@@ -45,6 +45,7 @@ static class Manifests
             IdleMs = (ulong)((options.Idle?.Ticks ?? 0) / TimeSpan.TicksPerMillisecond),
             TimeToLiveMs = options.TimeToLiveMs,
             MaxCalls = (uint)(options.MaxCalls ?? 0),
+            UnsubscribesOnDelete = options.UnsubscribeOnDelete,
             FormerKinds = { kinds.FormerKindsOf(kind) },
             OtherKinds = { kinds.OtherKindsOf(kind).Order(StringComparer.Ordinal) },
         };
@@ -55,6 +56,7 @@ static class Manifests
         Key = method.Key,
         Aliases = { method.Keys.Skip(1).Select(key => $"/{key.Namespace}.{key.Contract}/{key.Method}") },
         OtherKinds = { kinds.OtherKindsOf(kind, method.Shape).Order(StringComparer.Ordinal) },
+        IsReadOnly = method.IsReadOnly,
         TopicShards = (uint)(method.Shape.Topic?.Shards ?? 0),
         Signature = method.Shape.Arguments?.Method is { } declared
             ? $"({string.Join(", ", declared.Parameters.Select(p => $"{p.Type.Name} {p.Name}"))}) {method.Shape.Reply?.Name}"

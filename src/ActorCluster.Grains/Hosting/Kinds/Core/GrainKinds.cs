@@ -245,9 +245,6 @@ public sealed class GrainKinds
 
     internal GrainKindOptions OptionsOf(string kind) => Find(kind)?.Options ?? GrainKindOptions.Default;
 
-    /// <summary>Returns the shortest idle timeout of all kinds.</summary>
-    internal TimeSpan ShortestIdle(TimeSpan usual) => _kinds.Values.Select(kind => kind.Options.IdleOr(usual)).Append(usual).Min();
-
     /// <summary>Returns whether a kind's grains want to be notified of undeliverable messages.</summary>
     internal bool HandlesUndelivered(string kind) => Find(kind)?.Prototype.Find(Undelivered.Descriptor.FullName) is not null;
 

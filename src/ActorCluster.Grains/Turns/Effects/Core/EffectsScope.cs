@@ -12,4 +12,6 @@ sealed record EffectsScope(Func<string, uint> PartitionOf, Func<string?> Missing
 
     /// <summary>Gets the function that returns the cluster's capability level.</summary>
     public Func<uint> Level { get; init; } = static () => Capabilities.Current;
+
+    public Func<string> ClusterId { get; init; } = static () => "";
 }
