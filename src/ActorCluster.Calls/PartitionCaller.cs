@@ -99,6 +99,8 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                 ? (null, held)
                 : await RunAsync(request, ct).ConfigureAwait(false);
             mayHaveWritten = failure is null ? answer!.GrainReply is not { WroteNothing: true } : failure.Outcome != OutcomeKind.NotExecuted;
+            if (mayHaveWritten && scope is not null && request is { Effect: Effect.Once, IsGrainCall: false })
+                request.Turn?.Nested?.NoteUnprotectedWrite();
             return (answer, failure);
         }
         finally
@@ -233,7 +235,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             var (answer, failure) = to is null
                 ? (null, Failures.NotExecuted(ErrorCode.NoQuorum, $"the partition of '{request.Key}' has no known leader"))
                 : ResultOf(await response.ConfigureAwait(false));
-            if (mayHaveHappened && answer?.GrainReply is { } reply) reply.WroteNothing = false; // An earlier attempt may have written.
+            if (mayHaveHappened && answer?.GrainReply is { } reply) NoteEarlierAttempt(reply);
             if (failure is null) return (answer, null, mayHaveHappened);
             if (failure.Outcome == OutcomeKind.Unknown) unanswered = to;
             if (answer?.GrainReply is { ForAllAttempts: true } && failure.Outcome == OutcomeKind.NotExecuted) mayHaveHappened = false;
@@ -299,6 +301,13 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         if (request.Ends is { } ends)
             call.PatienceMs = (uint)Math.Clamp(time.GetElapsedTime(time.GetTimestamp(), ends).TotalMilliseconds, 1, uint.MaxValue);
         return message;
+    }
+
+    /// <summary>An earlier attempt may have written, including what this one has found as the replies of an earlier run.</summary>
+    static void NoteEarlierAttempt(Protocol.Grains.GrainReply reply)
+    {
+        reply.WroteNothing = false;
+        if (reply.Nested is { WasReplayed: true, IsRecorded: false } nested) nested.Wrote = true;
     }
 
     /// <summary>Sends the principal of a bound token in its own field, so that an older leader sees the token that the caller wrote.</summary>

@@ -39,6 +39,8 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>Whether it changes nothing that an application can see, although it must go to the leader.</summary>
     internal bool OnlyReads { get; init; }
 
+    internal bool IsGrainCall { get; init; }
+
     /// <summary>The number of attempts that the caller has already made on its own.</summary>
     internal int EarlierAttempts { get; init; }
 
@@ -109,7 +111,10 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
             if (chain is not null) call.Chain.Add(chain);
             add?.Invoke(call);
             return new LinkMessage { GrainRequest = new CallGrain { Kind = kind, Identity = identity, Call = call } };
-        });
+        })
+        {
+            IsGrainCall = true,
+        };
 
     /// <summary>A reader that waits at a topic takes no sequence number, because it would stall its session's window.</summary>
     static Effect EffectOf(string messageType) => messageType == TopicWait.Descriptor.FullName ? Effect.Harmless : Effect.Once;
@@ -120,7 +125,8 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <param name="idempotencyKey">The key, which may be bound to a caller.</param>
     /// <param name="kind">The grain's kind.</param>
     /// <param name="identity">The grain's identity.</param>
-    internal PartitionRequest Named(string idempotencyKey, string kind, string identity)
+    /// <param name="round">A random number that only the attempts of this call share, or 0.</param>
+    internal PartitionRequest Named(string idempotencyKey, string kind, string identity, ulong round = 0)
     {
         var reference = SessionOf(idempotencyKey, kind, identity);
         return this with
@@ -132,6 +138,7 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
                 CallSignature.Detach(message.GrainRequest.Call);
                 // The call may be a retry, and its reply must be stored even if it changes nothing.
                 (message.GrainRequest.Call.Repeated, message.GrainRequest.Call.UsesNumber) = (true, true);
+                message.GrainRequest.Call.Round = round;
                 return message;
             },
         };

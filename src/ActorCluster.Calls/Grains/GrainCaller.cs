@@ -103,6 +103,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         var grain = profile.CurrentGrain;
         var hold = scope?.Hold;
         var timing = new CallTiming(TokenRole.Cancellation, OneWayCalls.LongestWait + method.Timeout.GetValueOrDefault(), IsOneWay: true);
+        var nested = profile.CurrentTurn?.Nested?.Begin(target, method.Name, bytes);
         scope?.NoteWrite();
         // A turn never waits, because the receiver may be waiting for that turn.
         return ReplyAsync(OneWay.Start(target, method.Name, bytes.Length, mayWait: grain is null, () => filters is null
@@ -115,6 +116,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             CallScope.Current = hold is null ? null : new CallScope(this) { Hold = hold };
             add += call => call.Caller = grain;
             add += call => call.OneWay = true;
+            if (nested is not null) add += nested.AddTo;
             add += TypeArgumentsOf(method.GenericContract);
             ThrowIfFailed(await SendAsync(target, method.Name, bytes, add, timing, ct).ConfigureAwait(false), ct);
             return default!;
@@ -172,12 +174,13 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, Action<GrainCall>? add, CancellationToken ct)
     {
         var role = message is TopicWait ? profile.TopicReaderToken : TokenRole.Cancellation;
+        var timing = new CallTiming(role, method.Timeout, IsStream: message is StreamCall);
         var bytes = method.Message.Write(message);
         add += TypeArgumentsOf(method.GenericContract);
         var reply = method.Timeout is null && IsPlain(target, bytes, ct)
             ? ReplyOf(await partitions.CallAsync(PartitionRequestOf(target, method.Name, bytes, default, WithAmbient(add), ct), ct)
                 .ConfigureAwait(false))
-            : await SendAsync(target, method.Name, bytes, add, new CallTiming(role, method.Timeout), ct).ConfigureAwait(false);
+            : await SendAsync(target, method.Name, bytes, add, timing, ct).ConfigureAwait(false);
         ThrowIfFailed(reply, ct);
         if (method.GenericContract is { } contract) Contracts.Remember(target.Kind, contract);
         return method.IsReply(reply.MessageType)
@@ -191,13 +194,23 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         var scope = CallScope.Current;
         var turn = profile.CurrentTurn;
         var grain = turn?.Grain ?? profile.CurrentGrain;
+        NestedCall? nested = null;
         if (turn is not null && scope is { Transaction: null })
         {
+            // A stream does not outlast its reader's turn, and a long poll has no effect.
+            if (!timing.IsStream && method != TopicWait.Descriptor.FullName) nested = turn.Nested?.Begin(target, method, bytes);
+            if (nested is not null) add += nested.AddTo;
+
             // A handler that returns without an await does not wait for this call, which is then a new call with a chain of its own.
             scope.BeginRequest();
             await turn.SliceEndedAsync().ConfigureAwait(false);
-            if (!turn.IsRunning) turn = null;
-            if (turn is null) scope.NoteWrite();
+            if (!turn.IsRunning)
+            {
+                timing = timing.Outliving(turn.Timeout, partitions.RequestTimeout, ct);
+                turn = null;
+                scope.NoteWrite();
+            }
+
             scope.EndRequest(mayHaveWritten: false);
         }
 
@@ -232,6 +245,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
                 : await partitions.CallAsync(request, ct).ConfigureAwait(false));
         }
 
+        nested?.End(reply);
         activity?.End(reply.Failure);
         return reply;
     }
@@ -267,14 +281,15 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         !ct.CanBeCanceled && CallScope.Current is null && !GrainTracing.IsEnabled && Workers?.HasKind(target.Kind) != true
         && Validate(target, bytes, isWorker: false, chainLength: 0) is null;
 
-    static PartitionRequest PartitionRequestOf(
+    PartitionRequest PartitionRequestOf(
         GrainTarget target, string method, ByteString bytes, CallSource source, Action<GrainCall>? add, CancellationToken ct)
     {
         var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, source.Grain, source.Chain, add);
         if (ct.CanBeCanceled) request = request with { CanceledBy = ct };
         // A long poll takes no sequence number, because it would stall its session's window.
         if (StreamCall.IsWait(bytes)) request = request with { Effect = Effect.Harmless };
-        return target.IdempotencyKey.Length > 0 ? request.Named(target.IdempotencyKey, target.Kind, target.Identity) : request;
+        if (target.IdempotencyKey.Length == 0) return request;
+        return request.Named(target.IdempotencyKey, target.Kind, target.Identity, round: partitions.DrawNumber());
     }
 
     static GrainReply ReplyOf((LinkMessage? Response, Failure? Failure) result) => result.Response?.GrainReply ?? new() { Failure = result.Failure };

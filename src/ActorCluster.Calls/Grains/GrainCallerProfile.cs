@@ -41,4 +41,13 @@ enum TokenRole
 /// <param name="Token">What the caller's token means.</param>
 /// <param name="Timeout">The time that replaces the request timeout, or null.</param>
 /// <param name="IsOneWay">Whether the call is one-way. The request timeout still limits its attempts to reach the grain.</param>
-readonly record struct CallTiming(TokenRole Token, TimeSpan? Timeout = null, bool IsOneWay = false);
+/// <param name="IsStream">Whether the call is a step of a stream.</param>
+readonly record struct CallTiming(TokenRole Token, TimeSpan? Timeout = null, bool IsOneWay = false, bool IsStream = false)
+{
+    /// <summary>Returns the timing of a call that its handler does not await. It gets at least as much time as that handler had.</summary>
+    public CallTiming Outliving(TimeSpan ofHandler, TimeSpan requestTimeout, CancellationToken ct)
+    {
+        var hasOwnDeadline = Timeout is not null || (Token == TokenRole.Deadline && ct.CanBeCanceled);
+        return hasOwnDeadline || ofHandler <= requestTimeout ? this : this with { Timeout = ofHandler };
+    }
+}

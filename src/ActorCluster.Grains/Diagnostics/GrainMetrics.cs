@@ -35,6 +35,12 @@ static class GrainMetrics
     public static readonly Counter<long> Stuck = Meter.CreateCounter<long>(
         "actorcluster.grains.stuck", "{turn}", "Handlers that still ran after their deadline and grace period, and were abandoned, by `kind`");
 
+    public static readonly Counter<long> Replayed = Meter.CreateCounter<long>(
+        "actorcluster.grains.nested.replayed", "{call}", "Calls of a handler that ran again which got their first reply, by the handler's `kind`");
+
+    public static readonly Counter<long> Repeated = Meter.CreateCounter<long>(
+        "actorcluster.grains.nested.repeated", "{turn}", "Handlers that ran again and may have repeated an effect, by `kind` and `reason`");
+
     static readonly Counter<long> Attempts = Meter.CreateCounter<long>(
         "actorcluster.grains.transactions", "{attempt}", "Attempts of grain transactions, by `outcome`: committed, retried, failed or unknown");
 

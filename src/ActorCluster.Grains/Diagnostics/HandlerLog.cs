@@ -66,6 +66,17 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
             LogStopped(logger, kind, Printable.Of(identity), method, Printable.Of(failure.Message), suppressed);
     }
 
+    /// <summary>Counts the calls of a handler that has run again, and logs those that have taken effect twice.</summary>
+    public void RanAgain(string kind, string identity, string method, RunComparison runs)
+    {
+        var tag = new KeyValuePair<string, object?>("kind", kind);
+        if (runs.Replays > 0) GrainMetrics.Replayed.Add(runs.Replays, tag);
+        if (runs.Repetition is { } repetition) GrainMetrics.Repeated.Add(1, tag, new("reason", repetition.ToString()));
+        if ((runs.Conflict ?? TextOf(runs.Repetition)) is not { } reason) return;
+        Recent.Add(kind, identity, method, new ExceptionDetail { Type = nameof(RanAgain), Message = reason });
+        if (IsDue(kind, method, reason, out var suppressed)) LogRanAgain(logger, kind, Printable.Of(identity), method, reason, suppressed);
+    }
+
     public void UsedOutsideTurn(string kind, string identity, string member, Exception error)
     {
         if (!IsDue(kind, member, nameof(UsedOutsideTurn), out var suppressed)) return;
@@ -121,17 +132,26 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
             LogUnsubscribed(logger, kind, Printable.Of(identity), Printable.Of(topic), suppressed);
     }
 
-    /// <summary>Logs an attribute or an option of a kind that cannot take effect.</summary>
     /// <summary>Logs the fields that the serializer may exclude against the intention of their author, as it finds them.</summary>
     public void WatchSerializer() => AmbiguousFields.ReportTo(ReporterOf(logger));
 
     /// <summary>The serializer keeps the function for as long as the process lives, so it must not refer to the node.</summary>
     static Action<string> ReporterOf(ILogger logger) => problem => LogAmbiguousField(logger, problem);
 
+    /// <summary>Logs an attribute or an option of a kind that cannot take effect.</summary>
     public void Ineffective(string kind, string problem) => LogIneffective(logger, kind, problem);
 
     public void Waits(string kind, string identity, string method, string cause, int queued) =>
         LogWaits(logger, Printable.Of(method), kind, Printable.Of(identity), Printable.Of(cause), queued);
+
+    static string? TextOf(Repetition? repetition) => repetition switch
+    {
+        Repetition.OtherArguments => "a grain call had other arguments, so it took effect twice. Use Turn.NewGuid, and no time as an argument",
+        Repetition.Callback => "a grain that had called back into the lost turn was called twice. Return the result instead of calling back",
+        Repetition.Evicted => "a grain call may have taken effect twice, because its partition lacked the memory to remember it",
+        Repetition.Unprotected => "a write to a key or a table, or a transaction block, may have taken effect twice",
+        _ => null,
+    };
 
     bool IsDue(string kind, string method, string fault, out int suppressed)
     {
@@ -161,6 +181,11 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         Message = "Grain {GrainKind}/{GrainIdentity} failed on {Method}, for which no caller waits: {Reason} "
             + "({Suppressed} similar entries were suppressed)")]
     static partial void LogFailedUnobserved(ILogger logger, string grainKind, string grainIdentity, string method, string reason, int suppressed);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Grain {GrainKind}/{GrainIdentity} ran {Method} again, and {Reason} ({Suppressed} similar entries were suppressed)")]
+    static partial void LogRanAgain(ILogger logger, string grainKind, string grainIdentity, string method, string reason, int suppressed);
 
     [LoggerMessage(
         Level = LogLevel.Error,

@@ -108,6 +108,14 @@ sealed class CallDispatcher
             return;
         }
 
+        if (Scheduler.FindOtherRun(call) is { } earlier)
+        {
+            // Only a callback is remembered after its reply. Any other call has a record by the time that this one is retried.
+            if (earlier.HasReplied) earlier.Attach(call);
+            else call.Reply(CallResponse.Of(Replies.NotStarted("an earlier run of its caller has made the same call, which is in progress")));
+            return;
+        }
+
         Scheduler.Remember(call);
         if (call.Mode == CallMode.JoinsTransaction)
         {

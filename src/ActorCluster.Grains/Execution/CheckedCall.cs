@@ -27,10 +27,11 @@ sealed record CheckedCall(GrainCall Call, ulong? ConfirmedVersion = null) : IIgn
     /// <summary>Removes the unverified claims of a call that was sent directly. Its session belongs to the client that the headers name.</summary>
     public static GrainCall Strip(GrainCall call, MessageHeader headers)
     {
-        if (call.Caller is null && call.Tick is null && call.Chain.Count == 0 && call.Session is null && call.Transaction is null) return call;
-        var plain = new GrainCall(call) { Caller = null, Tick = null, Transaction = null };
+        if (call is { Caller: null, Tick: null, Chain.Count: 0, Session: null, Transaction: null, Nested: null }) return call;
+        var plain = new GrainCall(call) { Caller = null, Tick = null, Transaction = null, Nested = null };
         plain.Chain.Clear();
         plain.Session?.MessageKey = "";
+        plain.Session?.Nested = null;
         plain.Session?.Principal = PrincipalHeader.Read(headers);
         return plain;
     }

@@ -112,6 +112,8 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
             foreach (var reminder in effects.Reminders) reminder.TraceParent = "";
         }
 
+        for (var i = 0; level >= Capabilities.NestedCalls && i < entry.Effects?.Reminders.Count; i++)
+            entry.Effects.Reminders[i].Serial = turns.Grain.Epoch.HashWith(entry.BaseVersion);
         if (level < Capabilities.GrainIndexes) entry.IndexValues = ByteString.Empty;
         if (level >= Capabilities.GroupCommit) turns.ToDelta(entry);
         if (level >= Capabilities.GrainChanges) entry.ChangedBy = services.ApplicationVersion;
@@ -128,7 +130,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
             var records = single is null ? SessionRecords.Of(batch) : null;
             // Empty effects give the grain a new version, which keeps every other activation from acting on an outdated record.
             if (batch.Kind == BatchKind.Segments && records?.Calls.Count > 0) batch.Add(TurnResult.Nothing with { Effects = new TurnEffects() });
-            var session = single?.Request.Session;
+            var session = single?.RecordedSession;
             var hash = single?.Request.Hash ?? 0;
 
             if (!batch.TryBeginCommit())

@@ -1,3 +1,4 @@
+using ActorCluster.Grains.InMemory;
 using ActorCluster.Grains.Statistics;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -30,6 +31,8 @@ sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, Gr
     public CallTimeouts CallTimeouts => new(options.RequestTimeout, time);
 
     public HandlerLog FaultLog { get; } = new(Proto.Log.CreateLogger("ActorCluster.Grains"), time, nodeName);
+
+    public InMemoryRecords InMemoryRecords { get; } = new(() => (long)time.GetElapsedTime(0).TotalMilliseconds);
 
     public BatchExclusions BatchExclusions { get; } = new();
 

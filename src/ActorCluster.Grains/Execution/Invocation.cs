@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Grains.Actors;
 
@@ -57,6 +58,17 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     public string Method => request.MessageType;
 
     public CallKey? Key => CallKey.Of(request.Call);
+
+    /// <summary>Gets the ID that it has in all runs of the calling handler, or null.</summary>
+    public NestedRequest? Nested => request.Call is { Transaction: null } ? request.Call.Nested : null;
+
+    /// <summary>Gets or sets the position in its chain, from 1, of the waiting turn that it has changed as a callback, or 0.</summary>
+    public uint JoinedDepth { get; set; }
+
+    /// <summary>Gets the session under which its turn is recorded.</summary>
+    public SessionRef? RecordedSession => request.Session is { Nested: { } nested } session && _turn?.Nested?.JoinedDepth is > 0 and { } depth
+        ? new SessionRef(session) { Nested = NestedReplies.Unrepeatable(nested, depth) }
+        : request.Session;
 
     /// <summary>Gets whether it must be looked up before it starts, so that a retry has no second effect outside the state.</summary>
     public bool MayHaveCommitted => request.Call is { Repeated: true, Session: not null } && Mode != CallMode.Read && !HasStarted;
@@ -204,6 +216,16 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         // A message without a session has no protection against retries, and its sender relies on being redirected to the next activation.
         var mustBeRedirected = request.Session is null && response.IsActivationGone;
         return mayHaveWritten && !mustBeRedirected ? response.AfterPossibleWrites() : response;
+    }
+
+    /// <summary>Returns what the calling handler must know about this call and those below it, or null if there is nothing.</summary>
+    public NestedReport? ReportToCaller()
+    {
+        var report = HasChain ? _turn?.Nested?.Summarize() : null;
+        if (JoinedDepth == 0) return report;
+        report ??= new NestedReport();
+        report.JoinedDepth = report.JoinedDepth == 0 ? JoinedDepth : Math.Min(report.JoinedDepth, JoinedDepth);
+        return report;
     }
 
     /// <summary>Replies to all attempts. A later attempt gets the same reply for as long as the scheduler remembers the call.</summary>

@@ -35,7 +35,8 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
     ReplicatedGrainActor(IContext context, Activation activation, GrainTurns turns, IGrainLog log, ExecutionServices services, PID host)
     {
         var survivor = activation.Survives ? NewSurvivor(turns.Grain, activation, log, services) : null;
-        _calls = new CallDispatcher(activation, turns, InMemoryLog.For(turns.Grain, survivor?.Log ?? log), this, services) { Survivor = survivor };
+        log = InMemoryLog.For(turns.Grain, survivor?.Log ?? log, services.InMemoryRecords);
+        _calls = new CallDispatcher(activation, turns, log, this, services) { Survivor = survivor };
         _root = context.System.Root;
         _self = context.Self;
         _host = host;

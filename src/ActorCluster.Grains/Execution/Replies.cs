@@ -16,6 +16,7 @@ readonly struct Replies(CallDispatcher calls)
         var response = call.WithAccurateOutcome(
             replacement ?? CallResponse.Of(call.Result ?? throw new InvalidOperationException($"{call.Method} has no result.")));
         Record(call, response.Reply.Failure);
+        if (call.ReportToCaller() is { } report) response = response with { Reply = new(response.Reply) { Nested = report } };
         if (call.HasStarted && !call.Handler.IsReadOnly) response = calls.Commits.Log.Remember(call.Request, response);
         if (call.Transaction is { } transaction) response = new CallResponse(transaction.Report(call, response.Reply), null);
         // Its first attempt was the first that the caller sent, so nothing of the call can have happened elsewhere.
@@ -62,8 +63,10 @@ readonly struct Replies(CallDispatcher calls)
         $"deadlock: {Activation.Kind}/{Activation.Identity} waits for this call of {call.Method}, and its kind rejects callbacks; use Send"));
 
     /// <summary>The failure is transient, so a caller that still waits retries.</summary>
-    public Failure NotStarted(string why) =>
-        Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"{Activation.Kind}/{Activation.Identity} did not start the call: {why}");
+    public static Failure NotStarted(Activation activation, string why) =>
+        Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"{activation.Kind}/{activation.Identity} did not start the call: {why}");
+
+    public Failure NotStarted(string why) => NotStarted(Activation, why);
 
     public Failure QueueFull() => Failures.NotExecuted(
         ErrorCode.Overloaded, $"the queue of {Activation.Address} is full ({calls.Scheduler.Capacity} messages); retry later or raise MaxWaiting");
@@ -79,6 +82,8 @@ readonly struct Replies(CallDispatcher calls)
             log.Threw(Activation.Kind, Activation.Identity, call.Method, error, call.Trace, result.Failure?.Exception);
         else if (failure is not null && !call.IsAwaited && !endsWithActivation)
             log.FailedUnobserved(Activation.Kind, Activation.Identity, call.Method, failure);
+
+        if (call.IsPrepared && call.Turn.Nested?.CompareRuns() is { } runs) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);
 
         // The node counts all other calls when it routes them.
         if (call.Request.Origin is CallOrigin.Timer or CallOrigin.ActorMessage && !endsWithActivation)

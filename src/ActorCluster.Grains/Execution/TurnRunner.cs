@@ -321,13 +321,23 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         call.Return(await HandlerOutcome.OfAsync(call.Turn, call.Trace));
         var reply = ReplyOf(call, work);
         if (before is not { } revision) return reply;
-        lock (work) return EndCallback(work, revision, reply);
+        lock (work)
+        {
+            var hasChanged = work.HasChangedSince(revision);
+            // The fields of an in-memory grain cannot be compared.
+            if (hasChanged || Grain is InMemoryGrain) call.JoinedDepth = DepthIn(call);
+            return EndCallback(work, hasChanged, reply);
+        }
     }
 
+    /// <summary>Returns the position, from 1, of this grain's outermost turn in the chain of a callback.</summary>
+    uint DepthIn(Invocation callback) =>
+        1 + (uint)(callback.Request.Call?.Chain ?? []).TakeWhile(turn => turn.Identity != Grain.Identity || turn.Kind != Grain.Kind).Count();
+
     /// <summary>The caller may catch a failure and continue, but what the callback changed before it failed must not be committed.</summary>
-    static TurnResult EndCallback(UnitOfWork work, Revision revision, TurnResult reply)
+    static TurnResult EndCallback(UnitOfWork work, bool hasChanged, TurnResult reply)
     {
-        if (reply.Failure is not { } failure || !work.HasChangedSince(revision)) return reply with { WroteNothing = false };
+        if (reply.Failure is not { } failure || !hasChanged) return reply with { WroteNothing = false };
         if (work.Kept is { } kept && !work.HasChangedSince(kept)) return reply with { Failure = CommittedFailure.AfterChanges(failure) };
         work.Fault = reply.Error ?? new InvalidOperationException(failure.Message);
         return reply;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
@@ -20,6 +21,8 @@ public sealed class Turn : ICallingTurn
     volatile bool _hasStopped;
     volatile bool _isInterrupted;
     int _blocks;
+    int _guids;
+    NestedCalls? _nested;
 
     internal Turn(ulong number, GrainRequest request, GrainTurns turns, CancellationToken deadline)
     {
@@ -103,6 +106,9 @@ public sealed class Turn : ICallingTurn
         }
     }
 
+    /// <summary>The grain calls that the handler has made, or null if it has made none that a later run could repeat.</summary>
+    internal NestedCalls? Nested => _nested;
+
     /// <summary>The call as call chains name it.</summary>
     internal TurnRef Reference => new() { Kind = Grain.Kind, Identity = Grain.Identity, Epoch = Grain.FirstEpoch.ToMessage(), Turn = Number };
 
@@ -115,6 +121,14 @@ public sealed class Turn : ICallingTurn
     CancellationToken ICallingTurn.Expired => Expired;
 
     TimeSpan ICallingTurn.Timeout => Timeout;
+
+    NestedCalls? ICallingTurn.Nested => _nested ?? BeginNestedCalls();
+
+    /// <summary>
+    /// Returns a new GUID, which is the same if the handler runs again after a failover. Use it instead of <see cref="Guid.NewGuid"/> for the
+    /// arguments of grain calls, so that they take effect once. It can be predicted, so it must not serve as a secret.
+    /// </summary>
+    public Guid NewGuid() => TurnIds.GuidOf(this, Interlocked.Increment(ref _guids));
 
     Task ICallingTurn.SliceEndedAsync() => GrainContext.SliceEndedAsync();
 
@@ -158,6 +172,13 @@ public sealed class Turn : ICallingTurn
     {
         if (_isInterrupted && Actors.ExceptionObservers.WouldCatch())
             throw new OperationCanceledException($"The reentrant call of {_request.Handler.Key} was interrupted, so it cannot use the grain.");
+    }
+
+    NestedCalls? BeginNestedCalls()
+    {
+        if (Grain.Scope.Level() < Capabilities.NestedCalls || TurnIds.OriginOfCalls(this) is not { } origin) return null;
+        Interlocked.CompareExchange(ref _nested, new NestedCalls(origin, _request.Call?.Chain.Count ?? 0), null);
+        return _nested;
     }
 
     /// <summary>Makes a turn the current one until the scope is disposed.</summary>

@@ -80,6 +80,9 @@ public sealed partial class PartitionReplica(
     /// <summary>Returns a registered part. Use it only for data that any thread may read without going through the group.</summary>
     public T Part<T>() where T : class, IPartitionPart => machine.Part<T>();
 
+    /// <inheritdoc cref="PartitionStateMachine.Nested"/>
+    internal NestedRecords Nested => machine.Nested;
+
     /// <summary>Deletes the state's data on disk after the group has removed this replica.</summary>
     public void Forget() => machine.Dispose();
 
@@ -336,6 +339,10 @@ public sealed partial class PartitionReplica(
     /// <summary>Runs a linearizable read on the state machine.</summary>
     public ValueTask<(T? Value, Failure? Failure)> ReadAsync<T>(Func<PartitionStateMachine, T> read, CancellationToken ct) =>
         ReadAsync(key: null, lastHash: null, read, ct);
+
+    /// <summary>Returns whether this node still leads in a term, and no split, merge or restore has followed a generation of epochs.</summary>
+    internal bool Leads(uint generation, ulong term) => group.Status is { Role: RaftRole.Leader } status && status.Term == term
+        && machine.Place is { HasEnded: false } place && place.EpochGeneration <= generation;
 
     /// <summary>Returns whether this instance is still current, and the partition still owns the key and the hash, if they are given.</summary>
     internal bool Serves(string? key, ulong? hash) => machine.Place is var place && place.EpochGeneration == _generation && !place.HasEnded

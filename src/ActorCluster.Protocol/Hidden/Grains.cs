@@ -28,6 +28,7 @@ namespace ActorCluster.Protocol.Grains;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Locate;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class LookAtGrain;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class MovedReminder;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class NestedReport;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class PendingMessage;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class PlacedGrain;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class PlacedReply;

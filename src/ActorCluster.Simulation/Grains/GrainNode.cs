@@ -135,6 +135,9 @@ sealed class GrainNode : IDisposable
         where reason is not null
         select $"{condition.Name}: {reason}";
 
+    /// <summary>The messages of the latest faults of application code.</summary>
+    public IEnumerable<string> Faults => Execution.FaultLog.Recent.Newest(_ => true, count: 20).Select(group => group.Last.Exception.Message);
+
     public EventStream Events => _system.EventStream;
 
     /// <summary>The newest partition map that the node knows.</summary>

@@ -69,6 +69,8 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
 
     public void Remind(int ms, Func<IProbe, Task> call) => Remind("probe", TimeSpan.FromMilliseconds(ms), me => call(me.Probe(Identity)));
 
+    public void RemindAt(DateTimeOffset at, Func<IProbe, Task> call) => RemindAt("probe", at, me => call(me.Probe(Identity)));
+
     public IDisposable StartTimer(int ms, Func<IProbe, Task> call) =>
         StartTimer(TimeSpan.FromMilliseconds(ms), Timeout.InfiniteTimeSpan, me => call(me.Probe(Identity)));
 

@@ -15,7 +15,7 @@ static class SessionRecords
             if (call.Request.Session is null || !call.HasStarted) continue;
             var record = call.Segments is { } segments ? OfReentrant(call, segments) : OfWhole(call);
             if (record is null) continue;
-            record.Session = call.Request.Session;
+            record.Session = call.RecordedSession;
             record.RequestHash = call.Request.Hash;
             records.Calls.Add(record);
         }

@@ -35,6 +35,7 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     LinkedList<Waiter>? _waiting;
     EndedParts? _endedParts;
     CallMap<CallKey, ByKey> _known;
+    CallMap<NestedKey, ByNestedKey> _nested;
     CallMap<ulong, ByTurn> _reads;
 
     public int Capacity => capacity;
@@ -69,6 +70,10 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     /// <summary>Returns the accepted call that has a key, or null.</summary>
     public Invocation? Find(CallKey? key) => key is { } known ? _known.Find(known) : null;
 
+    /// <summary>Returns the accepted call that another run of the calling handler has made instead of a call, or null.</summary>
+    public Invocation? FindOtherRun(Invocation call) =>
+        call.Nested is { } request && _nested.Find(ByNestedKey.KeyOf(call)) is { } other && other.Nested?.Run != request.Run ? other : null;
+
     /// <summary>Returns the running read or reentrant call that has a turn number, or null.</summary>
     public Invocation? FindConcurrent(ulong turn) => _reads.Find(turn) ?? Interleaved?.Find(turn);
 
@@ -97,6 +102,7 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     public void Remember(Invocation call)
     {
         if (call.Key is not null) _known.Set(call);
+        if (call is { Nested: not null, Handler.IsReadOnly: false }) _nested.Set(call);
     }
 
     public void Enqueue(Waiter waiter, bool atFront = false)
@@ -153,6 +159,7 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     void Forget(Invocation call)
     {
         if (call.Key is not null) _known.Remove(call);
+        if (call.Nested is not null) _nested.Remove(call);
     }
 
     /// <summary>Several workers can have the same identity, so a call is never a callback to one of them.</summary>
@@ -191,6 +198,13 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     readonly struct ByTurn : ICallIndex<ulong>
     {
         public static ulong KeyOf(Invocation call) => call.Turn.Number;
+    }
+
+    readonly record struct NestedKey(ulong ParentHigh, ulong ParentLow, ulong Request);
+
+    readonly struct ByNestedKey : ICallIndex<NestedKey>
+    {
+        public static NestedKey KeyOf(Invocation call) => call.Nested is { } id ? new(id.ParentHigh, id.ParentLow, id.Request) : default;
     }
 
     readonly struct ByKey : ICallIndex<CallKey>

@@ -13,27 +13,31 @@ namespace ActorCluster.Grains.InMemory;
 /// Calls without a log entry do not keep their session alive. A caller would retry a call whose session has expired in a new one, although the
 /// handler has changed the grain's fields, so such a call proceeds without its session.
 /// </remarks>
-sealed class InMemoryLog(IGrainLog partition, bool skipsQuorumCheck) : IGrainLog
+sealed class InMemoryLog(IGrainLog partition, InMemoryGrain grain, InMemoryRecords nested) : IGrainLog
 {
     readonly RecentReplies _replies = new();
 
     /// <summary>Returns the log that a grain uses.</summary>
-    public static IGrainLog For(ReplicatedGrain grain, IGrainLog partition) =>
-        grain is InMemoryGrain { Options.Workers: 0 } memory ? new InMemoryLog(partition, memory.SkipsQuorumCheck) : partition;
+    public static IGrainLog For(ReplicatedGrain grain, IGrainLog partition, InMemoryRecords nested) =>
+        grain is InMemoryGrain { Options.Workers: 0 } memory ? new InMemoryLog(partition, memory, nested) : partition;
 
-    public bool NeedsConfirmation => !skipsQuorumCheck;
+    public bool NeedsConfirmation => !grain.SkipsQuorumCheck;
 
-    public GrainReply? FindReply(GrainRequest request) => !request.Handler.IsReadOnly && SessionOf(request) is { } session
-        ? _replies.Find(session, request.Hash, request.Call is { Repeated: true })
-        : null;
+    public GrainReply? FindReply(GrainRequest request)
+    {
+        if (request.Handler.IsReadOnly) return null;
+        if (NestedOf(request) is { } call && nested.Replay(grain.FirstEpoch, call) is { } first) return first;
+        return SessionOf(request) is { } session ? _replies.Find(session, request.Hash, request.Call is { Repeated: true }) : null;
+    }
 
     /// <summary>Stores and returns the reply to a call whose handler has started, and may therefore have changed the grain's fields.</summary>
     public CallResponse Remember(GrainRequest request, CallResponse answer)
     {
         answer.Reply.WroteNothing = false;
+        if (NestedOf(request) is { } call) answer = answer with { Reply = nested.Add(grain.FirstEpoch, call, answer.Reply) };
         if (SessionOf(request) is not { } session || answer.IsActivationGone) return answer;
         if (answer.Reply.Failure is { Outcome: OutcomeKind.NotExecuted } failure)
-            answer = CallResponse.Of(new Failure(failure) { Outcome = OutcomeKind.Unknown });
+            answer = new(new GrainReply(answer.Reply) { Failure = new Failure(failure) { Outcome = OutcomeKind.Unknown } }, null);
         _replies.Add(session, request.Hash, answer.Reply);
         return answer;
     }
@@ -52,6 +56,8 @@ sealed class InMemoryLog(IGrainLog partition, bool skipsQuorumCheck) : IGrainLog
         var (read, failure) = await partition.ReadVersionAsync(session, hash, deadline).ConfigureAwait(false);
         return (SessionTable.IsUnknownSession(read.Stored?.Failure) ? read with { Stored = null } : read, failure);
     }
+
+    static NestedRequest? NestedOf(GrainRequest request) => request.Call is { Transaction: null } ? request.Call.Nested : null;
 
     /// <summary>The partition itself stores the replies to messages from an outbox and to calls with an idempotency key.</summary>
     static SessionRef? SessionOf(GrainRequest request) => request.Call is { UsesNumber: false } ? request.Session : null;

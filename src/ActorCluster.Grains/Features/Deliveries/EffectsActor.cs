@@ -136,7 +136,10 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
     void Refresh(LedPartition led)
     {
         var isSupported = services.State.Members.Capability >= Capabilities.DeadLetters;
-        var capacity = new DeadLetterCapacity(isSupported, services.Limits.MaxDeadLetterBytes - led.Part.DeadLetters.Totals.Bytes);
+        var capacity = new DeadLetterCapacity(isSupported, services.Limits.MaxDeadLetterBytes - led.Part.DeadLetters.Totals.Bytes)
+        {
+            CountsRuns = services.State.Members.Capability >= Capabilities.NestedCalls,
+        };
         (led.Outbox.DeadLetters, led.Reminders.DeadLetters, led.Outbox.WallOffsetMs) = (capacity, capacity, (long)WallMs - NowMs);
         led.Outbox.Floor = led.Replica.VersionFloor;
         // Messages are stored state, and followers store them too, so the free memory is divided among all replicas of the node.

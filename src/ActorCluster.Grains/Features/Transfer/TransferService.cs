@@ -135,6 +135,9 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
     async Task<TransferReply> WriteAsync(PartitionReplica replica, TransferRequest request, ImportBatch batch, CancellationToken deadline)
     {
         var writer = shared.Execution.Stamp(batch.Grains[0].Rewind is null ? ChangeNames.Import : ChangeNames.Rewind);
+        // The ticks of an imported reminder are new calls, although they may have run before.
+        var serial = shared.Execution.Capability >= Capabilities.NestedCalls ? replica.NowMs : 0;
+        foreach (var reminder in batch.Grains.SelectMany(grain => grain.Reminders)) reminder.Serial = serial;
         var command = new GrainCommand { Kind = request.Kind, Imported = batch.ToByteString(), ChangedBy = writer }.ToByteString();
         var hash = StableHash.Of(request.Kind) ^ StableHash.Of(request.Write.ToByteArray());
         var entry = Commands.Of(GrainStatePart.PartName, command, request.Session, hash, replica.NowMs, StableHash.Of(batch.Grains[0].Identity));

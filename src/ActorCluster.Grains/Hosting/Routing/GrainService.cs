@@ -23,6 +23,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     readonly RequestDispatcher _dispatcher = new(shared.State, shared.Deadlines);
     readonly GrainFinder _finder = new(system, shared);
     readonly GrainMover _mover = new(system, shared);
+    readonly PartitionRecords _records = new(shared);
     readonly RemoteWorkers _remoteWorkers = new(shared);
     readonly ConcurrentDictionary<string, Lazy<PID>> _workers = new(StringComparer.Ordinal);
     readonly ConcurrentDictionary<string, KindCalls> _calls = new(StringComparer.Ordinal);
@@ -68,6 +69,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 call.Chain.Clear();
                 call.Caller = null;
                 call.Transaction = null;
+                call.Nested = null;
             }
         }
 
@@ -79,12 +81,24 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         request.Kind = _mover.HostedKind(request.Kind, request.Call);
         var isReplicated = _finder.IsReplicated(request.Kind);
         if (request.Call?.Transaction is { } transaction && ExecuteWithoutGrain(request, transaction, isReplicated) is { } reply) return new(reply);
-        if (from is not null && isReplicated && IsRetryUnderOverload(request)) return ExecuteOverloadedAsync(question, from);
-        if (request.Call?.IsCancellation() != true) return ExecuteAsync(question, from, isReplicated ? CallsOf(request.Kind) : null, cancellation);
-        shared.Transactions.Methods.Cancel(request);
-        // A plain actor would get the cancellation as a message.
-        return isReplicated ? ExecuteAsync(question, from, calls: null, default) : ValueTask.FromResult(new GrainReply());
+        if (request.Call?.IsCancellation() == true)
+        {
+            shared.Transactions.Methods.Cancel(request);
+            // A plain actor would get the cancellation as a message.
+            return isReplicated ? ExecuteAsync(question, from, calls: null, default) : ValueTask.FromResult(new GrainReply());
+        }
+
+        if (!isReplicated) return ExecuteAsync(question, from, calls: null, cancellation);
+        return _records.Covers(request) ? ExecuteNestedAsync(question, from, cancellation) : ExecuteReplicatedAsync(question, from, cancellation);
     }
+
+    async ValueTask<GrainReply> ExecuteNestedAsync(LinkMessage question, LinkPeer? from, CancellationToken cancellation) =>
+        _records.Begin(question.GrainRequest) ?? _records.End(question.GrainRequest, await ExecuteReplicatedAsync(question, from, cancellation));
+
+    ValueTask<GrainReply> ExecuteReplicatedAsync(LinkMessage question, LinkPeer? from, CancellationToken cancellation) =>
+        from is not null && IsRetryUnderOverload(question.GrainRequest)
+            ? ExecuteOverloadedAsync(question, from)
+            : ExecuteAsync(question, from, CallsOf(question.GrainRequest.Kind), cancellation);
 
     /// <summary>Executes one attempt of a call that has started a transaction on this node. The call is counted already.</summary>
     internal ValueTask<GrainReply> CallInTransactionAsync(CallGrain request) =>

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains;
 
@@ -20,6 +22,9 @@ public readonly record struct Epoch(uint Generation, ulong Term, ulong Activatio
 
     /// <summary>Converts the epoch to its protobuf message.</summary>
     public Protocol.Grains.Epoch ToMessage() => new() { Generation = Generation, Term = Term, Activation = Activation };
+
+    /// <summary>Returns a number that is very likely unique to this epoch and another number.</summary>
+    internal ulong HashWith(ulong number) => StableHash.Of(MemoryMarshal.AsBytes<ulong>([Generation, Term, Activation, number]));
 
     /// <summary>Compares two epochs by generation, then by term, and then by activation number.</summary>
     public int CompareTo(Epoch other)

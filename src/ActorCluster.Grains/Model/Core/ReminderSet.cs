@@ -81,6 +81,7 @@ sealed class ReminderSet
             Message = change.Message,
             Schedule = change.Schedule,
             TraceParent = change.TraceParent,
+            Serial = change.Serial,
         };
         return at < 0
             ? new(_reminders.Insert(~at, reminder), Bytes + Cost(reminder))

@@ -126,6 +126,12 @@ public sealed class GrainTurns
     {
         var method = turn.Request.MessageType;
         if (outcome.Error is { } error) return Failed(method, error);
+        if (turn.Nested?.CompareRuns()?.Conflict is { } conflict)
+        {
+            return TurnResult.Of(Failures.Unknown(
+                ErrorCode.GrainFailed, $"{_grain.Kind}/{_grain.Identity} ran {method} again after a failover, with a different result: {conflict}"));
+        }
+
         if (turn.Work is { DeletesState: true } && BatchHandlers.IsDivisible(turn.Request))
             return TurnResult.Of(Failures.NotExecuted(ErrorCode.Refused, "DeleteState would also discard the later events of the batch"));
         try

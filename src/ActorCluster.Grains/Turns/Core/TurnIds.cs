@@ -1,18 +1,77 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Grains;
 
-/// <summary>Computes <see cref="Turn.Id"/>. Handlers use it as an idempotency key, so one caller must not be able to produce another's.</summary>
+/// <summary>Computes the IDs that all runs of a handler share. They are idempotency keys, so no caller must be able to produce another's.</summary>
 static class TurnIds
 {
+    /// <summary>Computes <see cref="Turn.Id"/>.</summary>
     public static string Of(Turn turn, GrainRequest request, uint partition) => FormattableString.Invariant(Format(turn, request, partition));
+
+    /// <summary>Returns what the calls of a turn have in common, or null if its own call is never retried or cannot be recognized.</summary>
+    public static NestedRequest? OriginOfCalls(Turn turn)
+    {
+        if (turn.Request.Call is not { Transaction: null } call || NameOf(call) is not { } name) return null;
+        var (high, low) = Digest($"{turn.Grain.Kind}\n{name}\n{turn.Grain.Identity}");
+        var patienceMs = Math.Max(call.PatienceMs, (uint)turn.Timeout.TotalMilliseconds);
+        return new NestedRequest
+        {
+            ParentHigh = high,
+            ParentLow = low,
+            Run = turn.Grain.FirstEpoch.HashWith(turn.Number),
+            KeepMs = Math.Max(patienceMs, call.Nested?.KeepMs ?? 0),
+            Follows = { call.Nested?.Follows ?? [] },
+
+            // Messages and calls with an idempotency key are marked as repeated without evidence.
+            IsRetry = call is { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true },
+        };
+    }
+
+    /// <summary>Computes <see cref="Turn.NewGuid"/>, as a UUID of version 8.</summary>
+    public static Guid GuidOf(Turn turn, int number)
+    {
+        // A split changes the partition in the turn's ID, but not the name of its call.
+        var call = turn.Request.Call is { Transaction: null } envelope ? NameOf(envelope) : null;
+        var name = $"{turn.Grain.Scope.ClusterId()}\n{turn.Grain.Kind}\n{number:x}\n{call ?? turn.Id}\n{turn.Grain.Identity}";
+        var bytes = SHA256.HashData(Encoding.UTF8.GetBytes(name));
+        bytes[6] = (byte)((bytes[6] & 0x0f) | 0x80);
+        bytes[8] = (byte)((bytes[8] & 0x3f) | 0x80);
+        return new Guid(bytes.AsSpan(0, 16), bigEndian: true);
+    }
 
     static FormattableString Format(Turn turn, GrainRequest request, uint partition)
     {
         if (request.Call?.Transaction is { Origin.Length: > 0 } transaction) return $"{transaction.Origin}#{transaction.Path:x16}";
+        if (request.Call?.Nested is { } nested && request.Session is not { IdempotencyKey.Length: > 0 })
+            return $"{NameOf(nested)}/{nested.Rejections}";
         if (request.Session is { Principal: > Principals.Node } bound) return $"{partition}/{bound.SessionId}/{bound.Sequence}/{bound.Principal:x}";
         if (request.Session is { } session) return $"{partition}/{session.SessionId}/{session.Sequence}";
         if (request.Call?.Tick is { } tick) return $"{turn.Grain.Kind}/{turn.Grain.Identity}/{tick.Name}/{tick.DueMs}";
         return $"{turn.Grain.Address}/{turn.Number}";
+    }
+
+    static string NameOf(NestedRequest nested) => $"{nested.ParentHigh:x16}{nested.ParentLow:x16}/{nested.Request:x16}";
+
+    static string? NameOf(GrainCall call) => call switch
+    {
+        { Nested: { } nested } => NameOf(nested),
+
+        // A client of release 0.4.0 does not distinguish its own attempts from a new call with the same key.
+        { Session.IdempotencyKey.Length: > 0, Round: 0 } => null,
+        { Session: { } session } => $"{session.SessionId:x}/{session.Sequence:x}/{call.Round:x}/{Math.Max(session.Principal, Principals.Node):x}",
+        { Tick: { } tick } => $"tick/{tick.DueMs:x}/{call.Round:x}/{tick.Name.Length:x}/{tick.Name}",
+        _ => null,
+    };
+
+    static (ulong High, ulong Low) Digest(string name)
+    {
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(Encoding.UTF8.GetBytes(name), hash);
+        return (BinaryPrimitives.ReadUInt64LittleEndian(hash), BinaryPrimitives.ReadUInt64LittleEndian(hash[sizeof(ulong)..]));
     }
 }

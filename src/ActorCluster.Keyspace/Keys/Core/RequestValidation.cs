@@ -78,8 +78,7 @@ public static class RequestValidation
     /// <summary>Validates a session reference. Returns the failure, or null.</summary>
     public static Failure? Check(SessionRef session) =>
         session.IdempotencyKey.Length > 0 ? Invalid("session.idempotency_key is only valid for grain calls")
-        : session.MessageKey.Length > 0 ? ReservedMessageKey()
-        : CheckNumbers(session);
+        : CheckReserved(session) ?? CheckNumbers(session);
 
     /// <summary>Validates the session reference of a grain call. Returns the failure, or null.</summary>
     public static Failure? CheckCall(SessionRef session) => session.IdempotencyKey.Length > KeyspaceLimits.CallIdLength
@@ -102,10 +101,12 @@ public static class RequestValidation
     /// <summary>Checks that a caller's session is not an outbox session. Returns the failure, or null.</summary>
     public static Failure? CheckCaller(SessionRef session) => SessionTable.IsChannel(session.SessionId)
         ? Invalid($"session_id {session.SessionId} is not an ID returned by open_session")
-        : session.MessageKey.Length > 0 ? ReservedMessageKey()
-        : null;
+        : CheckReserved(session);
 
-    static Failure ReservedMessageKey() => Invalid("session.message_key is reserved for the messages of grains; use idempotency_key");
+    static Failure? CheckReserved(SessionRef session) =>
+        session.MessageKey.Length > 0 ? Invalid("session.message_key is reserved for the messages of grains; use idempotency_key")
+        : session.Nested is not null ? Invalid("session.nested is reserved for the calls of grains")
+        : null;
 
     /// <summary>Validates a piece of a backup, applying the rules for puts to its keys. Returns the failure, or null.</summary>
     public static Failure? CheckPiece(PartitionSnapshot? piece)

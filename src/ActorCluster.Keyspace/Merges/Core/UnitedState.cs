@@ -96,6 +96,12 @@ public static class UnitedState
                 yield return request.CalculateSize();
             }
 
+            foreach (var record in NestedRecords.Unite(a.Nested, b.Nested))
+            {
+                chunk.Nested.Add(record);
+                yield return record.CalculateSize();
+            }
+
             foreach (var lease in a.Leases(clock).Concat(b.Leases(clock))) // at most one partition has leases
             {
                 chunk.Leases.Add(lease);
@@ -131,6 +137,8 @@ public static class UnitedState
 
         public List<SessionState> Sessions { get; } = [];
 
+        public List<NestedRecord> Nested { get; } = [];
+
         public List<LeasedKey> Leased { get; } = [];
 
         public static Content Of(EndedPartition partition)
@@ -142,6 +150,7 @@ public static class UnitedState
                 content.Sessions.AddRange(chunk.Sessions);
                 content._items.AddRange(chunk.Items);
                 content._answered.AddRange(chunk.Answered);
+                content.Nested.AddRange(chunk.Nested);
                 content._leases.AddRange(chunk.Leases);
                 content.Leased.AddRange(chunk.LeasedKeys);
                 content._parts.AddRange(chunk.Parts);

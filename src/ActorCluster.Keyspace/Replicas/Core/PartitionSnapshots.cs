@@ -81,6 +81,7 @@ public static class PartitionSnapshots
         keys,
         place.Range,
         machine.Answered.Capture(),
+        machine.Nested.Capture(),
         place.Range.Contains(LeaseIds.HomeHash) ? machine.Leases.Capture() : [],
         machine.Leased.Capture(),
         parts,
@@ -143,6 +144,7 @@ public static class PartitionSnapshots
             }
 
             answered.AddRange(chunk.Answered);
+            foreach (var record in chunk.Nested) restored.Nested.Restore(record);
             foreach (var lease in chunk.Leases) restored.Leases.Put(lease.Id, lease.TtlMs, lease.ExpiresMs);
             foreach (var pair in chunk.LeasedKeys) restored.Leased.Bind(pair.Key, pair.Lease);
             foreach (var state in chunk.Parts)
@@ -211,6 +213,8 @@ public static class PartitionSnapshots
 
         public IdempotencyTable Answered { get; } = new();
 
+        public NestedRecords Nested { get; } = new();
+
         public LeaseTable Leases { get; } = new();
 
         public LeasedKeys Leased { get; } = new();
@@ -249,6 +253,7 @@ public static class PartitionSnapshots
     /// <param name="itemFiles">The same keys, if they are to be saved as files.</param>
     /// <param name="range">The hashes that belong to the state.</param>
     /// <param name="answered">The replies to requests with idempotency keys.</param>
+    /// <param name="nested">The replies to the requests of handlers.</param>
     /// <param name="leases">The cluster's leases, if they belong to the state.</param>
     /// <param name="leased">The keys that belong to leases.</param>
     /// <param name="parts">The captured state of the parts.</param>
@@ -261,6 +266,7 @@ public static class PartitionSnapshots
         IRowFiles? itemFiles,
         HashRange range,
         OrderedStore<AnsweredRequest>.View answered,
+        NestedRecord[] nested,
         IEnumerable<LeaseState> leases,
         LeasedView leased,
         CapturedPart[] parts,
@@ -322,6 +328,12 @@ public static class PartitionSnapshots
                 {
                     chunk.Answered.Add(request);
                     yield return request.CalculateSize();
+                }
+
+                foreach (var record in nested)
+                {
+                    chunk.Nested.Add(record);
+                    yield return record.CalculateSize();
                 }
 
                 foreach (var lease in leases)

@@ -28,6 +28,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     SessionTable _sessions = new();
     KeyUpdater _keys;
     IdempotencyTable _answered = new();
+    volatile NestedRecords _nested = new();
     CheckpointState? _cut;
     long _bytes;
     long _recentBytes;
@@ -105,6 +106,9 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
 
     /// <summary>Replies of requests with an idempotency key.</summary>
     public IdempotencyTable Answered => _answered;
+
+    /// <summary>Gets the replies to the requests of handlers. Any thread may read them.</summary>
+    internal NestedRecords Nested => _nested;
 
     /// <summary>Gets the state's estimated memory size, in bytes. Any thread may read it, to reject requests before they are proposed.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
@@ -275,6 +279,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         _keys = new KeyUpdater(restored.Keys.Complete(), restored.ClockMs, Observer) { Leased = restored.Leased };
         Leases = restored.Leases;
         _answered = restored.Answered;
+        _nested = restored.Nested;
         AppliedIndex = restored.AppliedIndex;
         AppliedTerm = restored.AppliedTerm;
         TimeMs = restored.TimeMs;
@@ -331,6 +336,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         var before = TimeMs;
         TimeMs = Math.Max(before, command.TimeMs);
         _answered.Pass(TimeMs - before);
+        _nested.Pass(TimeMs - before);
         _keys.Pass(command.ClockMs, Version, AppliedTerm);
         if (command.ClockMs > 0) Leases.Pass(ClockMs);
         if (_splits.Check(command) is { } gone) return new CommandReply { Failure = gone };
@@ -339,11 +345,12 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         if (command.Calls.Count > 0) return ApplyBatch(command);
         if (command.IdempotencyKey.Length > 0) return ApplyOnce(command, IdempotencyTable.IdOf(command));
         if (command.Session is not { } session) return Execute(command);
+        if (_nested.Find(session.Nested) is { } first) return first.Reply;
         if (session.IdempotencyKey.Length > 0) return ApplyOnce(command, session.IdempotencyKey);
         session.Principal = command.Principal;
         if (_sessions.Begin(session, command.RequestHash, TimeMs, out var reply) != SessionVerdict.Execute) return reply!;
         reply = session.MessageKey.Length == 0
-            ? Execute(command)
+            ? ExecuteAndRecord(command)
             : _answered.FindMessage(session, command.RequestHash) ?? ApplyOnce(command, session.MessageKey);
         // A NotExecuted reply guarantees that nothing changed. It is not stored, so the same sequence number can be retried.
         if (reply.Failure?.Outcome != OutcomeKind.NotExecuted) _sessions.Store(session, reply, command.RequestHash);
@@ -356,6 +363,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     /// </summary>
     public CommandReply? Look(SessionRef session, ulong requestHash)
     {
+        if (_nested.Find(session.Nested) is { } first) return first.Reply;
         if (session.IdempotencyKey.Length > 0) return _answered.Find(session.IdempotencyKey, requestHash, session.Principal);
         _sessions.Look(session, requestHash, out var reply);
         if (reply is not null || session.MessageKey.Length == 0) return reply;
@@ -363,18 +371,18 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     }
 
     /// <summary>Gets the deduplication of calls that share a command.</summary>
-    internal BatchedCalls Batches => new(_sessions, _answered);
+    internal BatchedCalls Batches => new(_sessions, _answered, _nested);
 
     /// <summary>Applies a command that several calls share.</summary>
     CommandReply ApplyBatch(PartitionCommand command) => command.Calls[0].Record == CallRecord.Whole
         ? Batches.Apply(command, TimeMs, Execute)
-        : new ReentrantRecords(_sessions, _answered, TimeMs).Apply(command, Execute);
+        : new ReentrantRecords(_sessions, _answered, _nested, TimeMs).Apply(command, Execute);
 
     /// <summary>Applies a command with an idempotency key.</summary>
     CommandReply ApplyOnce(PartitionCommand command, string id)
     {
         if (_answered.Find(id, command.RequestHash, command.Principal) is { } known) return known;
-        var reply = Execute(command);
+        var reply = ExecuteAndRecord(command);
         // As with a session: nothing changed, so the same request may be tried again.
         if (reply.Failure is not null) return reply;
         _answered.Store(new AnsweredRequest
@@ -386,6 +394,13 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
             Reply = reply,
             Principal = command.Principal,
         });
+        return reply;
+    }
+
+    CommandReply ExecuteAndRecord(PartitionCommand command)
+    {
+        var reply = Execute(command);
+        if (reply.Failure is null) _nested.Store(command.Session?.Nested, reply);
         return reply;
     }
 
@@ -567,7 +582,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         var (nextKey, nextLease) = (Store.NextDeadlineMs, Leases.NextDeadlineMs);
         Volatile.Write(ref _nextDeadlineMs, nextKey == 0 || (nextLease > 0 && nextLease < nextKey) ? nextLease : nextKey);
         Leased.Capture(); // for the leader's sweep, which reads it on another thread
-        var bytes = Store.Bytes + Leases.Bytes + Leased.Bytes + _sessions.ReplyBytes + _answered.Bytes;
+        var bytes = Store.Bytes + Leases.Bytes + Leased.Bytes + _sessions.ReplyBytes + _answered.Bytes + _nested.Bytes;
         var recent = Store.Rows is { TakesFiles: true } keys ? keys.Bytes : 0;
         foreach (var part in _parts)
         {

@@ -7,7 +7,7 @@ namespace ActorCluster.Keyspace;
 /// Deduplicates the calls that share one command. Each call built on the changes of the calls before it, so the command is executed only if all of
 /// them are new.
 /// </summary>
-readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered)
+readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered, NestedRecords nested)
 {
     /// <summary>Returns the failure of a command that has a call that is not new. Its calls are then retried one by one.</summary>
     public static Failure Conflict() =>
@@ -26,6 +26,7 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered)
             var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
             if (IsNumbered(call)) sessions.Store(call.Session, reply, call.RequestHash);
             if (KeyOf(call) is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
+            nested.Store(call.Session.Nested, reply);
         }
 
         return executed;
@@ -38,6 +39,7 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered)
     {
         var numbers = new HashSet<(ulong Session, ulong Sequence)>(calls.Count);
         var keys = new HashSet<string>(StringComparer.Ordinal);
+        var requests = new HashSet<(ulong Parent, ulong Request)>();
         var areNew = new bool[calls.Count];
         foreach (var (index, call) in calls.Index())
         {
@@ -46,7 +48,9 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered)
             var hasNewNumber = !IsNumbered(call)
                 || (numbers.Add((session.SessionId, session.Sequence)) && sessions.Look(session, call.RequestHash, out _) == SessionVerdict.Execute);
             var hasNewKey = key.Length == 0 || (keys.Add(key) && answered.Find(key, call.RequestHash, session.Principal) is null);
-            areNew[index] = hasNewNumber && hasNewKey;
+            var isNewRequest = session.Nested is not { } request
+                || (requests.Add((request.ParentLow, request.Request)) && nested.Find(request) is null);
+            areNew[index] = hasNewNumber && hasNewKey && isNewRequest;
         }
 
         return areNew;

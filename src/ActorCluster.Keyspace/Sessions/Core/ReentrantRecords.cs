@@ -11,13 +11,13 @@ namespace ActorCluster.Keyspace;
 /// The session admitted each call before it started. A caller that has stopped waiting since then needs no record, and must not fail the other calls
 /// of the command.
 /// </remarks>
-readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answered, ulong timeMs)
+readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answered, NestedRecords nested, ulong timeMs)
 {
     /// <summary>Executes a command and stores the records of its calls, unless it begins a call that has a record already.</summary>
     public CommandReply Apply(PartitionCommand command, Func<PartitionCommand, CommandReply> execute)
     {
-        foreach (var call in command.Calls)
-            if (call.Record == CallRecord.First && HasRecord(call)) return new CommandReply { Failure = BatchedCalls.Conflict() };
+        foreach (var call in command.Calls.Where(call => call.Record == CallRecord.First))
+            if (HasRecord(call) || nested.Find(call.Session.Nested) is not null) return new CommandReply { Failure = BatchedCalls.Conflict() };
 
         var executed = execute(command);
         if (executed.Failure is not null) return executed;
@@ -26,6 +26,7 @@ readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answere
             var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
             if (call.Session.IdempotencyKey is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
             else sessions.Replace(call.Session, reply, call.RequestHash, timeMs);
+            nested.Store(call.Session.Nested, reply);
         }
 
         return executed;

@@ -11,7 +11,7 @@ namespace ActorCluster.Membership;
 public static class Capabilities
 {
     /// <summary>The level of this build. Increment it for every new kind of command and for every new meaning of an existing command.</summary>
-    public const uint Current = MessageKeys;
+    public const uint Current = NestedCalls;
 
     /// <summary>The level that introduced <c>RenewDecision</c>. The first level was 1.</summary>
     public const uint Renewal = 2;
@@ -90,6 +90,9 @@ public static class Capabilities
 
     /// <summary>The level that introduced continuous backups and resumable restores.</summary>
     public const uint Archives = 7;
+
+    /// <summary>The level from which a handler that runs again gets the first replies to its calls.</summary>
+    public const uint NestedCalls = 8;
 
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>

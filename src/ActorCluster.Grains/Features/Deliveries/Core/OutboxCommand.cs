@@ -25,6 +25,9 @@ abstract record OutboxCommand(uint Partition)
         /// <summary>Gets whether the previous attempt timed out. This one then waits long enough to learn whether the handler hangs.</summary>
         public bool OutwaitsHandler { get; init; }
 
+        /// <inheritdoc cref="DeliveryAttempts.FailedRuns"/>
+        public uint FailedRuns { get; init; }
+
         /// <summary>Gets the next messages of the same line, which travel in the same request.</summary>
         public IReadOnlyList<Deliver> Followers { get; init; } = [];
     }

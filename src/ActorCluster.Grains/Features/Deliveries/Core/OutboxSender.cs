@@ -230,6 +230,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         if (failure.Outcome == OutcomeKind.Unknown) line.MayBeTaken = Math.Max(line.MayBeTaken, 1);
         var retry = line.Retry ??= new DeliveryRetry(line.First.Message.Attempts, limits);
         retry.Record(failure, (ulong)(nowMs + WallOffsetMs));
+        if (DeadLetters.CountsRuns) retry.CountFailedRun();
         line.Plan = PlanAfterFailure(line, retry);
         Backlogs.NoteFailure(line, failure);
         HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified || Backlogs.IsUnderPressure;

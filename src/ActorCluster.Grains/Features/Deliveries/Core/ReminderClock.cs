@@ -7,7 +7,11 @@ namespace ActorCluster.Grains.Effects;
 /// <summary>A request to deliver a reminder's message to its grain on this node.</summary>
 /// <param name="Due">The reminder.</param>
 /// <param name="Tick">The tick that the turn settles.</param>
-sealed record TickCommand(DueReminder Due, ReminderTick Tick);
+sealed record TickCommand(DueReminder Due, ReminderTick Tick)
+{
+    /// <inheritdoc cref="GrainCall.Round"/>
+    public ulong Round { get; init; }
+}
 
 /// <summary>
 /// Decides what the leader of a partition does about reminders, and when it reads the next ones. It is pure. The reminders stay in the partition's
@@ -109,7 +113,7 @@ sealed class ReminderClock(DeliveryLimits limits)
             else Line(active);
         }
 
-        TickCommand[] orders = [.. _ready.Select(active => new TickCommand(active.Due, TickOf(active.Due, nowMs)))];
+        TickCommand[] orders = [.. _ready.Select(active => new TickCommand(active.Due, TickOf(active.Due, nowMs)) { Round = active.Round })];
         _ready.Clear();
         return orders;
     }
@@ -206,6 +210,7 @@ sealed class ReminderClock(DeliveryLimits limits)
         var (due, grain) = (active.Due, GrainOf(active.Due));
         var retry = active.Retry ??= new DeliveryRetry(due.Reminder.Attempts, limits);
         retry.Record(failure, nowMs);
+        if (DeadLetters.CountsRuns) retry.CountFailedRun();
         var tick = new ReminderTick { Name = due.Id.Name, DueMs = due.Id.DueMs };
         var failed = new FailedTick { Grain = grain, Tick = tick, Attempts = retry.Attempts };
         if (retry.IsExhausted
@@ -278,6 +283,9 @@ sealed class ReminderClock(DeliveryLimits limits)
         public long Bytes => DeliveryLimits.OverheadBytes + due.Reminder.Message.Length;
 
         public DeliveryRetry? Retry { get; set; }
+
+        /// <summary>A reminder can be set again with the same name and time, and that is another call.</summary>
+        public ulong Round => due.Reminder.Serial ^ ((ulong)(Retry?.FailedRuns ?? due.Reminder.Attempts?.FailedRuns ?? 0) << 48);
 
         public bool IsInBacklog { get; set; }
 

@@ -7,7 +7,11 @@ namespace ActorCluster.Grains.Effects;
 /// <summary>What a leader knows about its partition's dead-letter queue. The state machine decides whether a letter really fits.</summary>
 /// <param name="IsSupported">Whether the cluster's capability level allows dead letters, stored attempts and renumbering.</param>
 /// <param name="FreeBytes">The remaining capacity.</param>
-readonly record struct DeadLetterCapacity(bool IsSupported, long FreeBytes);
+readonly record struct DeadLetterCapacity(bool IsSupported, long FreeBytes)
+{
+    /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.FailedRuns"/>.</summary>
+    public bool CountsRuns { get; init; }
+}
 
 /// <summary>Tracks the failed attempts of one message or reminder tick, and decides when it becomes a dead letter.</summary>
 /// <param name="stored">The attempts that earlier leaders committed, or null.</param>
@@ -25,6 +29,9 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
     public DeliveryAttempts Attempts => _attempts.Clone();
 
     public ulong FirstFailedMs => _attempts.FirstFailedMs;
+
+    /// <inheritdoc cref="DeliveryAttempts.FailedRuns"/>
+    public uint FailedRuns => _attempts.FailedRuns;
 
     /// <summary>Gets the last failure. It is set by the first <see cref="Record"/>.</summary>
     public Failure Last { get; private set; } = null!;
@@ -71,6 +78,17 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
         IsExhausted = awaitsDeployment
             ? (long)(nowMs - _attempts.FirstFailedMs) >= limits.DeploymentPatienceMs
             : (long)nowMs - (long)_attempts.FailingSinceMs >= limits.PatienceMs;
+    }
+
+    /// <summary>
+    /// Makes the next attempt a new call if the handler has failed in the last one, because it may have undone its calls. An attempt that was only
+    /// lost is repeated as the same call, whose nested calls then get their first replies.
+    /// </summary>
+    public void CountFailedRun()
+    {
+        if (Last.Outcome != OutcomeKind.Unknown || Failures.IsTransient(Last.Code)) return;
+        _attempts.FailedRuns++;
+        ShouldStore = true;
     }
 
     /// <summary>Records that a tick cannot be attempted, because this machine lacks its time zone. Such a tick never becomes a dead letter.</summary>

@@ -1,0 +1,126 @@
+using System.Runtime.InteropServices;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
+
+namespace ActorCluster.Calls;
+
+/// <summary>
+/// Gives each grain call of one run of a handler an ID that every other run computes too, and collects what the callees know about earlier runs
+/// (guarantee G12). This class is thread-safe.
+/// </summary>
+/// <param name="origin">The fields that all requests of the run share.</param>
+/// <param name="chainLength">The number of turns that wait for the handler.</param>
+sealed class NestedCalls(NestedRequest origin, int chainLength)
+{
+    /// <summary>The number of calls of one run that get an ID.</summary>
+    public const int MaxCalls = 65_536;
+
+    readonly List<NestedCall> _calls = [];
+    readonly Dictionary<ulong, EqualRequests> _equal = [];
+
+    /// <summary>What the next request follows. It is replaced instead of changed, because requests share it.</summary>
+    uint[] _unrecorded = [.. origin.Follows];
+    int _writes;
+    uint _joinedDepth;
+    bool _hasUnprotectedWrite;
+    bool _hasMetEarlierRun;
+
+    /// <summary>Gets the position in the chain, from 1, of the outermost turn above this one that a callback has changed, or 0.</summary>
+    public uint JoinedDepth => Volatile.Read(ref _joinedDepth);
+
+    /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
+    public NestedCall? Begin(GrainTarget target, string method, ByteString message)
+    {
+        var targetHash = Combine(StableHash.Of(target.Kind), StableHash.Of(target.Identity));
+        var methodHash = StableHash.Of(method);
+        var content = Combine(Combine(targetHash, methodHash), Combine(StableHash.Of(target.IdempotencyKey), StableHash.Of(message.Span)));
+        lock (_calls)
+        {
+            if (_calls.Count == MaxCalls)
+            {
+                _hasUnprotectedWrite = true;
+                return null;
+            }
+
+            ref var equal = ref CollectionsMarshal.GetValueRefOrAddDefault(_equal, content, out _);
+            var request = new NestedRequest
+            {
+                ParentHigh = origin.ParentHigh,
+                ParentLow = origin.ParentLow,
+                Request = Combine(content, equal.Count),
+                Target = targetHash,
+                Method = (uint)methodHash,
+                Run = origin.Run,
+                Rejections = equal.Rejections,
+                KeepMs = origin.KeepMs,
+                Follows = { _unrecorded },
+                IsRetry = origin.IsRetry,
+            };
+            var call = new NestedCall(this, request, content, equal.Count++, _writes);
+            _calls.Add(call);
+            return call;
+        }
+    }
+
+    /// <summary>Notes a write to a key or a table, or a transaction block, which every run repeats.</summary>
+    public void NoteUnprotectedWrite() => Volatile.Write(ref _hasUnprotectedWrite, true);
+
+    /// <summary>Compares this run with the earlier ones, or returns null if there is no sign of any.</summary>
+    public RunComparison? CompareRuns()
+    {
+        lock (_calls)
+            return _hasMetEarlierRun || origin.IsRetry ? RunComparison.Of(_calls, _hasUnprotectedWrite) : null;
+    }
+
+    /// <summary>Returns what the handler's own caller must know about the calls so far.</summary>
+    public NestedReport Summarize()
+    {
+        var summary = new NestedReport();
+        lock (_calls)
+        {
+            summary.Wrote = _writes > 0;
+            summary.JoinedDepth = _joinedDepth;
+            if (!_hasMetEarlierRun) return summary;
+            var replays = _calls.Select(call => call.Report).OfType<NestedReport>().Where(report => report.WasReplayed).ToList();
+            summary.WasReplayed = replays.Count > 0;
+            summary.Follows.Add(replays.SelectMany(report => report.Follows).Distinct().Take(RunComparison.MaxFollows + 1));
+            return summary;
+        }
+    }
+
+    /// <summary>Takes the reply to a call.</summary>
+    internal void End(NestedCall call, GrainReply reply)
+    {
+        var report = reply.Nested ?? new NestedReport();
+        lock (_calls)
+        {
+            call.Report = report;
+            if (report.Wrote) call.WriteNumber = _writes++;
+            _hasMetEarlierRun |= report.WasReplayed || report.EarlierMethods.Count > 0;
+            if (report.JoinedDepth > 0 && report.JoinedDepth <= chainLength && (_joinedDepth == 0 || report.JoinedDepth < _joinedDepth))
+                _joinedDepth = report.JoinedDepth;
+            if (reply.Failure?.Outcome == OutcomeKind.NotExecuted) Release(call);
+
+            // A call that has changed a waiting turn is known to run again, so it does not count as one that had no effect.
+            if (report is { IsRecorded: false, JoinedDepth: 0 } && _unrecorded.Length <= RunComparison.MaxFollows)
+                _unrecorded = [.. _unrecorded, call.ShortId];
+        }
+    }
+
+    /// <summary>A retry of a rejected call takes its ID, because another run may need more or fewer attempts.</summary>
+    void Release(NestedCall call)
+    {
+        ref var equal = ref CollectionsMarshal.GetValueRefOrNullRef(_equal, call.Content);
+        if (equal.Count == call.Occurrence + 1) equal = new EqualRequests { Count = call.Occurrence, Rejections = equal.Rejections + 1 };
+    }
+
+    static ulong Combine(ulong first, ulong second) => StableHash.Of(MemoryMarshal.AsBytes<ulong>([first, second]));
+
+    struct EqualRequests
+    {
+        public uint Count;
+        public uint Rejections;
+    }
+}

@@ -1,0 +1,70 @@
+namespace ActorCluster.Calls;
+
+/// <summary>Why an effect of a handler that runs again happens a second time, or may.</summary>
+enum Repetition
+{
+    /// <summary>An earlier run has called the same method of the same grain with other arguments.</summary>
+    OtherArguments,
+
+    /// <summary>The callee had changed the lost turn through a callback.</summary>
+    Callback,
+
+    /// <summary>The callee lacked the memory for the record.</summary>
+    Evicted,
+
+    /// <summary>The request is of a kind that has no record.</summary>
+    Unprotected,
+}
+
+/// <summary>How a run of a handler differs from its earlier runs.</summary>
+/// <param name="Replays">The number of its calls that got the reply of an earlier run.</param>
+/// <param name="Repetition">Why an effect has happened twice, or null.</param>
+/// <param name="Conflict">Why the replies of the earlier run may no longer be true, so that this one must not succeed, or null.</param>
+sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflict)
+{
+    /// <summary>The longest list of requests that a request follows. A longer one stands for all earlier requests.</summary>
+    public const int MaxFollows = 16;
+
+    public static RunComparison Of(IReadOnlyList<NestedCall> calls, bool hasUnprotectedWrite)
+    {
+        var replays = calls.Where(call => call.Report is { WasReplayed: true }).ToList();
+        var conflict = replays.Count == 0 ? null
+            : replays.Exists(replay => IsOvertaken(replay, calls)) ? "a call has changed something before a call that an earlier run had completed"
+            : calls.GroupBy(call => call.Request.Target).Any(OmitsCall) ? "it omits a call of an earlier run, which may have undone another one"
+            : null;
+        return new RunComparison(replays.Count, RepetitionOf(calls) ?? (hasUnprotectedWrite ? Calls.Repetition.Unprotected : null), conflict);
+    }
+
+    /// <summary>
+    /// Returns whether a call that had no effect in the earlier run has had one now. It then takes effect after the replayed call instead of before
+    /// it, as when a handler clears an empty cart and adds an item.
+    /// </summary>
+    static bool IsOvertaken(NestedCall replay, IReadOnlyList<NestedCall> calls)
+    {
+        if (replay is not { WritesBefore: > 0, Report.Follows: var follows }) return false;
+        return follows.Count > MaxFollows || calls.Any(call => call.WriteNumber < replay.WritesBefore && follows.Contains(call.ShortId));
+    }
+
+    /// <summary>Returns whether an earlier run has called a method of a grain more often, as when it has refunded a payment.</summary>
+    static bool OmitsCall(IEnumerable<NestedCall> toOneGrain) =>
+        EarlierCounts(toOneGrain).Any(earlier => earlier.Value > toOneGrain.Count(call => call.Request.Method == earlier.Key));
+
+    static Repetition? RepetitionOf(IReadOnlyList<NestedCall> calls)
+    {
+        foreach (var toOneGrain in calls.GroupBy(call => call.Request.Target))
+        {
+            foreach (var (method, count) in EarlierCounts(toOneGrain))
+            {
+                var same = toOneGrain.Where(call => call.Request.Method == method).ToList();
+                var replayed = same.Count(call => call.Report is { IsRecorded: true, Wrote: false });
+                if (replayed < count && same.Find(call => call.WriteNumber is not null) is { } repeated)
+                    return repeated.Report?.JoinedDepth > 0 ? Calls.Repetition.Callback : Calls.Repetition.OtherArguments;
+            }
+        }
+
+        return calls.Any(call => call.Report is { MayBeEvicted: true }) ? Calls.Repetition.Evicted : null;
+    }
+
+    static IEnumerable<KeyValuePair<uint, int>> EarlierCounts(IEnumerable<NestedCall> toOneGrain) =>
+        toOneGrain.Select(call => call.Report?.EarlierMethods).MaxBy(methods => methods?.Count ?? 0)?.CountBy(method => method) ?? [];
+}

@@ -1,0 +1,46 @@
+using ActorCluster.Keyspace;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Replies to the calls of handlers from the records of their earlier runs, and tells each handler what the records contain.</summary>
+static class NestedReplies
+{
+    /// <summary>Returns the reply that a request has got before, or null if it must be passed to its grain.</summary>
+    public static GrainReply? Replay(NestedRecords records, NestedRequest request) =>
+        // A reentrant call may still be in progress, which only its activation knows.
+        records.Find(request) is { Reply: var stored } && !stored.PartReply.Equals(Segments.ProvisionalReply)
+            ? Complete(records, request, CallResponse.Of(stored).Reply)
+            : null;
+
+    /// <summary>Returns a copy of a reply, with what the records say about its request.</summary>
+    public static GrainReply Complete(NestedRecords records, NestedRequest request, GrainReply reply)
+    {
+        var report = reply.Nested?.Clone() ?? new NestedReport();
+        if (records.Find(request) is { Request: var first })
+        {
+            if (first.Run == request.Run) report.Wrote = true;
+            else report = new NestedReport { WasReplayed = true, Follows = { first.Follows } };
+            report.IsRecorded = true;
+        }
+        else if (!reply.WroteNothing && records.Find(Unrepeatable(request, joinedDepth: 0)) is { Request.JoinedDepth: var depth })
+        {
+            // The reply may come from the session, which does not store the report.
+            report.Wrote = true;
+            report.JoinedDepth = depth;
+        }
+
+        var hasWritten = report.IsRecorded ? report.Wrote : reply is { Failure: null, WroteNothing: false };
+        report.MayBeEvicted = request.IsRetry && hasWritten && records.MayHaveEvicted(request);
+        report.EarlierMethods.Add(records.MethodsOfOtherRuns(request));
+        return new GrainReply(reply) { Nested = report };
+    }
+
+    /// <summary>
+    /// Returns the ID under which a call is recorded that has changed a waiting turn through a callback. If that turn is lost, the reply would hide
+    /// the loss. So no later run gets the reply, but it can see that the call runs twice.
+    /// </summary>
+    public static NestedRequest Unrepeatable(NestedRequest request, uint joinedDepth) =>
+        new(request) { Request = request.Request ^ request.Run, JoinedDepth = joinedDepth };
+}

@@ -1,0 +1,45 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Keyspace;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains.InMemory;
+
+/// <summary>
+/// Deduplicates the calls that handlers make to the in-memory grains of this node. A record belongs to one activation, because its effect ends with
+/// it. This class is thread-safe.
+/// </summary>
+sealed class InMemoryRecords(Func<long> nowMs)
+{
+    const uint CapacityKib = 8 * 1024;
+
+    readonly NestedRecords _records = new();
+    long _passedMs;
+
+    /// <summary>Returns the reply that an activation has given to a request before, or null.</summary>
+    public GrainReply? Replay(Epoch activation, NestedRequest request) => NestedReplies.Replay(_records, Within(activation, request));
+
+    /// <summary>Records a successful reply, and returns any reply as the calling handler must see it.</summary>
+    public GrainReply Add(Epoch activation, NestedRequest request, GrainReply reply)
+    {
+        request = Within(activation, request);
+        if (reply.Failure is null) Store(reply.Nested?.JoinedDepth is > 0 and { } depth ? NestedReplies.Unrepeatable(request, depth) : request, reply);
+        return NestedReplies.Complete(_records, request, reply);
+    }
+
+    void Store(NestedRequest request, GrainReply reply)
+    {
+        var stored = new CommandReply { PartReply = new StoredGrainReply { ReplyType = reply.MessageType, Reply = reply.Message }.ToByteString() };
+        lock (_records)
+        {
+            var before = _passedMs;
+            _passedMs = nowMs();
+            _records.Pass((ulong)(_passedMs - before));
+            _records.Store(request, stored);
+        }
+    }
+
+    static NestedRequest Within(Epoch activation, NestedRequest request) =>
+        new(request) { ParentHigh = activation.HashWith(request.ParentHigh), CapacityKib = CapacityKib };
+}

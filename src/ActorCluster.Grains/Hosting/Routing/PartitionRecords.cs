@@ -1,0 +1,51 @@
+using ActorCluster.Keyspace;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Deduplicates the calls of handlers on their partition's leader (guarantee G12). This class is thread-safe.</summary>
+/// <remarks>
+/// It reads the applied records without a confirmation. A record that it finds is committed, and the state machine finds any that it misses.
+/// </remarks>
+sealed class PartitionRecords(GrainHost.Shared shared)
+{
+    const long MinCapacityKib = 256;
+    const long MaxCapacityKib = 16 * 1024;
+
+    /// <summary>The records of all replicas of a node take at most this fraction of its memory for stored state.</summary>
+    const int MemoryDivisor = 16;
+
+    volatile Capacity? _capacity;
+
+    /// <summary>Returns whether a call is one that the log records. An in-memory grain keeps its own records, which end with its data.</summary>
+    public bool Covers(CallGrain request) =>
+        request.Call is { Nested: not null, Session: not null, Transaction: null } && !shared.Hosts.IsInMemory(request.Kind);
+
+    /// <summary>Returns the first reply to a call that has one. Otherwise, it has the call's entry store a record.</summary>
+    public GrainReply? Begin(CallGrain request)
+    {
+        var call = request.Call;
+        if (RecordsOf(request) is { } records && NestedReplies.Replay(records, call.Nested) is { } first) return first;
+        call.Session.Nested = new NestedRequest(call.Nested) { CapacityKib = CapacityKib() };
+        return null;
+    }
+
+    public GrainReply End(CallGrain request, GrainReply reply) =>
+        RecordsOf(request) is { } records ? NestedReplies.Complete(records, request.Call.Nested, reply) : reply;
+
+    NestedRecords? RecordsOf(CallGrain request) =>
+        shared.State.Map?.Find(request.Identity) is { } partition ? shared.State.Replica(partition.Group)?.Nested : null;
+
+    uint CapacityKib()
+    {
+        var map = shared.State.Map;
+        if (_capacity is { } known && known.Map == map) return known.Kib;
+        var replicas = Math.Max(1, map?.Partitions.Count(partition => partition.HasReplica(shared.State.Self)) ?? 0);
+        var shareKib = (shared.StateMemory?.Limit ?? 0) / MemoryDivisor / replicas / 1024;
+        var capacity = _capacity = new Capacity(map, (uint)Math.Clamp(shareKib, MinCapacityKib, MaxCapacityKib));
+        return capacity.Kib;
+    }
+
+    sealed record Capacity(PartitionMapView? Map, uint Kib);
+}

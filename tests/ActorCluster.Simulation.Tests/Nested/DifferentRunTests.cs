@@ -1,0 +1,166 @@
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Simulation.Tests.Rules;
+using Google.Protobuf;
+
+namespace ActorCluster.Simulation.Tests.Nested;
+
+/// <summary>The limits of guarantee G12: what runs twice is logged, and a first reply that may no longer be true causes no success.</summary>
+public sealed class DifferentRunTests : FailoverTest
+{
+    [Fact]
+    public void A_call_with_other_arguments_is_a_new_call_and_is_logged() => Run(async () =>
+    {
+        await Probe("a").Plain(Script(async me =>
+        {
+            await me.Probe("b").Add(1 + Runs);
+            await me.Probe("c").Add(1);
+            await CrashOnce();
+        }));
+        Assert.Equal((3, 1), (await SettledAsync("b"), await Probe("c").Balance()));
+        Assert.Contains("had other arguments", Faults, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_callee_that_has_changed_the_lost_turn_runs_again_and_is_logged(int depth) => Run(async () =>
+    {
+        var inner = Script(async me =>
+        {
+            await me.Probe("a").Add(1);
+            await me.Probe("c").Add(1);
+            me.State.Cents++;
+        });
+        var middle = Script(async me =>
+        {
+            await me.Probe("b").Plain(inner);
+            me.State.Cents++;
+        });
+        await Probe("a").Plain(Script(async me =>
+        {
+            await (depth == 1 ? me.Probe("b").Plain(inner) : me.Probe("middle").Plain(middle));
+            await CrashOnce();
+        }));
+        Assert.Equal((1, 2, 1), (await SettledAsync("a"), await Probe("b").Balance(), await Probe("c").Balance()));
+        Assert.Contains("called back into the lost turn", Faults, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_call_that_now_undoes_a_later_one_makes_the_handler_fail(bool clearsIndirectly, bool addsIndirectly) => Run(async () =>
+    {
+        var clear = Script(me => me.State.Cents = 0);
+        var clearB = Script(me => me.Probe("b").Plain(clear));
+        var addToB = Script(me => me.Probe("b").Add(5));
+        await AssertUnknownAsync("has changed something before", Probe("a").Plain(Script(async me =>
+        {
+            await (clearsIndirectly ? me.Probe("c").Plain(clearB) : me.Probe("b").Plain(clear));
+            await (addsIndirectly ? me.Probe("c").Plain(addToB) : me.Probe("b").Add(5));
+            await CrashOnce();
+            me.State.Cents++;
+        })));
+        Assert.Equal(0, await SettledAsync("a"));
+    });
+
+    [Fact]
+    public void A_handler_does_not_succeed_with_a_payment_that_it_has_refunded() => Run(async () =>
+    {
+        var refund = Script(me => me.State.Cents--);
+        await AssertUnknownAsync("omits a call", Probe("a").Plain(Script(async me =>
+        {
+            await me.Probe("b").Add(1);
+            if (Runs == 0) await me.Probe("b").Plain(refund);
+            await CrashOnce();
+            me.State.Cents++;
+        })));
+        Assert.Equal((0, 0), (await SettledAsync("a"), await Probe("b").Balance()));
+    });
+
+    [Fact]
+    public void A_handler_that_checks_for_its_own_effect_succeeds() => Run(async () =>
+    {
+        await Probe("a").Plain(Script(async me =>
+        {
+            if (await me.Probe("b").Balance() == 0) await me.Probe("b").Add(1);
+            await CrashOnce();
+        }));
+        Assert.Equal((2, 1), (Runs, await SettledAsync("b")));
+    });
+
+    [Theory]
+    [InlineData(Trigger.Send)]
+    [InlineData(Trigger.Reminder)]
+    public void The_retry_of_a_handler_that_threw_makes_new_calls_also_under_another_leader(Trigger trigger) => Run(async () =>
+    {
+        List<long> replies = [];
+        var poll = Script(async me =>
+        {
+            replies.Add(await Count(me));
+            if (replies.Count == 3) await CrashOnce();
+            if (replies[^1] < 5) throw new TimeoutException();
+        });
+        var send = Script(me => me.Send(to => to.Probe("a").Plain(poll)));
+        await (trigger == Trigger.Send ? Probe("a").Plain(send) : Schedule(trigger, a => a.Plain(poll)));
+        await SettledAsync("a");
+        Assert.Equal([1, 2, 3, 3, 4, 5], replies);
+    });
+
+    [Fact]
+    public void A_new_call_with_the_same_idempotency_key_makes_new_calls() => Run(async () =>
+    {
+        var poll = Script(async me => me.State.Cents = await Count(me) == 2 ? 1 : throw new TimeoutException());
+        await Assert.ThrowsAnyAsync<RequestFailedException>(() => Client.Once("key").Probe("a").Plain(poll));
+        await Client.Once("key").Probe("a").Plain(poll);
+        Assert.Equal(1, await Probe("a").Balance());
+    });
+
+    [Fact]
+    public void A_reminder_that_is_set_again_for_the_same_time_makes_new_calls() => Run(async () =>
+    {
+        var add = Script(me => me.Probe("b").Add(1));
+        var due = Cluster.Time.GetUtcNow();
+        for (var i = 1; i <= 2; i++)
+        {
+            await Probe("a").Plain(Script(me => me.RemindAt(due, a => a.Plain(add))));
+            Assert.Equal(i, await SettledAsync("b"));
+        }
+    });
+
+    [Fact]
+    public void A_call_whose_record_was_evicted_is_logged()
+    {
+        Options = Options with { TamperCommand = WithoutCapacity };
+        Run(async () =>
+        {
+            await Probe("a").Plain(Script(async me =>
+            {
+                await me.Probe("b").Add(1);
+                await CrashOnce();
+            }));
+            Assert.Equal(2, await SettledAsync("b"));
+            Assert.Contains("lacked the memory", Faults, StringComparison.Ordinal);
+        });
+
+        static ByteString WithoutCapacity(ByteString bytes)
+        {
+            var command = PartitionCommand.Parser.ParseFrom(bytes);
+            command.Session?.Nested?.CapacityKib = 0;
+            return command.ToByteString();
+        }
+    }
+
+    [Fact]
+    public void A_transaction_block_that_runs_again_is_logged() => Run(async () =>
+    {
+        await Probe("a").Plain(Script(async me =>
+        {
+            await me.Grains.RunTransactionAsync(() => me.Probe("b").Add(1));
+            await CrashOnce();
+        }));
+        Assert.Equal(2, await SettledAsync("b"));
+        Assert.Contains("a transaction block", Faults, StringComparison.Ordinal);
+    });
+}

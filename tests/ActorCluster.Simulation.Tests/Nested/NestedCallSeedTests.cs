@@ -1,0 +1,144 @@
+using System.Globalization;
+using ActorCluster.Grains;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Raft;
+using ActorCluster.Simulation.Grains;
+using Google.Protobuf;
+
+namespace ActorCluster.Simulation.Tests.Nested;
+
+public interface IPurchase : IGrain
+{
+    /// <summary>Pays through as many further grains as the depth says.</summary>
+    Task Pay(string order, int depth);
+
+    Task PayLater(string order, bool byReminder);
+}
+
+public interface IPayer : IGrain
+{
+    Task<int> Charge(string order);
+}
+
+public sealed class Orders
+{
+    public List<string> All { get; } = [];
+}
+
+/// <summary>Tests guarantee G12 with plain nested calls under faults, splits and merges. NESTED_SEEDS sets the number of seeds.</summary>
+public sealed class NestedCallSeedTests
+{
+    const int Payers = 3;
+
+    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("NESTED_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    static readonly GrainSimulationOptions Faulty = new() { Nodes = 3, Splits = 2, Merges = 1, FaultEvery = TimeSpan.FromMilliseconds(150) };
+
+    public enum Fault
+    {
+        NoRecord,
+        IdDependsOnRun,
+        RecordExpiresImmediately,
+    }
+
+    [Fact]
+    public void G12_No_order_is_charged_twice_and_each_acknowledged_one_is_charged() => Check(Seeds, Faulty);
+
+    [Theory]
+    [InlineData(Fault.NoRecord)]
+    [InlineData(Fault.IdDependsOnRun)]
+    [InlineData(Fault.RecordExpiresImmediately)]
+    public void A_planted_fault_is_found(Fault fault)
+    {
+        var failure = Assert.Throws<GrainSimulationException>(() => Check(seeds: 20, Faulty with { TamperCommand = Plant }));
+        Assert.Matches(@"was charged \d+ times", failure.Message);
+
+        ByteString Plant(ByteString bytes)
+        {
+            var command = PartitionCommand.Parser.ParseFrom(bytes);
+            for (var i = 0; i < command.Shared.Count; i++) command.Shared[i] = Plant(command.Shared[i]);
+            foreach (var session in command.Calls.Select(call => call.Session).Append(command.Session))
+            {
+                if (session?.Nested is not { } nested) continue;
+                if (fault == Fault.NoRecord) session.Nested = null;
+                else if (fault == Fault.IdDependsOnRun) nested.ParentLow ^= nested.Run;
+                else nested.CapacityKib = 0;
+            }
+
+            return command.ToByteString();
+        }
+    }
+
+    static void Check(int seeds, GrainSimulationOptions options) => GrainSimulation.Check(KindsOf, async cluster =>
+    {
+        List<string> acknowledged = [];
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(async client =>
+        {
+            for (var i = 0; i < 8; i++)
+            {
+                var order = $"{client}.{i}";
+                var kind = cluster.Random.Chance(0.3) ? "placed" : "purchase";
+                var grains = cluster.Random.Chance(0.2) ? cluster.Client(client).Once(order) : cluster.Client(client);
+                var purchase = grains.Purchase(order, kind);
+                var choice = cluster.Random.Next(6);
+                try
+                {
+                    await (choice < 4 ? purchase.Pay(order, depth: choice) : purchase.PayLater(order, byReminder: choice == 4));
+                    acknowledged.Add(order);
+                }
+                catch (RequestFailedException e)
+                {
+                    Assert.DoesNotContain("with a different result", e.Message, StringComparison.Ordinal);
+                }
+            }
+        }));
+
+        await cluster.HealAsync();
+        await Task.Delay(TimeSpan.FromSeconds(12), cluster.Time);
+        await cluster.HealAsync();
+        var charges = Enumerable.Range(0, Payers).SelectMany(payer => cluster.State<Orders>("payer", $"p{payer}").All).ToList();
+        foreach (var (charge, count) in charges.CountBy(charge => charge)) Assert.True(count == 1, $"{charge} was charged {count} times");
+        Assert.Empty(acknowledged.SelectMany(order => new[] { order, $"fee {order}", $"tip {order}" }).Except(charges));
+    }, seeds, options);
+
+    static GrainKinds KindsOf(TimeProvider time) => new GrainKinds()
+        .Add("purchase", () => new PurchaseGrain(time))
+        .Add("placed", () => new PurchaseGrain(time), new GrainKindOptions { Placement = GrainPlacement.LeastLoaded })
+        .Add<PayerGrain>("payer");
+
+    sealed class PurchaseGrain(TimeProvider time) : Grain<Orders>, IPurchase
+    {
+        public async Task Pay(string order, int depth)
+        {
+            if (depth > 0) await Grains.Purchase($"{order}/{depth}", depth % 2 == 0 ? "placed" : "purchase").Pay(order, depth - 1);
+            else await ChargeAsync(order);
+            await Task.Delay(TimeSpan.FromMilliseconds(40), time);
+
+            // Every other turn only forwards the call, and leaves no record of its own.
+            if (depth % 2 == 0) State.All.Add(order);
+        }
+
+        public Task PayLater(string order, bool byReminder)
+        {
+            if (byReminder) Remind("pay", TimeSpan.Zero, me => me.Purchase(Identity, Kind).Pay(order, 0));
+            else Send(to => to.Purchase($"later {order}").Pay(order, 0));
+            return Task.CompletedTask;
+        }
+
+        async Task ChargeAsync(string order)
+        {
+            // The later calls depend on the first reply.
+            var payer = await Grains.Payer("p0").Charge(order) % Payers;
+            await Task.WhenAll(Grains.Payer($"p{payer}").Charge($"fee {order}"), Grains.Payer("p1").Charge($"tip {order}"));
+        }
+    }
+
+    sealed class PayerGrain : Grain<Orders>, IPayer
+    {
+        public Task<int> Charge(string order)
+        {
+            State.All.Add(order);
+            return Task.FromResult(State.All.Count);
+        }
+    }
+}
