@@ -309,7 +309,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         // One-way calls that are in flight may need this node's partitions.
         if (_started && !Failed.IsCompleted)
             await Grains.DrainAsync().WaitAsync(longest / 4, _setup.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_departure is not null) await _departure.HandOverUnpreparedAsync().ConfigureAwait(false);
+        if (_departure is not null) await _departure.FinishAsync().ConfigureAwait(false);
         await _stages.StopAsync(longest - _setup.Time.GetElapsedTime(began)).ConfigureAwait(false);
         if (_tls.IsValueCreated) _tls.Value?.Dispose();
         LogStopped(Name);

@@ -55,8 +55,12 @@ sealed partial class NodeDeparture(
         await delay.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Transfers the node's leaderships if the stop was not prepared.</summary>
-    public Task HandOverUnpreparedAsync() => TryBegin() ? HandOverAsync() : Task.CompletedTask;
+    /// <summary>Transfers the node's leaderships if the stop was not prepared, and waits for the handlers that still run here.</summary>
+    public async Task FinishAsync()
+    {
+        if (TryBegin()) await HandOverAsync().ConfigureAwait(false);
+        if (!failed.IsCompleted) await WithinStepAsync(state.Handovers.ShutAsync(time)).ConfigureAwait(false);
+    }
 
     /// <summary>Transfers leaderships away while this member is Leaving or Removed. Called on every change of the member table.</summary>
     public void Follow(MembershipSnapshot members)
@@ -75,9 +79,11 @@ sealed partial class NodeDeparture(
         return Interlocked.Exchange(ref _preparing, 1) == 0;
     }
 
-    /// <summary>Transfers leaderships within a quarter of the shutdown timeout, which leaves time for the later steps.</summary>
-    async Task HandOverAsync() =>
-        await ResignAsync().WaitAsync(options.ShutdownTimeout / 4, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    Task HandOverAsync() => WithinStepAsync(ResignAsync());
+
+    /// <summary>Waits for at most a quarter of the shutdown timeout, which leaves time for the later steps.</summary>
+    async Task WithinStepAsync(Task step) =>
+        await step.WaitAsync(options.ShutdownTimeout / 4, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     Task ResignAsync() =>
         state.Handovers.RunAsync(HandoverGate.AllPartitions, time, () => _leaves || IsPreparing ? member.Raft!.ResignAsync() : Task.CompletedTask);

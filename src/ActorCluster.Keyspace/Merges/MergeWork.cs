@@ -4,6 +4,7 @@ using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
+using Google.Protobuf;
 using Proto;
 
 namespace ActorCluster.Keyspace.Actors;
@@ -15,13 +16,15 @@ namespace ActorCluster.Keyspace.Actors;
 /// <param name="report">Reports a merge's outcome to the coordinator's leader. Called repeatedly until the map reflects it.</param>
 /// <param name="options">Limits and timeouts.</param>
 /// <param name="deadlines">Provides deadlines for this class's own requests.</param>
+/// <param name="time">The node's clock.</param>
 sealed class MergeWork(
     KeyspaceState state,
     ReplicaStore replicas,
     Func<GroupId, PartitionReplica?> find,
     Action<ReplicasSettled> report,
     KeyspaceOptions options,
-    DeadlineTokens deadlines)
+    DeadlineTokens deadlines,
+    TimeProvider time)
 {
     readonly HashSet<GroupId> _busy = [];
 
@@ -66,16 +69,24 @@ sealed class MergeWork(
         PartitionReplica lower,
         PartitionReplica upper)
     {
-        if (replica.ClockForEnd is not { } clock || _busy.Contains(partition.Group)) return;
-        var command = MergeSteps.Next(map, merge, partition, lower.Place, upper.Place, upper.IsTooLargeWith(lower), replica.NowMs, clock.Ms);
-        if (command is null) return;
+        if (_busy.Contains(partition.Group) || NextStep() is null) return;
         _busy.Add(partition.Group);
-        context.ReenterAfter(replica.ProposeStampedAsync(command, clock, deadlines.After(options.RequestTimeout)).AsTask(), async ended =>
+        context.ReenterAfter(state.Handovers.RunAsync(partition.Id, time, ProposeAsync), async ended =>
         {
             _busy.Remove(partition.Group);
             await ended;
             GoOn(context); // the other partition may end now, or the rejection can be reported
         });
+
+        (ByteString Command, ClockStamp Clock)? NextStep() => replica.ClockForEnd is { } clock
+            && MergeSteps.Next(map, merge, partition, lower.Place, upper.Place, upper.IsTooLargeWith(lower), replica.NowMs, clock.Ms) is { } command
+                ? (command, clock)
+                : null;
+
+        // The step is built again, because it contains the time.
+        Task ProposeAsync() => NextStep() is { } step
+            ? replica.ProposeStampedAsync(step.Command, step.Clock, deadlines.After(options.RequestTimeout)).AsTask()
+            : Task.CompletedTask;
     }
 
     static bool Leads(PartitionReplica replica) => replica.Group.Status is { Role: RaftRole.Leader, LeaderReady: true };

@@ -1,51 +1,86 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Keyspace.Actors;
 
+/// <summary>A call that a planned change waits for.</summary>
+readonly record struct DrainedCall(uint Partition, string Kind, string Identity, string Method);
+
 /// <summary>
-/// Lets the calls that await finish before a planned transfer of leadership, which would run them again or leave them half done. This class is
-/// thread-safe.
+/// Lets the calls that await finish before a planned change ends their activations: a stop, a transfer of leadership, a split, a merge or a move.
+/// They would otherwise run again or remain half done. This class is thread-safe.
 /// </summary>
-sealed class HandoverGate
+sealed partial class HandoverGate
 {
     /// <summary>Stands for all partitions of the node.</summary>
     public const long AllPartitions = -1;
 
-    /// <summary>How long a transfer waits for the calls. New calls are deferred for at most twice as long.</summary>
+    /// <summary>How long a change waits for the calls. It defers new calls for at most twice as long.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
+    const int MaxLoggedCalls = 20;
+
     static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(10);
+    static readonly ILogger Logger = Proto.Log.CreateLogger("ActorCluster.Grains");
 
-    /// <summary>Activations learn of a transfer through several mailboxes, and must not start a call in the meantime.</summary>
-    static readonly TimeSpan NotificationTime = TimeSpan.FromMilliseconds(200);
-
-    readonly ConcurrentDictionary<object, uint> _calls = new();
+    readonly ConcurrentDictionary<object, DrainedCall> _calls = new();
     readonly ConcurrentDictionary<long, long> _closedAt = new();
+    volatile bool _isShut;
 
-    public void Enter(object call, uint partition) => _calls[call] = partition;
+    public void Enter(object call, DrainedCall description) => _calls[call] = description;
 
     public void Leave(object call) => _calls.TryRemove(call, out _);
 
-    /// <summary>Returns whether a new call should start at the partition's next leader instead.</summary>
-    public bool IsClosed(long partition, TimeProvider time) =>
-        (_closedAt.TryGetValue(partition, out var closedAt) && time.GetElapsedTime(closedAt) < 2 * LongestWait)
-        || (partition != AllPartitions && IsClosed(AllPartitions, time));
+    /// <summary>Returns whether a new call should start after the change instead. A call passes if the change waits for a turn in its chain.</summary>
+    public bool Defers(uint partition, IReadOnlyList<TurnRef> chain, TimeProvider time) =>
+        IsClosed(partition, time) && !chain.Any(turn => _calls.Any(call => Is(call.Value, turn) && IsClosed(call.Value.Partition, time)));
 
     /// <summary>Transfers the leadership of one partition to a node, after the calls in progress.</summary>
-    public Task TransferAsync(PartitionReplica replica, NodeUid to, TimeProvider time) => RunAsync(replica.Partition.Id, time, async () =>
-    {
-        await replica.Group.TransferLeadershipAsync(to).ConfigureAwait(false);
-        if (!replica.Group.Status.LeaderReady) await Task.Delay(NotificationTime, time).ConfigureAwait(false);
-    });
+    public Task TransferAsync(PartitionReplica replica, NodeUid to, TimeProvider time) =>
+        RunAsync(replica.Partition.Id, time, () => replica.Group.TransferLeadershipAsync(to));
 
-    /// <summary>Waits for the calls in progress, and then runs a transfer. New calls are deferred until it has ended.</summary>
-    public async Task RunAsync(long partition, TimeProvider time, Func<Task> transfer)
+    /// <summary>Waits for the calls in progress, and then makes a change. New calls are deferred until it has ended.</summary>
+    /// <param name="partition">The partition, or <see cref="AllPartitions"/>.</param>
+    /// <param name="time">The node's clock.</param>
+    /// <param name="change">
+    /// Makes the change. Its task must end only when the replica shows the result, because an activation then sees by itself that it is superseded.
+    /// </param>
+    public async Task RunAsync(long partition, TimeProvider time, Func<Task> change)
     {
         var began = _closedAt[partition] = time.GetTimestamp();
-        while (_calls.Any(call => partition == AllPartitions || call.Value == partition) && time.GetElapsedTime(began) < LongestWait)
-            await Task.Delay(CheckInterval, time).ConfigureAwait(false);
-        await transfer().ConfigureAwait(false);
+        await DrainAsync(partition, time).ConfigureAwait(false);
+        await change().ConfigureAwait(false);
         _closedAt.TryRemove(KeyValuePair.Create(partition, began));
     }
+
+    /// <summary>Defers all new calls from now on, and waits for those in progress, because the node stops its grains next.</summary>
+    public Task ShutAsync(TimeProvider time)
+    {
+        _isShut = true;
+        return DrainAsync(AllPartitions, time);
+    }
+
+    async Task DrainAsync(long partition, TimeProvider time)
+    {
+        var began = time.GetTimestamp();
+        var running = _calls.Select(call => call.Value).Where(call => partition == AllPartitions || call.Partition == partition);
+        while (running.Any() && time.GetElapsedTime(began) < LongestWait) await Task.Delay(CheckInterval, time).ConfigureAwait(false);
+
+        var late = running.ToList();
+        foreach (var call in late.Take(MaxLoggedCalls))
+            LogCutOff(Logger, Printable.Of(call.Method), call.Kind, Printable.Of(call.Identity), LongestWait, late.Count);
+    }
+
+    bool IsClosed(long partition, TimeProvider time) =>
+        (_closedAt.TryGetValue(partition, out var closedAt) && time.GetElapsedTime(closedAt) < 2 * LongestWait)
+        || (partition == AllPartitions ? _isShut : IsClosed(AllPartitions, time));
+
+    static bool Is(DrainedCall call, TurnRef turn) => call.Identity == turn.Identity && call.Kind == turn.Kind;
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "A planned change interrupts {Method} of grain {GrainKind}/{GrainIdentity}, which still runs after {Wait} ({Count} such calls)")]
+    static partial void LogCutOff(ILogger logger, string method, string grainKind, string grainIdentity, TimeSpan wait, int count);
 }

@@ -24,6 +24,10 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
 {
     readonly Dictionary<GroupId, (PID Grain, ulong Term)> _led = [];
     readonly Dictionary<GroupId, (bool Leads, ulong Term)> _heard = [];
+
+    /// <summary>The transfers with which this node has tried to leave a group that the map moves away from it.</summary>
+    readonly Dictionary<GroupId, (ulong ReplicasVersion, Task Transfer)> _leaving = [];
+
     readonly LeaderBalance _balance = new(services.Options.LeaderBalance);
     readonly long _startedAt = services.Time.GetTimestamp();
 
@@ -71,8 +75,7 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         if (services.State.Map is not { } map) return;
         var now = (long)services.Time.GetElapsedTime(_startedAt).TotalMilliseconds;
         var led = _led.Keys.Select(map.ByGroup).OfType<PartitionView>();
-        foreach (var (partition, to) in _balance.Decide(
-            now, services.State.Self, led, uid => services.State.Members.Find(uid) is { State: MemberState.Up }))
+        foreach (var (partition, to) in _balance.Decide(now, services.State.Self, led, IsUp))
         {
             if (services.State.Replica(partition.Group) is { } replica) _ = services.State.Handovers.TransferAsync(replica, to, services.Time);
         }
@@ -91,6 +94,7 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
             if (SplitSteps.IsDue(partition, replica.Place) || map.StandsStill(group)
                 || (partition.IsSettled && IsAsPlanned(replica.Group.Status.Voters, partition.Replicas)))
                 continue;
+            if (HandsOverFirst(partition, replica)) continue;
             context.ReenterAfter(replica.Group.ChangeMembersAsync(partition.Replicas, [], partition.ReplicasVersion), async change =>
             {
                 if (await change != MembershipChange.Done || partition.IsSettled) return;
@@ -103,6 +107,24 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
             });
         }
     }
+
+    /// <summary>
+    /// Returns whether a move waits for a transfer of the leadership. A leader that removes itself would step down without waiting for its calls.
+    /// The transfer is tried once, so that it cannot hold up the move.
+    /// </summary>
+    bool HandsOverFirst(PartitionView partition, PartitionReplica replica)
+    {
+        if (partition.HasReplica(services.State.Self)) return false;
+        if (_leaving.TryGetValue(partition.Group, out var tried) && tried.ReplicasVersion == partition.ReplicasVersion)
+            return !tried.Transfer.IsCompleted;
+
+        var heir = partition.Replicas.Intersect(replica.Group.Status.Voters).FirstOrDefault(IsUp);
+        if (heir.IsNone) return false;
+        _leaving[partition.Group] = (partition.ReplicasVersion, services.State.Handovers.TransferAsync(replica, heir, services.Time));
+        return true;
+    }
+
+    bool IsUp(NodeUid node) => services.State.Members.Find(node) is { State: MemberState.Up };
 
     /// <summary>
     /// Returns whether the voters match the planned replicas. Called several times per second for every partition that this node leads.
@@ -151,6 +173,7 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         if (_led.TryGetValue(group, out var led) && !(leads && led.Term == term))
         {
             _led.Remove(group);
+            _leaving.Remove(group);
             context.System.Root.Stop(led.Grain);
             Publish(context, group, led.Term, leads: false);
         }

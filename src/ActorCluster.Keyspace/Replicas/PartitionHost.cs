@@ -33,8 +33,8 @@ public sealed class PartitionHost : IActor
     PartitionHost(Services services)
     {
         _services = services;
-        _splits = new SplitWork(services.State, services.Replicas, services.Options, services.Deadlines);
-        _merges = new MergeWork(services.State, services.Replicas, Find, services.Report, services.Options, services.Deadlines);
+        _splits = new SplitWork(services.State, services.Replicas, services.Options, services.Deadlines, services.Time);
+        _merges = new MergeWork(services.State, services.Replicas, Find, services.Report, services.Options, services.Deadlines, services.Time);
         _leadership = new LeadershipWork(services, _splits);
         _leftOver = new LeftOverReplicas(services);
         _opener = new ReplicaOpener(services);

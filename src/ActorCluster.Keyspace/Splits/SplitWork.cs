@@ -2,12 +2,13 @@ using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
+using Google.Protobuf;
 using Proto;
 
 namespace ActorCluster.Keyspace.Actors;
 
 /// <summary>Performs a node's part in splits. Used only on the thread of <see cref="PartitionHost"/>.</summary>
-sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptions options, DeadlineTokens deadlines)
+sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptions options, DeadlineTokens deadlines, TimeProvider time)
 {
     /// <summary>The batch size for removing data that a split moved away. Requests run between batches.</summary>
     const int CleanupBatchSize = 5_000;
@@ -39,10 +40,11 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
         foreach (var group in led)
         {
             if (map.ByGroup(group) is not { } partition || state.Replica(group) is not { } replica || _busy.Contains(group)) continue;
-            var level = state.Members.Capability;
-            if (replica.ClockForEnd is { } clock
-                && SplitSteps.NextAtLevel(level, map, partition, replica.Place, replica.Carried, replica.NowMs, clock.Ms) is { } command)
-                Run(context, group, replica.ProposeStampedAsync(command, clock, deadlines.After(options.RequestTimeout)).AsTask());
+            if (NextStep(map, partition, replica) is not null)
+            {
+                Func<Task> propose = () => ProposeAsync(map, partition, replica);
+                Run(context, group, SplitSteps.IsDue(partition, replica.Place) ? state.Handovers.RunAsync(partition.Id, time, propose) : propose());
+            }
 
             // The parent's leader has the state first, so it starts the new group's election instead of waiting for a timeout.
             if (map.CarriedBy(group) is { } half
@@ -60,6 +62,17 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
                 Run(context, replica.Partition.Group, TidyAsync(replica));
         }
     }
+
+    (ByteString Command, ClockStamp Clock)? NextStep(PartitionMapView map, PartitionView partition, PartitionReplica replica) =>
+        replica.ClockForEnd is { } clock
+        && SplitSteps.NextAtLevel(state.Members.Capability, map, partition, replica.Place, replica.Carried, replica.NowMs, clock.Ms) is { } command
+            ? (command, clock)
+            : null;
+
+    /// <summary>The step is built again, because it contains the time.</summary>
+    Task ProposeAsync(PartitionMapView map, PartitionView partition, PartitionReplica replica) => NextStep(map, partition, replica) is { } step
+        ? replica.ProposeStampedAsync(step.Command, step.Clock, deadlines.After(options.RequestTimeout)).AsTask()
+        : Task.CompletedTask;
 
     async Task TidyAsync(PartitionReplica replica)
     {

@@ -25,6 +25,9 @@ interface IGrainLog
     /// <summary>Gets whether a majority must confirm the activation before a turn without changes replies.</summary>
     bool NeedsConfirmation => true;
 
+    /// <summary>Gets whether this node knows that the activation can no longer commit.</summary>
+    bool IsSuperseded => false;
+
     /// <summary>Returns the reply to an earlier attempt of a call, if the log keeps it in memory.</summary>
     GrainReply? FindReply(GrainRequest request) => null;
 
@@ -49,6 +52,8 @@ interface IGrainLog
 /// <summary>The log of a partition that this node leads.</summary>
 sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IGrainLog
 {
+    public bool IsSuperseded => !replica.Leads(activation.Epoch.Generation, activation.Epoch.Term);
+
     public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
         GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline)
     {

@@ -1,3 +1,5 @@
+using ActorCluster.Calls;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -80,12 +82,29 @@ sealed class PlacedGrainActor(Activation activation, HostingNode place, GrainHos
     async Task ForwardAsync(IRootContext root, PID self, GrainCall call, ReplyTarget asker)
     {
         var patience = call.TimeLeftMs > 0 ? TimeSpan.FromMilliseconds(call.TimeLeftMs) : shared.Options.RequestTimeout;
+        var attempt = new object();
         var isRetriedHere = call.Tick is not null || call is { Transaction: not null, Session: not null };
-        var reply = await (isRetriedHere ? CallInAttemptsAsync(call, patience) : CallAsync(call, patience));
+        var reply = TryBegin(call, attempt)
+            ? await (isRetriedHere ? CallInAttemptsAsync(call, patience) : CallAsync(call, patience))
+            : new GrainReply { Failure = PlannedTransfers.Deferral(activation) };
+        shared.State.Handovers.Leave(attempt);
         if (IsOver(reply.Failure)) root.Send(self, new Over(reply.Failure.Message));
         asker.Answer(new CallResponse(
             reply,
             asker.HasEnvelope || reply.Failure is not null ? null : shared.Kinds.ReadMessage(reply.MessageType, reply.Message)));
+    }
+
+    /// <summary>Has a planned change of the partition wait for an attempt, and returns false if the call must start after the change.</summary>
+    bool TryBegin(GrainCall call, object attempt)
+    {
+        if (activation.Survives || call.Transaction is not null || call.IsCancellation() || call is { Session: null, Tick: null }) return true;
+        if (shared.Hosts.Catalog.Find(activation.Kind)?.Find(call.MessageType) is { IsReadOnly: true }) return true;
+        shared.State.Handovers.Enter(attempt, new DrainedCall(activation.Partition, activation.Kind, activation.Identity, call.MessageType));
+
+        // A retry may belong to a handler that is running.
+        return call is { Repeated: true, UsesNumber: false }
+            || shared.Placed.GetValueOrDefault(activation.Address.Id) is not { Log: var log }
+            || !PlannedTransfers.Defers(call, activation, log, shared.Execution);
     }
 
     /// <summary>The leader sends a tick or the start of a transaction only once and waits for minutes, so a lost reply would stall it.</summary>
