@@ -156,9 +156,11 @@ public sealed class AdminClient
         using var timeout = new CancellationTokenSource(_options.RequestTimeout, _options.Time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
         var calls = address is null ? _calls : _calls.Only(address);
+        if (question is ChangePartition { Order: 0 } change)
+            question = new ChangePartition(change) { Order = (ulong)Random.Shared.NextInt64(1, long.MaxValue) };
         if (question is ChangePartition or ResetPartitionTime)
         {
-            // A retry of a slow split would be rejected or split again. So the client finds a node that responds, and then waits for it.
+            // Release 0.4.0 would reject the retry of a slow split, or split again. So the client finds a node that responds, and waits for it.
             await calls.AskAsync<Members>(Actor, new GetMembers(), deadline.Token);
             calls = calls.WithAttemptTimeout(_options.RequestTimeout);
         }

@@ -29,6 +29,23 @@ public sealed class LostAdminResponseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_split_that_arrives_twice_is_executed_once()
+    {
+        var node = _cluster.Nodes[0];
+        List<ChangePartition> sent = [];
+        var admin = AdminThatLoses(message =>
+        {
+            if (message is ChangePartition change) sent.Add(change);
+            return false;
+        });
+
+        var first = await admin.ChangePartitionAsync(new ChangePartition(), Soon);
+        Assert.Equal(first, await admin.ChangePartitionAsync(sent[0], Soon));
+        await InProcessCluster.KnowsAsync(node, members => members.Partitions!.Partitions is [{ CarriedBy: 0 }, { CarriedBy: 0, Holders: [] }]);
+        Assert.Equal(first, await admin.ChangePartitionAsync(sent[0], Soon));
+    }
+
+    [Fact]
     public async Task A_rejection_that_follows_a_lost_response_has_an_unknown_outcome()
     {
         var sent = 0;

@@ -39,17 +39,22 @@ public sealed class MapChanges(MembershipService membership, NodeLinks links, Ti
     /// <param name="plan">Returns the change for a given map, or the reason why none is possible.</param>
     /// <param name="ct">Cancels the request. The change may still be committed.</param>
     /// <returns>The current map version, and the failure if nothing was changed.</returns>
-    public async Task<PartitionMapReply> PlanAsync(
-        Func<PartitionMapView, ValueTask<(PartitionMapCommand? Command, Failure? Refused)>> plan,
-        CancellationToken ct)
+    public Task<PartitionMapReply> PlanAsync(
+        Func<PartitionMapView, ValueTask<(PartitionMapCommand? Command, Failure? Refused)>> plan, CancellationToken ct) =>
+        PlanAsync(order: 0, plan, ct);
+
+    /// <summary>Plans and commits a change, unless a request with the same order number has been executed.</summary>
+    internal async Task<PartitionMapReply> PlanAsync(
+        ulong order, Func<PartitionMapView, ValueTask<(PartitionMapCommand? Command, Failure? Refused)>> plan, CancellationToken ct)
     {
+        if (membership.Current.Capability < Capabilities.IdempotentOrders) order = 0;
         while (membership.Current.Partitions is { } known)
         {
             var (command, refused) = await plan(PartitionMapView.Of(known));
 
-            // An empty command changes nothing, and its rejection reports the current version.
-            var reply = await AskAsync(refused is null ? command! : new PartitionMapCommand(), ct);
-            reply.Failure = refused ?? reply.Failure;
+            // An empty command changes nothing. Its rejection reports the current version, and it succeeds only for an executed order.
+            var reply = await AskAsync(new PartitionMapCommand(refused is null ? command : new()) { Order = order }, ct);
+            if (reply.Failure is not null) reply.Failure = refused ?? reply.Failure;
             if (reply.Failure is null || reply.Version <= known.Version || !await WaitForVersionAsync(reply.Version, ct)) return reply;
         }
 

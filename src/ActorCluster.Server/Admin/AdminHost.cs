@@ -63,7 +63,7 @@ sealed class AdminHost(
     /// <exception cref="MembershipException">The change was rejected, or the coordinator is unavailable.</exception>
     public async Task<PartitionChanged> ChangePartitionAsync(ChangePartition change, CancellationToken ct)
     {
-        var reply = await map.PlanAsync(known => PlanAsync(change, known, ct), ct).ConfigureAwait(false);
+        var reply = await map.PlanAsync(change.Order, known => PlanAsync(change, known, ct), ct).ConfigureAwait(false);
         return reply.Failure is { } failure ? throw new MembershipException(failure) : new PartitionChanged { MapVersion = reply.Version };
     }
 

@@ -15,6 +15,9 @@ namespace ActorCluster.Keyspace;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionMapPart : ICoordinatorPart
 {
+    const int RememberedOrders = 256;
+
+    readonly List<ExecutedOrder> _orders = [];
     ulong _highestGroup;
 
     /// <summary>Name under which the part is registered with the coordinator.</summary>
@@ -31,6 +34,7 @@ public sealed class PartitionMapPart : ICoordinatorPart
     public void Formed(FormedCluster cluster)
     {
         _highestGroup = 0; // the log starts here, so discard any earlier state
+        _orders.Clear();
         var members = cluster.Members.Select(m => new NodeUid(m.Uid)).ToArray();
         Take(PartitionMapView.BuildFirst((int)cluster.Partitions, (int)cluster.ReplicationFactor, members));
     }
@@ -45,6 +49,7 @@ public sealed class PartitionMapPart : ICoordinatorPart
     /// <summary>Applies a committed command. A rejected command changes nothing, and its reply has the current version.</summary>
     public PartitionMapReply Apply(PartitionMapCommand command)
     {
+        if (_orders.Find(executed => executed.Order == command.Order) is { } earlier) return new PartitionMapReply { Version = earlier.Version };
         var reply = ExecuteCommand(command);
         while (Current is not null && MergePlan.GoOn(Current, new GroupId(_highestGroup + 1)) is { } next)
         {
@@ -52,6 +57,9 @@ public sealed class PartitionMapPart : ICoordinatorPart
             reply.Version = next.Version;
         }
 
+        if (command.Order == 0 || reply.Failure is not null) return reply;
+        if (_orders.Count == RememberedOrders) _orders.RemoveAt(0);
+        _orders.Add(new ExecutedOrder { Order = command.Order, Version = reply.Version });
         return reply;
     }
 
@@ -138,7 +146,7 @@ public sealed class PartitionMapPart : ICoordinatorPart
         Take(map);
     }
 
-    public ByteString Save() => new PartitionMapState { Map = Current?.Map, HighestGroup = _highestGroup }.ToByteString();
+    public ByteString Save() => new PartitionMapState { Map = Current?.Map, HighestGroup = _highestGroup, Orders = { _orders } }.ToByteString();
 
     public void Restore(ByteString state)
     {
@@ -154,6 +162,8 @@ public sealed class PartitionMapPart : ICoordinatorPart
 
         Current = saved.Map is null ? null : PartitionMapView.Of(saved.Map);
         _highestGroup = saved.HighestGroup;
+        _orders.Clear();
+        _orders.AddRange(saved.Orders);
     }
 
     void Take(PartitionMap map)
