@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Actors;
@@ -28,5 +29,11 @@ sealed class ShardEnvironment(GrainHost.Shared shared) : IShardEnvironment
         where method is not null
         select (kind.Name, method.TopicShards);
 
+    public bool IsFull(string identity) => ReplicaOf(identity)?.Full() is not null;
+
+    public IEnumerable<string> BlockersOf(string identity) => ReplicaOf(identity)?.Part<GrainStatePart>().Delays.ShardBlockers?[identity] ?? [];
+
     public void Report(string identity, ByteString state) => shared.Topics.Report(identity, state);
+
+    PartitionReplica? ReplicaOf(string identity) => shared.State.Map?.Find(identity) is { } partition ? shared.State.Replica(partition.Group) : null;
 }

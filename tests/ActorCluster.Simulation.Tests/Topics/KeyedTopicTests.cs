@@ -112,6 +112,18 @@ public sealed class KeyedTopicTests : RuleTest
     });
 
     [Fact]
+    public void The_reader_of_a_quiet_key_resumes_after_other_keys_were_trimmed() => Run(async () =>
+    {
+        await Client.PublishAsync(Topic, Postings("quiet", 1));
+        await Client.PublishAsync(Topic, Enumerable.Repeat(new KeyedEvent("busy", new Posting("test", 0, Large)), 30));
+        await Client.PublishAsync(Topic, Postings("quiet", 2));
+
+        Assert.Equal(2, (await Client.ReadTopicAsync<Posting>(Topic, "quiet", from: 2).FirstAsync()).Value.Number);
+        foreach (var (key, from) in new[] { ("quiet", 1ul), ("busy", 2ul) })
+            await Assert.ThrowsAsync<TopicPositionException>(() => Client.ReadTopicAsync<Posting>(Topic, key, from).FirstAsync().AsTask());
+    });
+
+    [Fact]
     public void Events_are_trimmed_by_size_and_time_whatever_readers_do() => Run(async () =>
     {
         await Client.PublishAsync(Topic, Postings("a", 1));

@@ -12,6 +12,12 @@ interface IShardEnvironment
     /// <summary>Returns the kinds that have a handler on any node, each with the number of shards that it declares.</summary>
     IEnumerable<(string Kind, uint Shards)> SubscribersOf(string handler);
 
+    /// <summary>Returns whether the partition of a shard accepts only turns that free space.</summary>
+    bool IsFull(string identity);
+
+    /// <summary>Returns the full backlogs and topics that the subscribers of a shard wait for, directly or not.</summary>
+    IEnumerable<string> BlockersOf(string identity);
+
     /// <summary>Receives each committed state of a shard.</summary>
     void Report(string identity, Google.Protobuf.ByteString state);
 }

@@ -11,6 +11,7 @@ sealed class ShardLog(TopicShardGrain shard) : DurableLog<TopicEvent>(shard, new
 
     readonly TopicShardGrain _shard = shard;
     readonly DurableDictionary<string, bool> _byKey = new(shard, "by-key");
+    readonly TrimmedKeys _trimmed = new(shard);
 
     public ulong FirstIndex => State.TrimmedIndex + 1;
 
@@ -46,7 +47,9 @@ sealed class ShardLog(TopicShardGrain shard) : DurableLog<TopicEvent>(shard, new
     /// <summary>Returns one page for a reader.</summary>
     public TopicEvents Read(TopicWait wait)
     {
-        var page = new TopicEvents { FirstPosition = State.TrimmedPosition + 1, NextPosition = State.LastPosition + 1 };
+        var isResuming = wait.Key.Length > 0 && wait.From > 0 && wait.From <= State.TrimmedPosition;
+        var lastTrimmed = isResuming ? _trimmed.LastOf(wait.Key) : State.TrimmedPosition;
+        var page = new TopicEvents { FirstPosition = lastTrimmed + 1, NextPosition = State.LastPosition + 1 };
         if (wait.From < page.FirstPosition || wait.From > State.LastPosition) return page;
         var offset = Find(e => e.Position >= wait.From);
         var events = wait.Key.Length == 0 ? From(offset) : IndexesOf(wait.Key, FirstIndex + (ulong)offset, NextIndex).Select(At);
@@ -64,6 +67,7 @@ sealed class ShardLog(TopicShardGrain shard) : DurableLog<TopicEvent>(shard, new
     protected override void OnRemoved(TopicEvent entry)
     {
         _byKey.Remove(RowOf(entry.Key, ++State.TrimmedIndex));
+        _trimmed.Add(entry);
         State.TrimmedPosition = entry.Position;
         State.TrimmedMs = entry.TimeMs;
     }

@@ -13,6 +13,7 @@ namespace ActorCluster.Grains;
 sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
 {
     readonly ShardSources _sources;
+    bool _isInCycle;
 
     public TopicShardGrain()
     {
@@ -42,6 +43,8 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
     public ulong PositionFloor { get; set; }
 
     public IShardEnvironment Nodes { get => field ?? throw new InvalidOperationException("The shard has not been activated."); set; }
+
+    public bool IsFull => Nodes.IsFull(Identity);
 
     IEnumerable<string> SubscribedKinds => Nodes.SubscribersOf(HandlerKey).Select(subscriber => subscriber.Kind).Distinct();
 
@@ -85,15 +88,23 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
             foreach (var cursor in State.Cursors) cursor.Lag += (ulong)events.Count;
         });
 
-        // A subscriber that publishes to its own topic gets a reserve. It could otherwise wait for the space that only it can free.
-        var isSubscriber = State.Cursors.Any(cursor => cursor.Kind == Turn.Required.Caller?.Kind);
-        if (append.Events.Count > 0 && State.Bytes > State.Settings.MaxShardBytes * (isSubscriber ? 2 : 1))
-        {
-            throw new RetryLaterException(
-                $"shard {Number} of topic '{Topic}' is full, because a subscription is behind or has a parked key; retry later", []);
-        }
-
+        if (append.Events.Count > 0 && State.Bytes > State.Settings.MaxShardBytes) RejectUnlessInCycle();
+        else _isInCycle = false;
         return new TopicPublished { Position = State.LastPosition, Subscribers = (uint)State.Cursors.Count };
+    }
+
+    /// <summary>
+    /// Makes the publisher of a full shard wait. The rejection lists what the subscribers wait for. If that list names this topic, they wait for
+    /// space that only they can free. The shard then accepts the events of grains, until it has drained or the node is short of memory.
+    /// </summary>
+    void RejectUnlessInCycle()
+    {
+        var own = $"topic '{Topic}'";
+        var blockers = Nodes.BlockersOf(Identity).ToList();
+        _isInCycle |= blockers.Contains(own);
+        if (_isInCycle && Turn.Required.Caller is not null && !Nodes.IsMemoryShort) return;
+        var cause = _isInCycle ? "its subscribers feed it through a cycle of topics or messages" : "a subscription is behind or has a parked key";
+        throw new RetryLaterException($"shard {Number} of {own} is full, because {cause}; retry later", [.. blockers.Union([own])]);
     }
 
     void Validate(TopicAppend append)

@@ -325,6 +325,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         led.Part.Delays = new DelayReport(led.Leadership.Partition.Id, delays, led.Reminders.IsBacklogFull, led.Outbox.Backlogs.Limit)
         {
             Backlogs = led.Outbox.Backlogs.FindFull(led.Outbox.Lines, WallMs),
+            ShardBlockers = led.Outbox.FindShardBlockers(),
         };
         led.ReportAtMs = NowMs + ReportEveryMs + (delays.Length / 20) + (led.Outbox.Lines.Count / 200);
         _log.Delayed(delays, NowMs);

@@ -24,15 +24,15 @@ sealed class Backlogs(long limit)
 
     public void NoteFailure(OutboxLine line, Failure failure)
     {
-        if (failure.FullBacklogs.Contains(line.Pair.ToKind)) _inCycle.Add(line.Pair.ToKind);
+        if (failure.FullBacklogs.Contains(GroupOf(line))) _inCycle.Add(GroupOf(line));
     }
 
     public IReadOnlyList<FullBacklog> FindFull(IEnumerable<OutboxLine> lines, ulong nowMs)
     {
-        var kinds = lines.GroupBy(line => FullBacklog.GroupOf(line.Pair.ToKind, line.Pair.ToIdentity));
+        var kinds = lines.GroupBy(GroupOf);
         FullBacklog[] full = Bytes < Limit ? [] : [.. kinds.SelectMany(kind => FullOf(kind, nowMs))];
         _fullSinceMs = full.Select(backlog => backlog.Delayed).DistinctBy(delayed => delayed.Kind).ToDictionary(d => d.Kind, d => d.SinceMs);
-        _inCycle.IntersectWith(_fullSinceMs.Keys);
+        _inCycle.IntersectWith(full.Select(backlog => FullBacklog.GroupOf(backlog.Delayed.Kind, backlog.Delayed.Identity)));
         return full;
     }
 
@@ -56,16 +56,19 @@ sealed class Backlogs(long limit)
             Messages = (ulong)lines.Where(line => line.Retry?.Reason is null or DelayReason.Unspecified).Sum(line => line.Messages.Count),
             SinceMs = _fullSinceMs.GetValueOrDefault(message.Kind, nowMs),
         };
-        if (_inCycle.Contains(message.Kind)) return new FullBacklog(delayed, isWholeKind, Rejection: null);
+        var group = FullBacklog.GroupOf(message.Kind, message.Identity);
+        if (_inCycle.Contains(group)) return new FullBacklog(delayed, isWholeKind, Rejection: null);
 
         var receiver = $"{message.Kind}/{message.Identity}{(isWholeKind ? " and the other grains of its kind" : "")}";
         var rejection = Failures.NotExecuted(
             ErrorCode.Overloaded,
             $"{lines.Sum(line => line.Messages.Count)} undelivered messages for {receiver} fill the backlog limit of "
                 + $"{(isWholeKind ? 2 : 1) * Limit} bytes; retry later");
-        rejection.FullBacklogs.Add(lines.SelectMany(line => line.Retry?.Last.FullBacklogs ?? []).Append(message.Kind).Distinct());
+        rejection.FullBacklogs.Add(lines.SelectMany(line => line.Retry?.Last.FullBacklogs ?? []).Append(group).Distinct());
         return new FullBacklog(delayed, isWholeKind, rejection);
     }
+
+    static string GroupOf(OutboxLine line) => FullBacklog.GroupOf(line.Pair.ToKind, line.Pair.ToIdentity);
 
     static long BytesOf(IEnumerable<OutboxLine> lines) => lines.Sum(line => line.Bytes);
 }

@@ -48,6 +48,9 @@ sealed class OutboxLine(GrainPair pair)
     /// <summary>Gets or sets the failed attempts of the first message; null before its first failure under this leader.</summary>
     public DeliveryRetry? Retry { get; set; }
 
+    /// <summary>Gets whether it carries the events of a keyed topic, and their subscriber waits for a full backlog or topic.</summary>
+    public bool BlocksShard => pair.FromKind == Calls.TopicShards.Kind && Retry?.Last.FullBacklogs.Count > 0;
+
     /// <summary>Gets or sets the method whose deployment the previous message waited for in vain. Later calls of it do not wait again.</summary>
     public string? NeverDeployed { get; set; }
 

@@ -185,6 +185,13 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         return [.. _delayed.Select(l => new Delay(l.Pair.ToKind, l.First.Message.MessageType, l.Retry!, l.Messages.Count, l.Bytes))];
     }
 
+    /// <summary>Returns what the subscribers of each shard wait for, by the shard's identity.</summary>
+    public ILookup<string, string> FindShardBlockers() => _lines.Values
+        .Where(line => line.BlocksShard)
+        .SelectMany(line => line.Retry?.Last.FullBacklogs ?? [], (line, cause) => (Shard: line.Pair.FromIdentity, Cause: cause))
+        .Distinct()
+        .ToLookup(blocker => blocker.Shard, blocker => blocker.Cause, StringComparer.Ordinal);
+
     void Add(PendingMessage message, bool isOld)
     {
         var channel = _scheduler.ChannelOf(message);
@@ -233,7 +240,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         if (DeadLetters.CountsRuns) retry.CountFailedRun();
         line.Plan = PlanAfterFailure(line, retry);
         Backlogs.NoteFailure(line, failure);
-        HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified || Backlogs.IsUnderPressure;
+        HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified || Backlogs.IsUnderPressure || line.BlocksShard;
         if (retry.Reason != DelayReason.Unspecified) _delayed.Add(line);
         if (retry.ShouldStore && DeadLetters.IsSupported && line.Plan != LinePlan.DeadLetter)
             ProgressOf(line.First).Failed.Add(new FailedMessage { Sequence = line.First.Sequence, Attempts = retry.Attempts });
@@ -328,6 +335,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     void Advance(OutboxLine line)
     {
         Remove(line, line.First);
+        HaveDelaysChanged |= line.BlocksShard;
         line.Restart();
         line.Retry = null;
         HaveDelaysChanged |= _delayed.Remove(line);

@@ -71,6 +71,9 @@ sealed class DelayReport
         }
     } = [];
 
+    /// <summary>Gets the full backlogs and topics that the subscribers of each shard wait for, by the shard's identity, or null.</summary>
+    public ILookup<string, string>? ShardBlockers { get; init; }
+
     /// <summary>Returns the report of a partition that delivers nothing until a restore has ended.</summary>
     public static DelayReport Held(uint partition) =>
         new(partition, [], areRemindersPostponed: false, long.MaxValue) { Summary = { HeldPartitions = { partition } } };
