@@ -92,6 +92,8 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         request = request with { Turn = scope?.Owner as ICallingTurn };
         if (request is not { Effect: not Effect.None, OnlyReads: false }) scope = null;
         scope?.BeginRequest();
+        var untimed = request.IsGrainCall ? null : request.Turn;
+        untimed?.CountUntimedRequest(1);
         var mayHaveWritten = true;
         try
         {
@@ -106,6 +108,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         finally
         {
             scope?.EndRequest(mayHaveWritten);
+            untimed?.CountUntimedRequest(-1);
             Interlocked.Decrement(ref _inFlight);
         }
     }

@@ -42,5 +42,5 @@ sealed class RequestHold(Action onHeld, Action<Action> resume)
     }
 
     static Failure? FailureIf(bool isLost) =>
-        isLost ? Failures.NotExecuted(ErrorCode.Refused, "the request was not sent, because the turn that made it did not commit") : null;
+        isLost ? Failures.NotExecuted(ErrorCode.Refused, "the request was not sent, because its turn is overdue or did not commit") : null;
 }

@@ -34,6 +34,9 @@ interface ICallingTurn
     /// <summary>Notes that one of its requests is retried because of overload. This is safe from any thread.</summary>
     void NoteOverload();
 
+    /// <summary>Notes the start (1) or the end (-1) of a request that does not end at the turn's deadline. This is safe from any thread.</summary>
+    void CountUntimedRequest(int change);
+
     /// <summary>Begins to track the changes that one attempt of a transaction block makes to the turn's own grain.</summary>
     IBlockChanges BeginBlock();
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
@@ -28,6 +29,7 @@ sealed class LateCalls(CallDispatcher calls)
         {
             var isSuspended = call.Segments is not null && calls.Scheduler.Writer?.Current != call;
             if (isSuspended) Interrupt(call);
+            else if (call.Turn.WaitsForCluster && call.Turn.Requests.Hold != RequestHold.Rejecting) AwaitLastRequest(call);
             else if (call.TryMove(CallPhase.Running, CallPhase.Abandoned)) EndStuck(call);
         }
     }
@@ -40,6 +42,13 @@ sealed class LateCalls(CallDispatcher calls)
         if (call.Request.Origin == CallOrigin.Lifecycle) calls.Actor.End(DeactivationReason.Failed, failure.Message, failure);
         calls.Continue();
         return true;
+    }
+
+    /// <summary>A slow cluster is not the handler's fault. It can make no further request, and has until its current one has timed out.</summary>
+    void AwaitLastRequest(Invocation call)
+    {
+        call.Turn.Requests.Hold = RequestHold.Rejecting;
+        calls.PostAfter(calls.Services.Options.RequestTimeout + _grace, () => Handle(call, Lateness.Overdue));
     }
 
     /// <summary>A suspended call blocks nothing, so the activation continues.</summary>

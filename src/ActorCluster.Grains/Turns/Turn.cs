@@ -22,6 +22,8 @@ public sealed class Turn : ICallingTurn
     volatile bool _isInterrupted;
     int _blocks;
     int _guids;
+    int _untimedRequests;
+    volatile bool _hadLateRequest;
     NestedCalls? _nested;
 
     internal Turn(ulong number, GrainRequest request, GrainTurns turns, CancellationToken deadline)
@@ -106,6 +108,9 @@ public sealed class Turn : ICallingTurn
         }
     }
 
+    /// <summary>Whether the handler has waited for a key or a table since its deadline. Such a request has a timeout of its own.</summary>
+    internal bool WaitsForCluster => _hadLateRequest || Volatile.Read(ref _untimedRequests) > 0;
+
     /// <summary>The grain calls that the handler has made, or null if it has made none that a later run could repeat.</summary>
     internal NestedCalls? Nested => _nested;
 
@@ -133,6 +138,12 @@ public sealed class Turn : ICallingTurn
     Task ICallingTurn.SliceEndedAsync() => GrainContext.SliceEndedAsync();
 
     void ICallingTurn.NoteOverload() => _turns.Activation?.AwaitsOverloaded = true;
+
+    void ICallingTurn.CountUntimedRequest(int change)
+    {
+        if (Expired.IsCancellationRequested) _hadLateRequest = true;
+        Interlocked.Add(ref _untimedRequests, change);
+    }
 
     IBlockChanges ICallingTurn.BeginBlock() => new BlockContext(this);
 
