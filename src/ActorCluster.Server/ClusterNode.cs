@@ -355,6 +355,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
             Version = typeof(ClusterNode).Assembly.GetName().Version?.ToString(3) ?? "",
             MeasureLoad = new LoadMeter(System, () => Groups, _setup.Time).Measure,
             LogStalledFor = () => _member.LogStalledFor,
+            IsDiskless = _options.IsInMemory,
         };
         _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part]);
         var cacheBytes = _options.CacheMegabytes == 0 ? Memory.Cache : _options.CacheMegabytes * 1024L * 1024;

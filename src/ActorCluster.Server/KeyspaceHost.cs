@@ -146,8 +146,9 @@ sealed class KeyspaceHost(
         member.Warnings!.Watch(
             PartitionConditions.Full(Sizes, options.MaxPartitionBytes),
             PartitionConditions.NearlyFull(Sizes, options.MaxPartitionBytes, options.Memory.State),
-            PartitionConditions.MemoryFull(options.Memory.State));
-        member.Warnings.Watch(_runtime.IndexBuilders.Condition, _runtime.ActivationsFull);
+            PartitionConditions.MemoryFull(options.Memory.State),
+            PartitionConditions.DisklessMajority(State));
+        member.Warnings.Watch(_runtime.IndexBuilders.Condition, _runtime.ActivationsFull, _runtime.CrashCondition);
         member.Warnings.Watch(DeliveryConditions.Of(() => LocalDeliveries, setup.Time));
         member.Warnings.Watch(_runtime.TopicConditions);
         member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));

@@ -48,6 +48,36 @@ public class InMemoryNodeTests
     }
 
     [Fact]
+    public async Task Nodes_in_memory_that_join_enough_durable_ones_get_no_replica_and_no_vote()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(3, configure: InMemoryFrom("n4"));
+        for (var i = 3; i < 6; i++) cluster.Nodes.Add(await cluster.StartNodeAsync(i));
+        await Task.WhenAll(cluster.Nodes.Select(node => node.Joined)).WaitAsync(Soon);
+
+        // A durable node that joins later shows that the replicas have been balanced.
+        var durable = await cluster.StartNodeAsync(6);
+        cluster.Nodes.Add(durable);
+        await InProcessCluster.KnowsAsync(
+            durable, members => members.Partitions?.Partitions.Any(p => p.Replicas.Contains(durable.Uid.Value)) == true);
+
+        var members = durable.Membership.Current;
+        var holders = members.Partitions!.Partitions.SelectMany(p => p.Replicas).Concat(members.CoordinatorVoters.Select(voter => voter.Value));
+        Assert.Empty(holders.Intersect(cluster.Nodes[3..6].Select(node => node.Uid.Value)));
+    }
+
+    [Fact]
+    public async Task A_majority_of_nodes_in_memory_beside_a_durable_one_raises_a_warning()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(3, configure: InMemoryFrom("n2"));
+        var node = cluster.Nodes[0];
+        await InProcessCluster.KnowsAsync(node, members => members.Partitions is not null);
+
+        Assert.Equal(
+            "4 partition(s) and the coordinator lose their majority if the nodes without a disk restart together: n2, n3",
+            Keyspace.Actors.PartitionConditions.DisklessMajority(node.Keyspace).Look(false));
+    }
+
+    [Fact]
     public async Task A_file_system_in_memory_that_outlives_the_node_is_a_disk()
     {
         var files = new InMemoryFileSystem();
@@ -64,6 +94,12 @@ public class InMemoryNodeTests
         Assert.Equal(before.Uid, after.Uid);
         Assert.Equal("v", (await GetAsync(after, "k")).Value.ToStringUtf8());
     }
+
+    /// <summary>Keeps the data of the nodes from a name up to "n6" in memory.</summary>
+    static Action<ActorClusterOptions> InMemoryFrom(string first) => options =>
+    {
+        if (string.CompareOrdinal(options.Name, first) >= 0 && options.Name != "n7") options.DataDirectory = ActorClusterOptions.InMemory;
+    };
 
     static async Task PutAsync(ClusterNode node, string key, string value)
     {

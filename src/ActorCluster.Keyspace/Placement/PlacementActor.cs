@@ -118,9 +118,11 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
     PartitionMap? PlanFor(MembershipSnapshot members, PartitionMapView map, bool isMeasured, bool mayEvenOut)
     {
         if (ReferenceEquals(_leftAlone.Members, members) && (_leftAlone.Loads, _leftAlone.MayEvenOut) == (_loads.Version, mayEvenOut)) return null;
-        var standing = members.Members.Values
-            .Where(m => m.CommittedState is MemberState.Up or MemberState.Joining)
-            .ToDictionary(m => m.Uid, m => m.State == MemberState.Up);
+        var staying = members.Members.Values.Where(m => m.CommittedState is MemberState.Up or MemberState.Joining).ToList();
+
+        // A diskless member gets replicas only if there are too few others.
+        var hasEnoughDisks = staying.Count(m => !m.Node.IsDiskless) >= map.ReplicationFactor;
+        var standing = staying.ToDictionary(m => m.Uid, m => m.State == MemberState.Up && !(hasEnoughDisks && m.Node.IsDiskless));
         var leaving = members.Members.Values.Where(m => m.CommittedState == MemberState.Leaving).Select(m => m.Uid).ToHashSet();
         var zones = members.Members.Values.ToDictionary(m => m.Uid, m => m.Node.Zone);
         var plan = _policy.Plan(map, standing, leaving, zones, isMeasured ? _loads.Loads : null, mayEvenOut);

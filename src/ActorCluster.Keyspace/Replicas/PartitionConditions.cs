@@ -1,5 +1,7 @@
 using System.Globalization;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Membership;
+using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Keyspace.Actors;
@@ -42,6 +44,23 @@ public static class PartitionConditions
                 .Select(size => Text($"partition {size.Partition} uses {size.Bytes * 100 / limit}% of its {limit / MiB} MiB"))
                 .FirstOrDefault();
         });
+
+    /// <summary>Creates the condition that a cluster with disks has a group whose majority depends on members without one.</summary>
+    internal static NodeCondition DisklessMajority(KeyspaceState state) => new("diskless_majority", _ =>
+    {
+        var members = state.Members.Members.Values.Where(member => member.State != MemberState.Removed).ToList();
+        var diskless = members.Where(member => member.Node.IsDiskless).ToDictionary(member => member.Uid, member => member.Name);
+        if (diskless.Count == 0 || diskless.Count == members.Count) return null;
+
+        var partitions = state.Map?.Partitions.Count(partition => DependsOnDiskless(partition.Replicas)) ?? 0;
+        var coordinator = DependsOnDiskless(state.Members.CoordinatorVoters) ? " and the coordinator" : "";
+        if (partitions == 0 && coordinator.Length == 0) return null;
+        var names = string.Join(", ", diskless.Values.Order(StringComparer.Ordinal));
+        return Text($"{partitions} partition(s){coordinator} lose their majority if the nodes without a disk restart together: {names}");
+
+        bool DependsOnDiskless(IReadOnlyList<NodeUid> voters) =>
+            voters.Count(voter => !diskless.ContainsKey(voter)) < QuorumMath.Majority(voters.Count);
+    });
 
     static bool IsFull(long bytes, long limit, bool isWarning) => bytes >= (isWarning ? limit / 20 * 19 : limit);
 

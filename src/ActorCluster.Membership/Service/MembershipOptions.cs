@@ -47,6 +47,9 @@ public sealed record MembershipOptions
     /// </summary>
     public Func<TimeSpan>? LogStalledFor { get; init; }
 
+    /// <summary>Gets whether the node keeps its data only in memory, so that other nodes are preferred for replicas and votes.</summary>
+    public bool IsDiskless { get; init; }
+
     /// <summary>Gets the seeds at which to discover nodes (see <see cref="SeedSource"/>). They may include the node's own address.</summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 

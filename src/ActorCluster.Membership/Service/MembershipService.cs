@@ -207,6 +207,7 @@ public sealed partial class MembershipService : IAsyncDisposable
                 Zone = Options.Zone,
                 Capability = Options.Capability,
                 Removal = Options.Removal,
+                IsDiskless = Options.IsDiskless,
             };
             self.Roles.Add(Options.Roles.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
             self.Kinds.Add(kinds.Order(StringComparer.Ordinal));

@@ -172,7 +172,11 @@ public sealed class CoordinatorPolicy(CoordinatorPolicyOptions? options = null)
         if (view.View == 0 || HasItsVoters(view)) return null;
         var standing = view.Members.Where(m => m.State is MemberState.Up or MemberState.Joining).Select(m => m.Node.Uid).ToHashSet();
         var oneLeaves = view.Members.Any(m => m.State == MemberState.Leaving && view.CoordinatorVoters.Contains(m.Node.Uid));
-        var up = view.Members.Where(m => m.State == MemberState.Up).Select(m => new NodeUid(m.Node.Uid)).Order().ToList();
+        var candidates = view.Members.Where(m => m.State == MemberState.Up).ToList();
+
+        // Diskless members could take the majority from those whose votes survive a restart.
+        if (Wanted(candidates.Count(m => !m.Node.IsDiskless)) > 1) candidates.RemoveAll(m => m.Node.IsDiskless);
+        var up = candidates.Select(m => new NodeUid(m.Node.Uid)).Order().ToList();
         var wanted = Wanted(up.Count);
         var voters = view.CoordinatorVoters.Where(standing.Contains).ToList();
         var free = up.Where(IsThere).Select(uid => uid.Value).Except(voters).ToList();
