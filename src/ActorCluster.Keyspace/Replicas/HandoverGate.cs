@@ -17,9 +17,6 @@ sealed partial class HandoverGate
     /// <summary>Stands for all partitions of the node.</summary>
     public const long AllPartitions = -1;
 
-    /// <summary>How long a change waits for the calls. It defers new calls for at most twice as long.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
-
     const int MaxLoggedCalls = 20;
 
     static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(10);
@@ -29,11 +26,14 @@ sealed partial class HandoverGate
     readonly ConcurrentDictionary<long, long> _closedAt = new();
     volatile bool _isShut;
 
+    /// <summary>Gets or sets how long a change waits for the calls. It defers new calls for at most twice as long.</summary>
+    public TimeSpan LongestWait { get; set; } = TimeSpan.FromSeconds(1);
+
     public void Enter(object call, DrainedCall description) => _calls[call] = description;
 
     public void Leave(object call) => _calls.TryRemove(call, out _);
 
-    /// <summary>Returns whether a new call should start after the change instead. A call passes if the change waits for a turn in its chain.</summary>
+    /// <summary>Returns whether a new call should start after the change. A call passes if the change waits for a turn in its chain.</summary>
     public bool Defers(uint partition, IReadOnlyList<TurnRef> chain, TimeProvider time) =>
         IsClosed(partition, time) && !chain.Any(turn => _calls.Any(call => Is(call.Value, turn) && IsClosed(call.Value.Partition, time)));
 
