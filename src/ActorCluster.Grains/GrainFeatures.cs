@@ -25,6 +25,9 @@ sealed record GrainEnvironment(KeyspaceOptions Keyspace, PartitionCaller Deliver
 {
     /// <summary>Gets the function that adds a repair to the audit log.</summary>
     public Action<Protocol.Access.AuditEntry> Audit { get; init; } = static _ => { };
+
+    /// <summary>Gets where the node marks the work in progress, or null if nothing outlives its process.</summary>
+    public ICrashRecord? Crashes { get; init; }
 }
 
 /// <summary>The one list of a node's grain features. Real nodes and the simulator both start it.</summary>
@@ -46,6 +49,9 @@ sealed class GrainFeatures
         var handlers = shared.Links.Handlers;
         ReportKinds();
         shared.FaultLog.WatchSerializer();
+
+        var marks = environment.Crashes is { } record ? new CrashMarks(record) : null;
+        shared.Execution.Crashes = new CrashGuard(marks, shared.FaultLog, () => shared.NowMs);
 
         var hub = client.Observers = new ObserverHub(environment.Observers);
         hub.Serve(handlers);
@@ -107,6 +113,8 @@ sealed class GrainFeatures
 
     public NodeCondition ActivationsFull => _shared.Rejections.Condition;
 
+    public NodeCondition CrashCondition => _shared.Execution.Crashes.Condition;
+
     public TopicMonitor Topics => _shared.Topics;
 
     public IGrainLockKeeper LockKeeper { get; }
@@ -135,6 +143,7 @@ sealed class GrainFeatures
     {
         IndexBuilders.Dispose();
         while (_stops.TryPop(out var stop)) await stop();
+        _shared.Execution.Crashes.Stop();
     }
 
     void ReportKinds()

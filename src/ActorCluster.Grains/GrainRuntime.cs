@@ -18,6 +18,7 @@ using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging;
 using Proto;
 using Proto.Cluster;
 
@@ -29,7 +30,7 @@ namespace ActorCluster.Grains.Actors;
 /// <see cref="Start"/> once the actor system has its address; then call <see cref="Update"/> with every membership snapshot.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GrainRuntime
+public sealed partial class GrainRuntime
 {
     readonly string _nodeName;
     readonly GrainKinds _kinds;
@@ -41,6 +42,7 @@ public sealed class GrainRuntime
     GrainFeatures? _features;
     PID? _partitionHost;
     CutService? _cuts;
+    CrashFile? _crashes;
 
     /// <param name="self">This node's uid.</param>
     /// <param name="nodeName">The human-readable name of this node.</param>
@@ -63,6 +65,9 @@ public sealed class GrainRuntime
 
     /// <summary>Gets the name and the version that this node advertises.</summary>
     internal ApplicationLabel Application { get; init; } = ApplicationLabel.None;
+
+    /// <summary>Gets the node's directory in the real file system, or null.</summary>
+    internal string? DataDirectory { get; init; }
 
     /// <summary>Gets the observers of this node's application, which may create them before the node starts.</summary>
     internal ObserverRegistry Observers { get => field ??= new(Log.GetLoggerFactory(), _time); init; }
@@ -114,6 +119,8 @@ public sealed class GrainRuntime
 
     internal NodeCondition ActivationsFull => Features.ActivationsFull;
 
+    internal NodeCondition CrashCondition => Features.CrashCondition;
+
     internal NodeCondition[] TopicConditions => Features.Topics.Conditions;
 
     GrainFeatures Features => _features ?? throw new InvalidOperationException("The node has not started.");
@@ -155,7 +162,11 @@ public sealed class GrainRuntime
         Repair = new GrainRepairClient(Caller, static failure => new GrainCallException(failure));
 
         var shared = new GrainHost.Shared(State, links, _kinds, _grains, _time, _nodeName) { Grains = Grains, Application = Application };
-        var environment = new GrainEnvironment(_keyspace, NewCaller(CallSettings()), NewCaller(CallSettings()), Observers) { Audit = Audit };
+        var environment = new GrainEnvironment(_keyspace, NewCaller(CallSettings()), NewCaller(CallSettings()), Observers)
+        {
+            Audit = Audit,
+            Crashes = _crashes = OpenCrashFile(),
+        };
         _features = new GrainFeatures(system, shared, Lookup, environment);
         system.EventStream.Subscribe<PartitionLeadership>(_ => IndexBuilders.Update());
         GrainMetrics.Watch(this, _features.DeadLetters.LocalSummary, _features.Topics);
@@ -169,6 +180,23 @@ public sealed class GrainRuntime
 
         PartitionCaller NewCaller(CallOptions options) => new(links, State, options, _time, NextRandomDouble);
     }
+
+    /// <summary>A node must start on a full disk too, so that data can be deleted.</summary>
+    CrashFile? OpenCrashFile()
+    {
+        try
+        {
+            return DataDirectory is null ? null : new CrashFile(DataDirectory);
+        }
+        catch (IOException e)
+        {
+            LogNoCrashFile(Log.CreateLogger("ActorCluster.Grains"), e, _nodeName);
+            return null;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Name} cannot record which grains run, so it will not recognize one that crashes it")]
+    static partial void LogNoCrashFile(ILogger logger, Exception error, string name);
 
     IReadOnlyList<IPartitionPart> PartsOf(PartitionView partition) => [new GrainStatePart(GrainRows(partition)), .. OtherParts(partition)];
 
@@ -208,6 +236,7 @@ public sealed class GrainRuntime
         _cuts?.Dispose();
         GrainMetrics.Forget(this);
         await Features.StopAsync();
+        _crashes?.Dispose();
         if (_partitionHost is { } host) await system.Root.StopAsync(host);
     }
 

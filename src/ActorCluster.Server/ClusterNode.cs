@@ -362,7 +362,8 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _rows = new NodeRowStores(_options, _setup, cacheBytes, _member, Fail);
         var keyspace = _options.Keyspace with { Memory = Memory };
         if (!string.IsNullOrEmpty(_options.BackupTo)) keyspace = keyspace with { TracksChanges = true };
-        _keyspace = new KeyspaceHost(Name, Observers, _dated, keyspace, _options.Grains, _rows, _member, Fail);
+        var directory = _options.IsInMemory || !_setup.Files.IsOfSystem ? null : _options.DataDirectory;
+        _keyspace = new KeyspaceHost(Name, Observers, _dated, keyspace, _options.Grains, _rows, _member, directory, Fail);
         Cluster = _keyspace.MakeCluster(System);
         _keyspace.AuditRepairsWith(Access.Audit);
     }

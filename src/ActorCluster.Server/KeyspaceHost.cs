@@ -36,14 +36,16 @@ namespace ActorCluster;
 /// <param name="grains">The options for virtual actors.</param>
 /// <param name="rows">The row stores of the partitions.</param>
 /// <param name="member">The underlying membership and Raft layer.</param>
+/// <param name="dataDirectory">The node's directory in the real file system, or null.</param>
 /// <param name="fail">Called when the node must stop.</param>
 sealed class KeyspaceHost(
-    string name, ObserverRegistry observers,
-    ClusterNodeSetup setup, KeyspaceOptions options, GrainOptions grains, NodeRowStores rows, MembershipHost member, Action<Exception> fail)
+    string name, ObserverRegistry observers, ClusterNodeSetup setup, KeyspaceOptions options, GrainOptions grains, NodeRowStores rows,
+    MembershipHost member, string? dataDirectory, Action<Exception> fail)
 {
     readonly GrainRuntime _runtime = new(member.Identity.Uid, name, setup.Kinds, options, grains, setup.Time, MembershipHost.Chance())
     {
         Application = setup.Application,
+        DataDirectory = dataDirectory,
         Observers = observers,
         OtherParts = partition => rows.Parts(partition.Group),
         KeyRows = partition => rows.Keys(partition.Group),

@@ -1,3 +1,5 @@
+using ActorCluster.Protocol;
+
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
@@ -105,6 +107,12 @@ sealed class CallDispatcher
         if (Scheduler.Find(call.Key) is { } original && original.Request.Hash == call.Request.Hash)
         {
             original.Attach(call);
+            return;
+        }
+
+        if (call is { Retried: { } work, Request.Call.Chain: { } chain } && Services.Crashes.Check(work, chain, ErrorCode.GrainFailed) is { } crash)
+        {
+            call.Reply(CallResponse.Of(crash));
             return;
         }
 

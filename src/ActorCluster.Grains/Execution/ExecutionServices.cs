@@ -32,6 +32,8 @@ sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, Gr
 
     public HandlerLog FaultLog { get; } = new(Proto.Log.CreateLogger("ActorCluster.Grains"), time, nodeName);
 
+    public CrashGuard Crashes { get => field ?? throw NotStarted(); set; }
+
     public InMemoryRecords InMemoryRecords { get; } = new(() => (long)time.GetElapsedTime(0).TotalMilliseconds);
 
     public BatchExclusions BatchExclusions { get; } = new();

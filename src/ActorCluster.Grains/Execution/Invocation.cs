@@ -49,6 +49,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     CallResponse? _response;
     LazyTask<Invocation> _handlerEnded;
     Turn? _turn;
+    CrashGuard.Running _crashMark;
     volatile CallPhase _phase;
 
     public GrainRequest Request => request;
@@ -64,6 +65,9 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     /// <summary>Gets or sets the position in its chain, from 1, of the waiting turn that it has changed as a callback, or 0.</summary>
     public uint JoinedDepth { get; set; }
+
+    /// <summary>Gets what identifies it after a crash, or null if the runtime would not repeat it by itself.</summary>
+    public RetriedWork? Retried { get; init; }
 
     /// <summary>Gets the session under which its turn is recorded.</summary>
     public SessionRef? RecordedSession => request.Session is { Nested: { } nested } session && _turn?.Nested?.JoinedDepth is > 0 and { } depth
@@ -166,6 +170,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         Turn.Expired = Deadline.Expired;
         Turn.Timeout = timeout;
         Turn.Requests.Transaction = Transaction?.Begin(Turn);
+        if (Retried is { } work) _crashMark = calls.Services.Crashes.Begin(work);
         Trace ??= GrainTracing.Turn(turns.Grain.Kind, turns.Grain.Identity, Method, request.Call);
     }
 
@@ -175,6 +180,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         Deadline?.Stop();
         Deadline = null;
         _turn = null;
+        Unmark();
     }
 
     /// <summary>Moves to the next phase unless another thread has moved first.</summary>
@@ -232,6 +238,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     public void Reply(CallResponse response)
     {
         _response = response;
+        Unmark();
         Trace?.End(response.Reply.Failure ?? response.Reply.Transaction?.CallFailure);
         caller.Answer(response);
         for (var i = 0; i < _retries?.Count; i++) _retries[i].Answer(response);
@@ -241,4 +248,10 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     }
 
     ReplyTarget Caller => caller;
+
+    void Unmark()
+    {
+        _crashMark.End(hasFinished: _phase == CallPhase.Returned);
+        _crashMark = default;
+    }
 }

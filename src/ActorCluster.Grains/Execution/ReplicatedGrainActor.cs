@@ -158,7 +158,8 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
         var timeout = Grain.Methods.Activate?.Timeout ?? Services.Options.ActivationTimeout;
         var request = HandlerDelegates.RequestOf("OnActivateAsync", ct => Grain.RunActivationAsync(storesState, ct));
-        _calls.Admit(new Invocation(request, default, DeadlineAfter(timeout)) { Timeout = timeout, DiscardsChanges = isWorker });
+        var work = RetriedWork.OfActivation(Activation, RetriedWork.ActivationHook);
+        _calls.Admit(new Invocation(request, default, DeadlineAfter(timeout)) { Timeout = timeout, DiscardsChanges = isWorker, Retried = work });
     }
 
     Survivor NewSurvivor(ReplicatedGrain grain, Activation activation, IGrainLog log, ExecutionServices services)
@@ -253,8 +254,13 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             NeedsConfirmation = checksVersion && !(local?.ConfirmedVersion <= _calls.Turns.Version),
             Cancellation = local?.Cancellation ?? default,
             Timer = timer,
+            Retried = IsRetriedByRuntime(request) ? new RetriedWork(request.Hash | 1, Grain.Kind, Grain.Identity, request.MessageType) : null,
         };
     }
+
+    /// <summary>The call of a handler may stem from a delivery. A long poll is always in progress, so it says nothing about a crash.</summary>
+    static bool IsRetriedByRuntime(GrainRequest request) =>
+        request.Call is { Tick: not null } or { Caller: not null } && !request.Handler.IsLongPoll;
 
     void CountMemory()
     {

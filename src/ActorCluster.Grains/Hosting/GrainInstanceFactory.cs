@@ -21,6 +21,12 @@ static class GrainInstanceFactory
     public static async Task<(GrainTurns? Turns, Failure? Failure)> MakeAsync(
         GrainHost.Shared shared, Activation activation, StoredGrain stored, uint root)
     {
+        var crashes = shared.Execution.Crashes;
+        var construction = RetriedWork.OfActivation(activation, RetriedWork.Construction);
+        var rejection = crashes.Check(construction, [], ErrorCode.ActivationFailed)
+            ?? crashes.Check(RetriedWork.OfActivation(activation, RetriedWork.ActivationHook), [], ErrorCode.ActivationFailed);
+        if (rejection is not null) return (null, rejection);
+
         var made = new TaskCompletionSource<(GrainTurns? Turns, Failure? Failure)>();
         var hasStarted = false;
         var limit = shared.Options.ActivationTimeout + shared.Options.HandlerGrace;
@@ -29,7 +35,9 @@ static class GrainInstanceFactory
         {
             if (made.Task.IsCompleted) return;
             Volatile.Write(ref hasStarted, true);
+            var running = crashes.Begin(construction);
             var result = Make(shared, activation, stored, root);
+            running.End(hasFinished: true);
             if (!made.TrySetResult(result)) Discard(result.Turns?.Grain);
         });
         var outcome = await made.Task.ConfigureAwait(false);

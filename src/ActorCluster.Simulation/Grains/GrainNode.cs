@@ -48,6 +48,7 @@ sealed class GrainNode : IDisposable
     /// <param name="carrier">Delivers requests to nodes, including this one.</param>
     /// <param name="deliveries">The call options for outbox deliveries.</param>
     /// <param name="memory">The budget of the node.</param>
+    /// <param name="crashes">The node's crash record, or null.</param>
     public GrainNode(
         NodeUid self,
         GrainKinds kinds,
@@ -59,7 +60,8 @@ sealed class GrainNode : IDisposable
         Action<Task> waits,
         Func<string, LinkMessage, TimeSpan, CancellationToken, ValueTask<LinkAnswer>> carrier,
         CallOptions deliveries,
-        MemoryBudget memory)
+        MemoryBudget memory,
+        SimCrashRecord? crashes = null)
     {
         _options = new() { Memory = memory };
         _time = new ClusterTime(time);
@@ -87,7 +89,10 @@ sealed class GrainNode : IDisposable
             .FirstOrDefault(reply => reply is { Failure: null });
         var caller = SimCaller.Make(_links, _state, new CallOptions(), time, random);
         var observers = new ObserverRegistry(NullLoggerFactory.Instance, time) { Schedule = soon };
-        var environment = new GrainEnvironment(_options, SimCaller.Make(_links, _state, deliveries, time, random), caller, observers);
+        var environment = new GrainEnvironment(_options, SimCaller.Make(_links, _state, deliveries, time, random), caller, observers)
+        {
+            Crashes = crashes,
+        };
         _features = new GrainFeatures(_system, shared, _lookup, environment);
         _features.Update(members);
 
@@ -129,6 +134,7 @@ sealed class GrainNode : IDisposable
     public IEnumerable<string> Warnings =>
         from condition in DeliveryConditions.Of(_features.DeadLetters.LocalSummary, _time)
             .Append(_features.ActivationsFull)
+            .Append(_features.CrashCondition)
             .Concat(_features.Topics.Conditions)
             .Concat(_state.Clock?.Conditions ?? [])
         let reason = condition.Look(false)

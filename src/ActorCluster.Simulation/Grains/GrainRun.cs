@@ -43,6 +43,7 @@ sealed class GrainRun : GroupSimulation
     readonly GrainEventLog _story;
     readonly IndexOracle _indexes;
     readonly Dictionary<int, GrainNode> _running = [];
+    readonly SimCrashRecord?[] _crashRecords;
     readonly Dictionary<int, SimProgram> _clients = [];
     readonly List<(string What, Func<bool> Holds)> _always = [];
     readonly List<Task> _waits = [];
@@ -56,6 +57,7 @@ sealed class GrainRun : GroupSimulation
         (_options, _scenario) = (options, scenario);
         Time = new SimTime(SimTime.Epoch, () => World.NowMicros, Later);
         Random = World.RandomFor("scenario");
+        _crashRecords = new SimCrashRecord?[swarm.Nodes];
         ClockErrors = new TimeSpan[swarm.Nodes];
         _versions = new Deployments(kinds, swarm.Nodes, Time);
         _indexes = new IndexOracle(_versions, Coverage);
@@ -300,7 +302,8 @@ sealed class GrainRun : GroupSimulation
             _known[node.Index] with { Self = node.Uid }, time, node.RandomFor("calls"), Soon, Waits,
             (to, question, timeout, ct) => Ask(node.Index, AddressOf(node.Index), Within, to, question, timeout, time, ct),
             new CallOptions(),
-            _options.Memory());
+            _options.Memory(),
+            _options.RecordsCrashes ? _crashRecords[node.Index] ??= new() : null);
         running.Peers = _running.Values;
         _versions.Advertise(running, _running.Values);
         _running.Add(node.Index, running);
@@ -326,6 +329,7 @@ sealed class GrainRun : GroupSimulation
 
     internal override void Stopped(SimNode node)
     {
+        _crashRecords[node.Index] = _crashRecords[node.Index]?.Copy();
         if (_running.Remove(node.Index, out var running)) running.Dispose();
     }
 

@@ -51,6 +51,9 @@ public sealed record GrainSimulationOptions
     /// <summary>Gets whether the nodes compare their clocks without <see cref="ClockFaults"/>, for a test that sets the clocks itself.</summary>
     internal bool ComparesClocks { get; init; }
 
+    /// <summary>Gets whether nodes remember what ran when they were killed. Faults kill far more often than real nodes crash.</summary>
+    internal bool RecordsCrashes { get; init; }
+
     /// <summary>Gets the capability level of the cluster, which is lower during an upgrade.</summary>
     internal uint Capability { get; init; } = Capabilities.Current;
 

@@ -274,7 +274,7 @@ public sealed class GrainTurns
         if (e is RetryLaterException later) return TurnResult.Of(later.ToFailure());
         var failure = Failures.OfHandler(_grain.Kind, _grain.Identity, method, e).CausedBy(e);
         failure.AwaitsDeployment |= e is Actors.GrainCallException { Failure.AwaitsDeployment: true };
-        if (e is Actors.GrainCallException own) failure.FullBacklogs.Add(own.Failure.FullBacklogs);
+        if (RequestFailedException.Find(e) is Actors.GrainCallException own) failure.FullBacklogs.Add(own.Failure.FullBacklogs);
         return TurnResult.Of(failure) with { Error = e };
     }
 

@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>
+/// Marks the work that is in progress, and counts how many processes of this node have ended during the same work since it last finished. Work is
+/// identified by a hash that is not 0. This class is thread-safe.
+/// </summary>
+/// <remarks>The record holds the marks, followed by pairs of a hash and its count.</remarks>
+sealed class CrashMarks
+{
+    /// <summary>Stands for work that got no mark, because too much is in progress.</summary>
+    public const int NoMark = -1;
+
+    const int Marks = 16 * 1024;
+    const int Counts = (ICrashRecord.Length - Marks) / 2;
+    const int MaxProbes = 64;
+
+    readonly ICrashRecord _record;
+    readonly ulong[] _marks = new ulong[Marks];
+    readonly ConcurrentDictionary<ulong, (int Crashes, int Position)> _suspects = new();
+
+    /// <summary>Turns the marks that the previous process has left into counts.</summary>
+    public CrashMarks(ICrashRecord record)
+    {
+        _record = record;
+        var counts = new Dictionary<ulong, int>();
+        for (var at = Marks; at < ICrashRecord.Length; at += 2) counts[record[at]] = (int)Math.Min(record[at + 1], byte.MaxValue);
+        var interrupted = Enumerable.Range(0, Marks).Select(at => record[at]).ToHashSet();
+        foreach (var work in interrupted) counts[work] = counts.GetValueOrDefault(work) + 1;
+        counts.Remove(0);
+
+        Clear();
+        var kept = counts.OrderByDescending(count => count.Value).ThenByDescending(count => interrupted.Contains(count.Key)).Take(Counts);
+        foreach (var (index, (work, crashes)) in kept.Index())
+        {
+            var position = Marks + (2 * index);
+            record[position] = work;
+            record[position + 1] = (ulong)crashes;
+            _suspects[work] = (crashes, position);
+        }
+
+        HasSuspects = !_suspects.IsEmpty;
+    }
+
+    /// <summary>Gets whether any work was interrupted when this process started.</summary>
+    public bool HasSuspects { get; }
+
+    public int CrashesOf(ulong work) => HasSuspects ? _suspects.GetValueOrDefault(work).Crashes : 0;
+
+    /// <summary>Marks work as in progress, and returns its mark.</summary>
+    public int Begin(ulong work)
+    {
+        for (var probe = 0UL; probe < MaxProbes; probe++)
+        {
+            var mark = (int)((work + probe) % Marks);
+            if (Interlocked.CompareExchange(ref _marks[mark], work, 0) != 0) continue;
+            _record[mark] = work;
+            return mark;
+        }
+
+        return NoMark;
+    }
+
+    /// <summary>Notes that work has run to its end without ending the process.</summary>
+    public void Acquit(ulong work)
+    {
+        if (_suspects.TryRemove(work, out var suspect)) _record[suspect.Position] = 0;
+    }
+
+    public void End(int mark)
+    {
+        if (mark == NoMark) return;
+        _record[mark] = 0;
+        Volatile.Write(ref _marks[mark], 0);
+    }
+
+    /// <summary>Removes all marks and counts from the record.</summary>
+    public void Clear()
+    {
+        for (var at = 0; at < ICrashRecord.Length; at++)
+            if (_record[at] != 0) _record[at] = 0;
+    }
+}
