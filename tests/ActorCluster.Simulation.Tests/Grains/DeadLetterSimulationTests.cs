@@ -33,13 +33,18 @@ public sealed class DeadLetterSimulationTests
     public void Through_faults_splits_and_merges_everything_takes_effect_once_or_is_discarded()
     {
         var coverage = new Coverage();
-        for (var seed = 1UL; seed <= (ulong)Seeds; seed++) coverage.Add(RunOutage(seed, Stormy).Coverage);
         string[] expected =
         [
             "message dead-lettered", "reminder dead-lettered", "dead letter retried", "dead letter discarded", "messages renumbered",
             "partition split", "partitions merged",
         ];
-        Assert.All(expected, what => Assert.True(coverage.Counts.GetValueOrDefault(what) > 0, what));
+
+        // Not every schedule has the rare events, so further seeds run until all have occurred.
+        for (var seed = 1; seed <= Seeds || (seed <= Seeds + 10 && !expected.All(HasOccurred)); seed++)
+            coverage.Add(RunOutage((ulong)seed, Stormy).Coverage);
+        Assert.All(expected, what => Assert.True(HasOccurred(what), what));
+
+        bool HasOccurred(string what) => coverage.Counts.GetValueOrDefault(what) > 0;
     }
 
     [Theory]
