@@ -50,7 +50,7 @@ public class ReentrantRecordsTests
         Assert.Equal((1UL, 0), (_executed, _sessions.ReplyBytes));
     }
 
-    CommandReply Apply(SessionRef call, CallRecord record, string reply) => new ReentrantRecords(_sessions, _answered, 0).Apply(
+    CommandReply Apply(SessionRef call, CallRecord record, string reply) => new ReentrantRecords(_sessions, _answered, new(), 0).Apply(
         new PartitionCommand { Calls = { new BatchedCall { Session = call, Record = record, PartReply = ByteString.CopyFromUtf8(reply) } } },
         _ => new CommandReply { Version = ++_executed });
 }

@@ -94,4 +94,13 @@ public class RequestValidationTests
         Assert.Contains("message_key", RequestValidation.CheckCaller(session)?.Message, StringComparison.Ordinal);
         Assert.Contains("message_key", RequestValidation.Check(session)?.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Only_the_call_of_a_grain_can_be_nested()
+    {
+        var session = new SessionRef { SessionId = 1, Sequence = 1, Nested = new NestedRequest() };
+        Assert.Null(RequestValidation.CheckCall(session));
+        Assert.Contains("session.nested", RequestValidation.CheckCaller(session)?.Message, StringComparison.Ordinal);
+        Assert.Contains("session.nested", RequestValidation.Check(session)?.Message, StringComparison.Ordinal);
+    }
 }

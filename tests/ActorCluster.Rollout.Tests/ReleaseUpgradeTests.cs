@@ -7,7 +7,7 @@ namespace ActorCluster.Rollout.Tests;
 [Collection(nameof(ApplicationCluster))]
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 {
-    const uint CurrentCapability = 7;
+    const uint CurrentCapability = 8;
 
     static readonly string[] BranchMethods = ["Block", "Callback", "Deposit", "Key", "Reentrant", "Stream", "Topic", "Transaction"];
 

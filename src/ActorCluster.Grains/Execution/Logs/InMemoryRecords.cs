@@ -24,7 +24,8 @@ sealed class InMemoryRecords(Func<long> nowMs)
     public GrainReply Add(Epoch activation, NestedRequest request, GrainReply reply)
     {
         request = Within(activation, request);
-        if (reply.Failure is null) Store(reply.Nested?.JoinedDepth is > 0 and { } depth ? NestedReplies.Unrepeatable(request, depth) : request, reply);
+        if (reply.Failure is null)
+            Store(reply.Nested?.JoinedDepth is > 0 and { } depth ? NestedReplies.Unrepeatable(request, depth) : request, reply);
         return NestedReplies.Complete(_records, request, reply);
     }
 

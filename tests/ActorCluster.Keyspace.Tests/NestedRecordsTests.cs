@@ -1,0 +1,74 @@
+using ActorCluster.Protocol.Keyspace;
+
+namespace ActorCluster.Keyspace.Tests;
+
+/// <summary>Tests the records behind guarantee G12. Each request has a new sequence number, as that of a repeated handler has.</summary>
+public sealed class NestedRecordsTests
+{
+    const uint KeepMs = 5_000;
+    const uint CapacityKib = 64;
+
+    readonly TestPartition _partition = new(captureEvery: 1);
+    readonly ulong _session;
+    ulong _sequence;
+
+    public NestedRecordsTests() => _session = _partition.OpenSession();
+
+    [Fact]
+    public void A_repeated_request_gets_its_first_reply_also_from_a_snapshot()
+    {
+        var first = Count(request: 1);
+
+        Assert.Equal(first, Count(request: 1));
+        Assert.NotEqual(first, Count(request: 2));
+        Assert.Equal(2, _partition.Effects("charge"));
+    }
+
+    [Fact]
+    public void A_record_expires_after_its_time_but_not_because_a_clock_jumps()
+    {
+        Count(request: 1);
+        _partition.TimeMs += 1_000_000;
+        Count(request: 1);
+        Assert.Equal(1, _partition.Effects("charge"));
+
+        _partition.TimeMs += KeepMs + NestedRecords.MarginMs - NestedRecords.MaxStepMs;
+        _partition.Put("key", "value");
+        Assert.Equal((0, 0), (_partition.Machine.Nested.Count, _partition.Machine.Nested.Bytes));
+    }
+
+    [Fact]
+    public void The_oldest_records_are_evicted_at_the_capacity_and_the_eviction_is_known()
+    {
+        var records = new NestedRecords();
+        records.Store(Request(1), new CommandReply());
+        Assert.False(records.MayHaveEvicted(Request(1)));
+
+        for (ulong request = 2; request <= 10_000; request++)
+        {
+            records.Store(Request(request), new CommandReply());
+            Assert.InRange(records.Bytes, 1, CapacityKib * 1024);
+        }
+
+        Assert.Null(records.Find(Request(1)));
+        Assert.NotNull(records.Find(Request(10_000)));
+        Assert.True(records.MayHaveEvicted(Request(1)));
+    }
+
+    [Fact]
+    public void A_merge_keeps_the_records_of_both_partitions_and_the_newer_reply_of_a_shared_one()
+    {
+        NestedRecord[] lower = [Record(request: 1, version: 5, ageMs: 30), Record(request: 2, version: 6, ageMs: 10)];
+        NestedRecord[] upper = [Record(request: 1, version: 9, ageMs: 30), Record(request: 3, version: 7, ageMs: 20)];
+
+        Assert.Equal([upper[0], upper[1], lower[1]], NestedRecords.Unite(lower, upper));
+
+        static NestedRecord Record(ulong request, ulong version, ulong ageMs) =>
+            new() { Request = Request(request), Reply = new CommandReply { Version = version }, AgeMs = ageMs };
+    }
+
+    static NestedRequest Request(ulong request) => new() { ParentLow = 1, Request = request, KeepMs = KeepMs, CapacityKib = CapacityKib };
+
+    CommandReply Count(ulong request) =>
+        _partition.Count("charge", new SessionRef { SessionId = _session, Sequence = ++_sequence, Nested = Request(request) });
+}
