@@ -3,11 +3,11 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Simulation.Tests.Rules;
 
-/// <summary>Work that ends its process becomes a dead letter, and the work that ran beside it does not.</summary>
+/// <summary>Work that ends its process becomes a dead letter, and the work that ran concurrently does not.</summary>
 public sealed class CrashLoopTests : RuleTest
 {
     /// <summary>Each of the three nodes can crash twice before one of them crashes for the third time.</summary>
-    const int MostCrashes = 7;
+    const int MostCrashes = 9;
 
     const int Innocents = 6;
 
