@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Simulation.Tests.Model.Data;
+using ActorCluster.Simulation.Tests.Nested;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Simulation.Tests.Model;
@@ -12,26 +13,24 @@ namespace ActorCluster.Simulation.Tests.Model;
 public sealed class GrainModelTests(ITestOutputHelper output)
 {
     const int QuickPrograms = 300;
+    const int QuickProgramsWithFaults = 150;
     const int QuickDataPrograms = 100;
 
     [Fact]
-    public void Generated_programs_follow_the_rules()
-    {
-        var count = Setting("MODEL_PROGRAMS", QuickPrograms);
-        List<Counterexample> failures = [];
-        foreach (var seeds in Seeds(Setting("MODEL_FROM", 1), count).GroupBy(ProgramRunner.ClusterOf))
-        {
-            Step[] programs = [.. seeds.Select(ProgramGenerator.Generate)];
-            foreach (var (seed, program, violation) in seeds.Zip(programs, ProgramRunner.Check(seeds.First(), programs)))
-                if (violation is not null) failures.Add(new(seed, program, violation));
-        }
+    public void Generated_programs_follow_the_rules() => AssertFollowRules(new Conditions(), QuickPrograms);
 
-        foreach (var failure in ShrinkDistinct(failures).Take(Setting("MODEL_REPORTS", 12))) output.WriteLine($"{failure}");
-        Assert.True(
-            failures.Count == 0,
-            $"{failures.Count} of {count} programs violate the rules. The test's output has shrunk programs. "
-                + $"First seeds: {string.Join(", ", failures.Take(20).Select(failure => failure.Seed))}");
-    }
+    [Fact]
+    public void G12_They_follow_the_rules_while_leaders_are_killed() => AssertFollowRules(new Failovers(), QuickProgramsWithFaults);
+
+    [Fact]
+    public void They_follow_the_rules_under_a_leader_that_lacks_their_code() => AssertFollowRules(new LeaderWithoutCode(), QuickProgramsWithFaults);
+
+    [Theory]
+    [InlineData(PlantedFault.NoRecord)]
+    [InlineData(PlantedFault.IdDependsOnRun)]
+    [InlineData(PlantedFault.RecordExpiresImmediately)]
+    public void A_planted_fault_in_the_deduplication_is_found(PlantedFault fault) =>
+        Assert.NotNull(FindFailures(new Failovers(fault), Seeds(1, 1_000)).FirstOrDefault(failure => failure.Symptom == "at the end"));
 
     [Fact]
     public void The_quick_programs_use_every_feature()
@@ -41,7 +40,7 @@ public sealed class GrainModelTests(ITestOutputHelper output)
             .. Enum.GetValues<Op>().Except([Op.Pad]), .. Enum.GetValues<Store>(), .. Enum.GetValues<Method>(),
             .. Enum.GetValues<Origin>(), .. Enum.GetValues<Form>(), .. Enum.GetValues<Situation>(),
         ];
-        Assert.Empty(all.Except(Seeds(1, QuickPrograms).Select(ProgramGenerator.Generate).SelectMany(FeaturesOf)));
+        Assert.Empty(all.Except(Seeds(1, QuickPrograms).Select(seed => ProgramGenerator.Generate(seed, new())).SelectMany(FeaturesOf)));
     }
 
     [Fact]
@@ -69,6 +68,27 @@ public sealed class GrainModelTests(ITestOutputHelper output)
         var programs = Seeds(1, QuickDataPrograms).Select(DataGenerator.Generate);
         var all = Enum.GetValues<CounterType>().SelectMany(type => Enum.GetValues<DataOp>().Except([DataOp.Create]).Select(op => (type, op)));
         Assert.Empty(all.Except(programs.SelectMany(program => program.Steps.Select(step => (program.Type, step.Op)))));
+    }
+
+    void AssertFollowRules(Conditions conditions, int quickCount)
+    {
+        var count = Setting("MODEL_PROGRAMS", quickCount);
+        var failures = FindFailures(conditions, Seeds(Setting("MODEL_FROM", 1), count)).ToList();
+        foreach (var failure in ShrinkDistinct(failures).Take(Setting("MODEL_REPORTS", 12))) output.WriteLine($"{failure}");
+        Assert.True(
+            failures.Count == 0,
+            $"{failures.Count} of {count} programs violate the rules. The test's output has shrunk programs. "
+                + $"First seeds: {string.Join(", ", failures.Take(20).Select(failure => failure.Seed))}");
+    }
+
+    static IEnumerable<Counterexample> FindFailures(Conditions conditions, IEnumerable<ulong> allSeeds)
+    {
+        foreach (var seeds in allSeeds.GroupBy(ProgramRunner.ClusterOf))
+        {
+            Step[] programs = [.. seeds.Select(seed => ProgramGenerator.Generate(seed, conditions))];
+            foreach (var (seed, program, violation) in seeds.Zip(programs, ProgramRunner.Check(seeds.First(), programs, conditions)))
+                if (violation is not null) yield return new(seed, program, violation, conditions);
+        }
     }
 
     /// <summary>Shrinks small failures first, and skips a program that has all features of a reported one.</summary>

@@ -44,21 +44,21 @@ sealed class Prediction
 
     /// <summary>Returns the first difference from a real run, or null.</summary>
     public string? Compare(Outcome outcome) => outcome.Error
-        ?? Replies.Select((expected, i) => Compare(expected, outcome.Replies.ElementAtOrDefault(i), outcome.HasOriginalExceptions))
+        ?? Replies.Select((expected, i) => Compare(expected, outcome.Replies.ElementAtOrDefault(i), outcome))
             .Concat(outcome.Contents.Select(Compare))
             .Concat(outcome.Contents.SelectMany(FindOvertaking))
             .Concat(outcome.IsListed.Select(listed => Compare(listed.Key, listed.Value)))
             .FirstOrDefault(difference => difference is not null);
 
-    string? Compare(Expected expected, Observation? seen, bool hasOriginalExceptions) => expected switch
+    string? Compare(Expected expected, Observation? seen, Outcome outcome) => expected switch
     {
         _ when seen is null || seen.Step != expected.Step => $"the reply lacks step {expected.Step}",
         ExpectedTry { Catches: true } when seen.Error is null => $"step {seen.Step} succeeded, but must fail",
         ExpectedTry { Catches: false } when seen.Error is not null => $"step {seen.Step} must succeed, but caught: {seen.Error}",
-        ExpectedTry { Thrown: { } thrown } caught => Compare(caught, thrown, seen.Error, hasOriginalExceptions),
+        ExpectedTry { Thrown: { } thrown } caught => Compare(caught, thrown, seen.Error, outcome.HasOriginalExceptions),
         ExpectedContext context when seen.Marks.Cast<int?>().SingleOrDefault() != context.Id =>
             $"step {seen.Step} had the request context {Show(seen.Marks)}; expected [{context.Id}]",
-        ExpectedRead read => Compare(read, seen.Marks),
+        ExpectedRead read => Compare(read, seen.Marks, outcome.HasFailovers),
         _ => null,
     };
 
@@ -86,13 +86,17 @@ sealed class Prediction
 
     static int PositionOf(Step call, Content content) => Array.FindIndex(content.Marks, mark => call.OwnSteps().Any(step => step.Id == mark));
 
-    /// <summary>A read sees all earlier marks. It may see a concurrent one that commits or that belongs to its own turn.</summary>
-    string? Compare(ExpectedRead read, int[] seen)
+    /// <summary>
+    /// A read sees all earlier marks. It may see a concurrent one that commits or that belongs to its own turn. If it runs again, it may also see the
+    /// marks that later steps have committed in the first run.
+    /// </summary>
+    string? Compare(ExpectedRead read, int[] seen, bool mayRunAgain)
     {
         var required = read.Visible.Where(mark => Order.Precedes(mark, read.Step)).ToList();
         var optional = Committed(read.Cell)
             .Union(Writers.Keys.Where(mark => Writers[mark] == read.Work))
             .Where(mark => Order.AreConcurrent(mark, read.Step))
+            .Union(Committed(read.Cell).Where(mark => mayRunAgain && Order.Precedes(read.Step, mark)))
             .ToList();
         return seen.Order().SequenceEqual(required.Concat(optional.Intersect(seen)).Order())
             ? null

@@ -35,14 +35,14 @@ sealed class ProgramGenerator
         _origins = [Origin.Await, Origin.Await, .. _random.Chance(0.6) ? Favor(Enum.GetValues<Origin>(), 2) : []];
     }
 
-    public static Step Generate(ulong seed)
+    public static Step Generate(ulong seed, Conditions conditions)
     {
         var generator = new ProgramGenerator(seed);
         var id = 0;
         var rounds = generator.Many(1, 3, _ => generator.Round());
         var program = new Step(Op.Try, rounds).Map(step => step with { Id = id++ });
         while (program.Flatten().ElementAtOrDefault(MaxSteps) is { } excess) program = program.Replace(excess);
-        while (SequentialModel.FindUnspecified(program) is { } step) program = program.Replace(step);
+        while (conditions.FindUnspecified(program) is { } step) program = program.Replace(step);
         return program;
     }
 

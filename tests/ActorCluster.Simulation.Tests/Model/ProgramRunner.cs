@@ -19,11 +19,14 @@ sealed class Outcome
     /// <summary>Gets whether the nodes ran with the option <c>OriginalExceptions</c>.</summary>
     public bool HasOriginalExceptions { get; init; }
 
+    /// <summary>Gets whether leaders were killed, so that handlers may have run again and grains may have lost their activations.</summary>
+    public bool HasFailovers { get; init; }
+
     /// <summary>Gets or sets a failure that no program may cause.</summary>
     public string? Error { get; set; }
 }
 
-/// <summary>Runs programs concurrently on one healthy simulated cluster, each with its own grains.</summary>
+/// <summary>Runs programs concurrently on one simulated cluster, each with its own grains.</summary>
 sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
 {
     const int ProgramsPerCluster = 50;
@@ -50,13 +53,16 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
     public static ulong ClusterOf(ulong seed) => (seed - 1) / ProgramsPerCluster;
 
     /// <summary>Returns how each program violates the rules, or null for one that does not.</summary>
-    public static string?[] Check(ulong seed, Step[] programs)
+    public static string?[] Check(ulong seed, Step[] programs, Conditions conditions)
     {
-        var grains = Options.Grains with { OriginalExceptions = ClusterOf(seed) % 2 == 1 };
-        Outcome[] outcomes = [.. programs.Select(_ => new Outcome { HasOriginalExceptions = grains.OriginalExceptions })];
+        var options = conditions.Apply(Options with { Grains = Options.Grains with { OriginalExceptions = ClusterOf(seed) % 2 == 1 } });
+        Outcome[] outcomes =
+        [
+            .. programs.Select(_ => new Outcome { HasOriginalExceptions = options.Grains.OriginalExceptions, HasFailovers = conditions.HasFailovers }),
+        ];
         try
         {
-            GrainSimulation.Run(seed, _ => Kinds, cluster => RunAllAsync(cluster, programs, outcomes), Options with { Grains = grains });
+            GrainSimulation.Run(seed, _ => Kinds, cluster => RunAllAsync(cluster, programs, outcomes, conditions), options);
             return [.. programs.Zip(outcomes, Compare)];
         }
         catch (GrainSimulationException e)
@@ -65,7 +71,7 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
             var failure = $"the simulation of {programs.Length} programs failed: {e.InnerException}";
             if (programs.Length == 1) return [failure];
             var half = programs.Length / 2;
-            string?[] results = [.. Check(seed, programs[..half]), .. Check(seed, programs[half..])];
+            string?[] results = [.. Check(seed, programs[..half], conditions), .. Check(seed, programs[half..], conditions)];
             if (results.All(result => result is null)) results[0] = failure;
             return results;
         }
@@ -77,14 +83,15 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         return differences.Contains(null) ? null : string.Join("\nor: ", differences.Distinct());
     }
 
-    static async Task RunAllAsync(GrainCluster cluster, Step[] programs, Outcome[] outcomes)
+    static async Task RunAllAsync(GrainCluster cluster, Step[] programs, Outcome[] outcomes, Conditions conditions)
     {
         Clock.Current.Value = cluster.Time;
         var runners = programs
             .Select((program, i) => new ProgramRunner(cluster, program.Map(step => step with { Tenant = i }), outcomes[i]))
             .ToList();
         await Task.Delay(ElectionTime, cluster.Time);
-        await Task.WhenAll(runners.Select(runner => runner.RunAsync()));
+        await conditions.PrepareAsync(cluster);
+        await conditions.DisturbAsync(cluster, Task.WhenAll(runners.Select(runner => runner.RunAsync(conditions.RequestTimeout))));
         await Task.Delay(BackgroundTime, cluster.Time);
         await cluster.HealAsync();
         await Task.Delay(BackgroundTime, cluster.Time);
@@ -107,10 +114,11 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
 
     void RecordActive(HashSet<GrainId> active)
     {
+        if (outcome.HasFailovers) return;
         foreach (var call in program.Calls()) outcome.IsListed[call.Target] = active.Contains(call.TargetId());
     }
 
-    async Task RunAsync()
+    async Task RunAsync(TimeSpan timeout)
     {
         foreach (var call in program.Calls().Where(call => call.Origin == Origin.Event).DistinctBy(call => call.Target))
             await Client.SubscribeAsync(call.Identity(), call.Target.Form.Kind(), call.Identity());
@@ -126,7 +134,7 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         outcome.Replies = await new Interpreter(Client, cluster.Time).ExecuteAsync(program);
         // A timeout must not pass for an expected failure.
         var elapsed = cluster.Time.GetElapsedTime(start);
-        if (elapsed >= Options.Grains.RequestTimeout * 0.75)
+        if (elapsed >= timeout * 0.75)
             outcome.Error = $"the program stalled for {elapsed}: {string.Join(' ', outcome.Replies.Select(seen => seen.Error))}";
     }
 

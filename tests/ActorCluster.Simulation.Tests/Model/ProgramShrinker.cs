@@ -1,7 +1,7 @@
 namespace ActorCluster.Simulation.Tests.Model;
 
 /// <summary>A program that violates the rules, with the seed that it was generated or shrunk from.</summary>
-sealed record Counterexample(ulong Seed, Step Program, string Violation)
+sealed record Counterexample(ulong Seed, Step Program, string Violation, Conditions Conditions)
 {
     /// <summary>Gets the first words of the violation, which name the check that failed.</summary>
     public string Symptom => string.Concat(Violation.TakeWhile(letter => letter == ' ' || char.IsLower(letter)));
@@ -24,13 +24,16 @@ static class ProgramShrinker
     {
         var candidates = Simplify(failure.Program)
             .OrderBy(program => program.Flatten().Count())
-            .Where(program => SequentialModel.FindUnspecified(program) is null);
+            .Where(program => failure.Conditions.FindUnspecified(program) is null);
         foreach (var chunk in candidates.Chunk(CandidatesPerCluster))
         {
             // A failure can depend on the schedule, so each candidate runs twice.
             Step[] programs = [.. chunk.SelectMany(program => Enumerable.Repeat(program, 2))];
-            foreach (var (program, violation) in programs.Zip(ProgramRunner.Check(failure.Seed, programs)))
-                if (violation?.StartsWith(failure.Symptom, StringComparison.Ordinal) == true) return new(failure.Seed, program, violation);
+            foreach (var (program, violation) in programs.Zip(ProgramRunner.Check(failure.Seed, programs, failure.Conditions)))
+            {
+                if (violation?.StartsWith(failure.Symptom, StringComparison.Ordinal) == true)
+                    return failure with { Program = program, Violation = violation };
+            }
         }
 
         return null;

@@ -1,10 +1,8 @@
 using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
 using ActorCluster.Simulation.Grains;
-using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Tests.Nested;
 
@@ -34,39 +32,17 @@ public sealed class NestedCallSeedTests
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("NESTED_SEEDS") ?? "4", CultureInfo.InvariantCulture);
     static readonly GrainSimulationOptions Faulty = new() { Nodes = 3, Splits = 2, Merges = 1, FaultEvery = TimeSpan.FromMilliseconds(150) };
 
-    public enum Fault
-    {
-        NoRecord,
-        IdDependsOnRun,
-        RecordExpiresImmediately,
-    }
-
     [Fact]
     public void G12_No_order_is_charged_twice_and_each_acknowledged_one_is_charged() => Check(Seeds, Faulty);
 
     [Theory]
-    [InlineData(Fault.NoRecord)]
-    [InlineData(Fault.IdDependsOnRun)]
-    [InlineData(Fault.RecordExpiresImmediately)]
-    public void A_planted_fault_is_found(Fault fault)
+    [InlineData(PlantedFault.NoRecord)]
+    [InlineData(PlantedFault.IdDependsOnRun)]
+    [InlineData(PlantedFault.RecordExpiresImmediately)]
+    public void A_planted_fault_is_found(PlantedFault fault)
     {
-        var failure = Assert.Throws<GrainSimulationException>(() => Check(seeds: 20, Faulty with { TamperCommand = Plant }));
+        var failure = Assert.Throws<GrainSimulationException>(() => Check(seeds: 20, Faulty with { TamperCommand = fault.Tamper() }));
         Assert.Matches(@"was charged \d+ times", failure.Message);
-
-        ByteString Plant(ByteString bytes)
-        {
-            var command = PartitionCommand.Parser.ParseFrom(bytes);
-            for (var i = 0; i < command.Shared.Count; i++) command.Shared[i] = Plant(command.Shared[i]);
-            foreach (var session in command.Calls.Select(call => call.Session).Append(command.Session))
-            {
-                if (session?.Nested is not { } nested) continue;
-                if (fault == Fault.NoRecord) session.Nested = null;
-                else if (fault == Fault.IdDependsOnRun) nested.ParentLow ^= nested.Run;
-                else nested.CapacityKib = 0;
-            }
-
-            return command.ToByteString();
-        }
     }
 
     static void Check(int seeds, GrainSimulationOptions options) => GrainSimulation.Check(KindsOf, async cluster =>

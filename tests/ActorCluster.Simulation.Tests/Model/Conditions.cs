@@ -1,0 +1,96 @@
+using ActorCluster.Grains;
+using ActorCluster.Raft;
+using ActorCluster.Simulation.Grains;
+using ActorCluster.Simulation.Tests.Nested;
+
+namespace ActorCluster.Simulation.Tests.Model;
+
+/// <summary>The cluster on which programs run. This base class leaves it healthy.</summary>
+class Conditions
+{
+    public virtual bool HasFailovers => false;
+
+    public virtual TimeSpan RequestTimeout => ProgramRunner.Options.Grains.RequestTimeout;
+
+    /// <inheritdoc cref="SequentialModel.FindUnspecified"/>
+    public virtual Step? FindUnspecified(Step program) => SequentialModel.FindUnspecified(program);
+
+    public virtual GrainSimulationOptions Apply(GrainSimulationOptions options) => options;
+
+    public virtual Task PrepareAsync(GrainCluster cluster) => Task.CompletedTask;
+
+    /// <summary>Acts on the cluster until the programs have ended.</summary>
+    public virtual Task DisturbAsync(GrainCluster cluster, Task programs) => programs;
+
+    /// <summary>Returns an identity in each partition.</summary>
+    protected static string[] IdentitiesOf(GrainCluster cluster) =>
+        [.. Enumerable.Range(0, 100).Select(number => $"{number}").DistinctBy(cluster.Run.GroupOfGrain)];
+}
+
+/// <summary>One node leads all partitions, and has none of the kinds.</summary>
+sealed class LeaderWithoutCode : Conditions
+{
+    public override async Task PrepareAsync(GrainCluster cluster)
+    {
+        var leader = cluster.Run.Nodes[0];
+        await cluster.DeployAsync(leader.Index, new GrainKinds());
+        while (IdentitiesOf(cluster).FirstOrDefault(identity => cluster.Run.LeaderOf(identity) != leader) is { } elsewhere)
+        {
+            cluster.Run.TransferLeadership(elsewhere, leader);
+            await Task.Delay(ProgramRunner.ElectionTime, cluster.Time);
+        }
+    }
+}
+
+/// <summary>Leaders are killed while the handlers are between their calls. The programs use only what guarantee G12 covers.</summary>
+sealed class Failovers(PlantedFault? fault = null) : Conditions
+{
+    const int Kills = 4;
+    const int LongestCalmMs = 120;
+
+    public override bool HasFailovers => true;
+
+    public override TimeSpan RequestTimeout => TimeSpan.FromMinutes(1);
+
+    public override Step? FindUnspecified(Step program) => FindUncovered(program, []) ?? base.FindUnspecified(program);
+
+    public override GrainSimulationOptions Apply(GrainSimulationOptions options) => options with
+    {
+        Grains = options.Grains with { RequestTimeout = RequestTimeout },
+        TamperCommand = fault?.Tamper(),
+    };
+
+    public override async Task DisturbAsync(GrainCluster cluster, Task programs)
+    {
+        var identities = IdentitiesOf(cluster);
+        for (var kill = 0; kill < Kills; kill++)
+        {
+            while (identities.Any(identity => cluster.Run.LeaderOf(identity) is null)) await DelayAsync(10);
+            await DelayAsync(1 + cluster.Random.Next(LongestCalmMs));
+            await cluster.FailLeaderAsync(identities[cluster.Random.Next(identities.Length)]);
+        }
+
+        await programs;
+
+        Task DelayAsync(int ms) => Task.Delay(TimeSpan.FromMilliseconds(ms), cluster.Time);
+    }
+
+    /// <param name="parent">The step whose body is searched.</param>
+    /// <param name="waiting">The grains that wait for it.</param>
+    static Step? FindUncovered(Step parent, Target[] waiting) => parent.Body
+        .Select(step => IsCovered(step, waiting) ? FindUncovered(step, WaitingFor(step, waiting)) : step)
+        .FirstOrDefault(step => step is not null);
+
+    static Target[] WaitingFor(Step step, Target[] waiting) =>
+        step.Op != Op.Call ? waiting : step.IsAwaited() ? [.. waiting, step.Target] : [step.Target];
+
+    static bool IsCovered(Step step, Target[] waiting) => step.Op switch
+    {
+        // A failover loses fields, timers and calls that nothing awaits, and interrupts reentrant calls.
+        Op.Call when step.Target.Form == Form.InMemory || step.IsReentrant() => false,
+        Op.Call when step.IsAwaited() => !waiting.Contains(step.Target),
+        Op.Call => step.IsMessage(),
+        Op.Block => waiting is [],
+        _ => true,
+    };
+}
