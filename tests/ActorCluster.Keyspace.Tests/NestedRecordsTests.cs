@@ -2,7 +2,7 @@ using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Keyspace.Tests;
 
-/// <summary>Tests the records behind guarantee G12. Each request has a new sequence number, as that of a repeated handler has.</summary>
+/// <summary>Tests the records behind guarantee G12. Each request has a new sequence number, as it has when its handler runs again.</summary>
 public sealed class NestedRecordsTests
 {
     const uint KeepMs = 5_000;

@@ -64,7 +64,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         }
     }
 
-    /// <summary>Notes a write to a key or a table, or a transaction block, which every run repeats.</summary>
+    /// <summary>Notes a write to a key or a table, or a transaction block, which every run executes again.</summary>
     public void NoteUnprotectedWrite() => Volatile.Write(ref _hasUnprotectedWrite, true);
 
     /// <summary>Compares this run with the earlier ones, or returns null if there is no sign of any.</summary>

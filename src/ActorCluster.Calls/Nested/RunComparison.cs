@@ -6,6 +6,9 @@ enum Repetition
     /// <summary>An earlier run has called the same method of the same grain with other arguments.</summary>
     OtherArguments,
 
+    /// <summary>A call of an earlier run has taken effect, and this run does not make it.</summary>
+    OtherBranch,
+
     /// <summary>The callee had changed the lost turn through a callback.</summary>
     Callback,
 
@@ -62,6 +65,7 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
             }
         }
 
+        if (calls.GroupBy(call => call.Request.Target).Any(OmitsCall)) return Calls.Repetition.OtherBranch;
         return calls.Any(call => call.Report is { MayBeEvicted: true }) ? Calls.Repetition.Evicted : null;
     }
 

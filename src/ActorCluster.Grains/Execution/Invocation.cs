@@ -66,7 +66,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     /// <summary>Gets or sets the position in its chain, from 1, of the waiting turn that it has changed as a callback, or 0.</summary>
     public uint JoinedDepth { get; set; }
 
-    /// <summary>Gets what identifies it after a crash, or null if the runtime would not repeat it by itself.</summary>
+    /// <summary>Gets what identifies it after a crash, or null if the runtime would not retry it.</summary>
     public RetriedWork? Retried { get; init; }
 
     /// <summary>Gets the session under which its turn is recorded.</summary>

@@ -111,7 +111,7 @@ public sealed class Turn : ICallingTurn
     /// <summary>Whether the handler has waited for a key or a table since its deadline. Such a request has a timeout of its own.</summary>
     internal bool WaitsForCluster => _hadLateRequest || Volatile.Read(ref _untimedRequests) > 0;
 
-    /// <summary>The grain calls that the handler has made, or null if it has made none that a later run could repeat.</summary>
+    /// <summary>The grain calls that the handler has made, or null if it has made none that a later run could make again.</summary>
     internal NestedCalls? Nested => _nested;
 
     /// <summary>The call as call chains name it.</summary>

@@ -45,7 +45,7 @@ sealed partial class HandoverGate
     /// <param name="partition">The partition, or <see cref="AllPartitions"/>.</param>
     /// <param name="time">The node's clock.</param>
     /// <param name="change">
-    /// Makes the change. Its task must end only when the replica shows the result, because an activation then sees by itself that it is superseded.
+    /// Makes the change. Its task must end only when the replica shows the result, because an activation then sees that it is superseded.
     /// </param>
     public async Task RunAsync(long partition, TimeProvider time, Func<Task> change)
     {

@@ -80,7 +80,7 @@ public sealed class DifferentRunTests : FailoverTest
     });
 
     [Fact]
-    public void A_handler_that_checks_for_its_own_effect_succeeds() => Run(async () =>
+    public void A_handler_that_checks_for_its_own_effect_succeeds_and_is_logged() => Run(async () =>
     {
         await Probe("a").Plain(Script(async me =>
         {
@@ -88,6 +88,7 @@ public sealed class DifferentRunTests : FailoverTest
             await CrashOnce();
         }));
         Assert.Equal((2, 1), (Runs, await SettledAsync("b")));
+        Assert.Contains("omitted a grain call", Faults, StringComparison.Ordinal);
     });
 
     [Theory]

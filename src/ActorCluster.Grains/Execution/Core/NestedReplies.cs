@@ -4,7 +4,7 @@ using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Grains.Actors;
 
-/// <summary>Replies to the calls of handlers from the records of their earlier runs, and tells each handler what the records contain.</summary>
+/// <summary>Replies to the calls of handlers from the records of their earlier runs, and reports to each handler what the records contain.</summary>
 static class NestedReplies
 {
     /// <summary>Returns the reply that a request has got before, or null if it must be passed to its grain.</summary>

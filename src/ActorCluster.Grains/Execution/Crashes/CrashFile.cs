@@ -11,7 +11,7 @@ sealed class CrashFile : ICrashRecord, IDisposable
 
     readonly MemoryMappedViewAccessor _view;
 
-    /// <summary>Opens the file of a data directory. One that is damaged or has another format starts anew, which only delays a diagnosis.</summary>
+    /// <summary>Opens the file of a data directory. One that is damaged or has another format is replaced, which only delays a diagnosis.</summary>
     public CrashFile(string directory)
     {
         var path = Path.Combine(directory, Name);

@@ -5,7 +5,7 @@ using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Grains.Actors;
 
-/// <summary>Work that the runtime repeats if it ends the process: a delivery, a call of another handler, or a step of an activation.</summary>
+/// <summary>Work that the runtime retries if it ends the process: a delivery, a call of another handler, or a step of an activation.</summary>
 /// <param name="Hash">Identifies the grain, the method and the arguments.</param>
 /// <param name="Kind">The grain's kind.</param>
 /// <param name="Identity">The grain's identity.</param>

@@ -27,7 +27,7 @@ static class TurnIds
             KeepMs = Math.Max(patienceMs, call.Nested?.KeepMs ?? 0),
             Follows = { call.Nested?.Follows ?? [] },
 
-            // Messages and calls with an idempotency key are marked as repeated without evidence.
+            // Messages and calls with an idempotency key are marked as retries without evidence.
             IsRetry = call is { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true },
         };
     }

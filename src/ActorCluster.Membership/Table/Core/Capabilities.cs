@@ -94,7 +94,7 @@ public static class Capabilities
     /// <summary>The level from which a handler that runs again gets the first replies to its calls.</summary>
     public const uint NestedCalls = 8;
 
-    /// <summary>The level from which the coordinator recognizes a repeated request to change a partition.</summary>
+    /// <summary>The level from which the coordinator recognizes a duplicate request to change a partition.</summary>
     public const uint IdempotentOrders = 8;
 
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>

@@ -82,7 +82,7 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
 
     /// <summary>
     /// Makes the next attempt a new call if the handler has failed in the last one, because it may have undone its calls. An attempt that was only
-    /// lost is repeated as the same call, whose nested calls then get their first replies.
+    /// lost is retried as the same call, whose nested calls then get their first replies.
     /// </summary>
     public void CountFailedRun()
     {
