@@ -23,19 +23,21 @@ public sealed class NestedCallTests(ITestOutputHelper output)
     public async Task G12_Restarts_kills_splits_and_merges_charge_no_sale_twice()
     {
         var rounds = int.Parse(Environment.GetEnvironmentVariable(Rounds)!, CultureInfo.InvariantCulture);
-        using var cluster = await ProcessCluster.StartAsync(Partitions, snapshotEntries: 1_000, program: typeof(SaleGrain).Assembly.Location);
+        using var cluster = await ProcessCluster.StartAsync(
+            Partitions, snapshotEntries: 1_000, more: _ => ["--Logging:LogLevel:Default=Error"], program: typeof(SaleGrain).Assembly.Location);
         await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = TimeSpan.FromSeconds(30) });
         using var stop = new CancellationTokenSource();
         var changes = new PartitionChanges(client, mostPartitions: 3 * Partitions, seed: 1);
         var load = Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => SellAsync(client, caller, stop.Token)));
         var changing = changes.GoOnAsync(TimeSpan.FromSeconds(1), stop.Token);
+        string logsOfRestarts;
         try
         {
             for (var round = 0; round < rounds; round++)
-            {
                 await ReplaceAsync(cluster, round, async node => Assert.Equal(0, await cluster.StopAsync(node)));
-                await ReplaceAsync(cluster, round + 1, node => Task.Run(() => cluster.Kill(node)));
-            }
+            logsOfRestarts = cluster.Logs();
+            for (var round = 0; round < rounds; round++)
+                await ReplaceAsync(cluster, round, node => Task.Run(() => cluster.Kill(node)));
         }
         finally
         {
@@ -50,6 +52,7 @@ public sealed class NestedCallTests(ITestOutputHelper output)
         Assert.Empty(_acknowledged.Except(charges.Keys));
         Assert.Contains(ChangePartition.ChangeOneofCase.SplitAt, changes.Decided.Keys);
         Assert.Contains(ChangePartition.ChangeOneofCase.MergeNext, changes.Decided.Keys);
+        Assert.False(logsOfRestarts.Contains("fail:", StringComparison.Ordinal), $"Planned changes have logged an error:\n{logsOfRestarts}");
     }
 
     async Task ReplaceAsync(ProcessCluster cluster, int number, Func<NodeProcess, Task> end)

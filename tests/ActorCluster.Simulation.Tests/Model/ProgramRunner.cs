@@ -56,10 +56,8 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
     public static string?[] Check(ulong seed, Step[] programs, Conditions conditions)
     {
         var options = conditions.Apply(Options with { Grains = Options.Grains with { OriginalExceptions = ClusterOf(seed) % 2 == 1 } });
-        Outcome[] outcomes =
-        [
-            .. programs.Select(_ => new Outcome { HasOriginalExceptions = options.Grains.OriginalExceptions, HasFailovers = conditions.HasFailovers }),
-        ];
+        var (isOriginal, hasFailovers) = (options.Grains.OriginalExceptions, conditions.HasFailovers);
+        Outcome[] outcomes = [.. programs.Select(_ => new Outcome { HasOriginalExceptions = isOriginal, HasFailovers = hasFailovers })];
         try
         {
             GrainSimulation.Run(seed, _ => Kinds, cluster => RunAllAsync(cluster, programs, outcomes, conditions), options);

@@ -14,6 +14,8 @@ public sealed class TopicCycleTests : RuleTest
     static readonly KeyedTopic Answer = new("answer") { Shards = 1, MaxShardBytes = 1024 * 1024 };
     static readonly string Padding = new('x', 30_000);
 
+    bool _isOver;
+
     public TopicCycleTests() => Options = Options with { Grains = new() { MaxBacklogBytes = 200_000 }, Limit = TimeSpan.FromMinutes(30) };
 
     public enum Hop
@@ -56,11 +58,36 @@ public sealed class TopicCycleTests : RuleTest
         });
 
         GrainKinds AddKinds(GrainKinds kinds) => kinds
-            .Add("asker", () => new Relay(Ask, Answer, Hop.Publish, () => Task.CompletedTask))
+            .Add("asker", () => new Relay(Ask, Answer, Hop.Publish, () => Task.CompletedTask, () => 1))
             .Add("stalled", () => new ViewGrain(Answer, async _ =>
             {
                 while (isStalled) await Delay(1_000);
             }));
+    }
+
+    [Fact]
+    public void An_endless_program_stays_within_the_memory_and_is_named()
+    {
+        var memory = new MemoryBudget(available: 1);
+        Options = Options with { Memory = () => memory };
+        Run(kinds => AddRelays(kinds, Hop.Publish, copies: 3), async () =>
+        {
+            await PublishAsync(hops: int.MaxValue);
+            var node = Cluster.Run.Running(Cluster.Run.Nodes[0])!;
+            for (var step = 0; step < 600; step++)
+            {
+                await Delay(100);
+                memory.State.Measured(node.Map!.Partitions.Sum(partition => node.Replica(partition.Group)!.Bytes));
+
+                // The turns between two measurements can exceed the limit.
+                Assert.InRange(memory.State.Used, 0, 2 * memory.State.Limit);
+            }
+
+            Assert.InRange(memory.State.Used, memory.State.Limit / 2, long.MaxValue);
+            Assert.Matches("topic_nearly_full.*topic '(ask|answer)'", WarningsOf());
+            _isOver = true;
+            memory.State.Measured(0);
+        });
     }
 
     Task<TopicStatus> StatusOf(KeyedTopic topic) => new TopicOperations(Client).GetStatusAsync(topic.Name);
@@ -71,19 +98,22 @@ public sealed class TopicCycleTests : RuleTest
             Assert.Equal(OutcomeKind.NotExecuted, full.Outcome);
     }
 
-    GrainKinds AddRelays(GrainKinds kinds, Hop hop) => kinds
-        .Add("asker", () => new Relay(Ask, Answer, hop, () => Task.CompletedTask))
-        .Add("answerer", () => new Relay(Answer, Ask, hop, () => Delay(500)))
+    GrainKinds AddRelays(GrainKinds kinds, Hop hop, int copies = 1) => kinds
+        .Add("asker", () => new Relay(Ask, Answer, hop, () => Task.CompletedTask, () => _isOver ? 0 : copies))
+        .Add("answerer", () => new Relay(Answer, Ask, hop, () => Delay(500), () => 1))
         .Add("to-ask", () => new Forwarder(Ask))
         .Add("to-answer", () => new Forwarder(Answer));
 
     sealed class Relay : Grain<Money>
     {
-        public Relay(KeyedTopic from, KeyedTopic to, Hop hop, Func<Task> work) => OnEvents<Posting>(from, async events =>
+        public Relay(KeyedTopic from, KeyedTopic to, Hop hop, Func<Task> work, Func<int> copies) => OnEvents<Posting>(from, async events =>
         {
             await work();
             State.Cents += events.Count;
-            var next = events.Where(e => e.Value.Number > 0).Select(e => e.Value with { Number = e.Value.Number - 1 }).ToList();
+            var next = events
+                .Where(e => e.Value.Number > 0)
+                .SelectMany(e => Enumerable.Repeat(e.Value with { Number = e.Value.Number - 1 }, copies()))
+                .ToList();
             if (hop == Hop.AwaitedPublish) await Grains.PublishAsync(to, next.Select(posting => new KeyedEvent(Identity, posting)));
             else if (hop == Hop.Publish) next.ForEach(posting => Publish(to, Identity, posting));
             else next.ForEach(posting => Send(grains => grains.GetGrain<IForwarder>(Identity, kind: $"to-{to.Name}").Forward(posting)));
