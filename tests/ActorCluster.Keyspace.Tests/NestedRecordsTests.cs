@@ -25,6 +25,18 @@ public sealed class NestedRecordsTests
     }
 
     [Fact]
+    public void A_read_is_kept_as_long_as_the_record_that_carries_it()
+    {
+        var read = new NestedRead { Request = 2, ReplyType = "balance" };
+        var request = new NestedRequest(Request(1)) { Reads = { read } };
+        _partition.Count("charge", new SessionRef { SessionId = _session, Sequence = 1, Nested = request });
+        Assert.Equal(read, _partition.Machine.Nested.FindRead(Request(2)));
+
+        while (_partition.Machine.Nested.Count > 0) _partition.Machine.Nested.Pass(NestedRecords.MaxStepMs);
+        Assert.Null(_partition.Machine.Nested.FindRead(Request(2)));
+    }
+
+    [Fact]
     public void A_record_expires_after_its_time_but_not_because_a_clock_jumps()
     {
         Count(request: 1);

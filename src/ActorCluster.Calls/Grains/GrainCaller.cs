@@ -246,6 +246,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         }
 
         nested?.End(reply);
+        if (timing.IsStream && reply is { Failure: null, WroteNothing: false }) turn?.Nested?.NoteUnprotectedWrite();
         activity?.End(reply.Failure);
         return reply;
     }

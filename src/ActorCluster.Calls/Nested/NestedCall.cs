@@ -25,6 +25,8 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
     /// <summary>Gets or sets what its reply has reported, or null while it is in flight.</summary>
     public NestedReport? Report { get; set; }
 
+    public bool HasFailed { get; set; }
+
     /// <summary>Gets or sets its position among the calls that have ended with an effect, or null if it is not one of them.</summary>
     public int? WriteNumber { get; set; }
 

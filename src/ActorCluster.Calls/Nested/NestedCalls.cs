@@ -17,8 +17,17 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>The number of calls of one run that get an ID.</summary>
     public const int MaxCalls = 65_536;
 
+    /// <summary>The number of earlier reads of its target that a request carries.</summary>
+    const int MaxCarriedReads = 8;
+
+    /// <summary>The largest reply that is carried.</summary>
+    const int MaxCarriedBytes = 1024;
+
     readonly List<NestedCall> _calls = [];
     readonly Dictionary<ulong, EqualRequests> _equal = [];
+
+    /// <summary>The replies that each target has given since it last stored a record.</summary>
+    readonly Dictionary<ulong, List<NestedRead>> _reads = [];
 
     /// <summary>What the next request follows. It is replaced instead of changed, because requests share it.</summary>
     uint[] _unrecorded = [.. origin.Follows];
@@ -35,7 +44,8 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     {
         var targetHash = Combine(StableHash.Of(target.Kind), StableHash.Of(target.Identity));
         var methodHash = StableHash.Of(method);
-        var content = Combine(Combine(targetHash, methodHash), Combine(StableHash.Of(target.IdempotencyKey), StableHash.Of(message.Span)));
+        var arguments = Combine(StableHash.Of(message.Span), StableHash.Of(RequestContext.Current.Span));
+        var content = Combine(Combine(targetHash, methodHash), Combine(StableHash.Of(target.IdempotencyKey), arguments));
         lock (_calls)
         {
             if (_calls.Count == MaxCalls)
@@ -58,13 +68,14 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
                 Follows = { _unrecorded },
                 IsRetry = origin.IsRetry,
             };
+            if (_reads.TryGetValue(targetHash, out var reads)) request.Reads.Add(reads);
             var call = new NestedCall(this, request, content, equal.Count++, _writes);
             _calls.Add(call);
             return call;
         }
     }
 
-    /// <summary>Notes a write to a key or a table, or a transaction block, which every run executes again.</summary>
+    /// <summary>Notes a write to a key or a table, a transaction block or a stream that writes, which every run executes again.</summary>
     public void NoteUnprotectedWrite() => Volatile.Write(ref _hasUnprotectedWrite, true);
 
     /// <summary>Compares this run with the earlier ones, or returns null if there is no sign of any.</summary>
@@ -97,16 +108,26 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         lock (_calls)
         {
             call.Report = report;
+            call.HasFailed = reply.Failure is not null;
             if (report.Wrote) call.WriteNumber = _writes++;
             _hasMetEarlierRun |= report.WasReplayed || report.EarlierMethods.Count > 0;
             if (report.JoinedDepth > 0 && report.JoinedDepth <= chainLength && (_joinedDepth == 0 || report.JoinedDepth < _joinedDepth))
                 _joinedDepth = report.JoinedDepth;
             if (reply.Failure?.Outcome == OutcomeKind.NotExecuted) Release(call);
+            if (report.IsRecorded) _reads.Remove(call.Request.Target);
+            else if (reply is { Failure: null, WroteNothing: true, Message.Length: <= MaxCarriedBytes }) Carry(call.Request, reply);
 
             // A call that has changed a waiting turn is known to run again, so it does not count as one that had no effect.
             if (report is { IsRecorded: false, JoinedDepth: 0 } && _unrecorded.Length <= RunComparison.MaxFollows)
                 _unrecorded = [.. _unrecorded, call.ShortId];
         }
+    }
+
+    void Carry(NestedRequest request, GrainReply reply)
+    {
+        var reads = CollectionsMarshal.GetValueRefOrAddDefault(_reads, request.Target, out _) ??= [];
+        if (reads.Count == MaxCarriedReads) reads.RemoveAt(0);
+        reads.Add(new NestedRead { Request = request.Request, ReplyType = reply.MessageType, Reply = reply.Message });
     }
 
     /// <summary>A retry of a rejected call takes its ID, because another run may need more or fewer attempts.</summary>

@@ -6,7 +6,7 @@ enum Repetition
     /// <summary>An earlier run has called the same method of the same grain with other arguments.</summary>
     OtherArguments,
 
-    /// <summary>A call of an earlier run has taken effect, and this run does not make it.</summary>
+    /// <summary>A call of an earlier run has taken effect, and this run does not make it or has seen its effect before it.</summary>
     OtherBranch,
 
     /// <summary>The callee had changed the lost turn through a callback.</summary>
@@ -17,6 +17,9 @@ enum Repetition
 
     /// <summary>The request is of a kind that has no record.</summary>
     Unprotected,
+
+    /// <summary>A batch of events has made the call, and is delivered again as single events.</summary>
+    DividedBatch,
 }
 
 /// <summary>How a run of a handler differs from its earlier runs.</summary>
@@ -52,6 +55,11 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
     static bool OmitsCall(IEnumerable<NestedCall> toOneGrain) =>
         EarlierCounts(toOneGrain).Any(earlier => earlier.Value > toOneGrain.Count(call => call.Request.Method == earlier.Key));
 
+    /// <summary>Returns whether a read has run again, and so has seen the effect of a call that follows it.</summary>
+    static bool SeesReplay(IEnumerable<NestedCall> toOneGrain) => toOneGrain
+        .SkipWhile(call => call.Report is not { WasReplayed: false, IsRecorded: false, Wrote: false } || call.HasFailed)
+        .Any(call => call.Report is { WasReplayed: true, IsRecorded: true });
+
     static Repetition? RepetitionOf(IReadOnlyList<NestedCall> calls)
     {
         foreach (var toOneGrain in calls.GroupBy(call => call.Request.Target))
@@ -65,7 +73,8 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
             }
         }
 
-        if (calls.GroupBy(call => call.Request.Target).Any(OmitsCall)) return Calls.Repetition.OtherBranch;
+        if (calls.GroupBy(call => call.Request.Target).Any(toOneGrain => OmitsCall(toOneGrain) || SeesReplay(toOneGrain)))
+            return Calls.Repetition.OtherBranch;
         return calls.Any(call => call.Report is { MayBeEvicted: true }) ? Calls.Repetition.Evicted : null;
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Actors;
@@ -83,7 +84,12 @@ readonly struct Replies(CallDispatcher calls)
         else if (failure is not null && !call.IsAwaited && !endsWithActivation)
             log.FailedUnobserved(Activation.Kind, Activation.Identity, call.Method, failure);
 
-        if (call.IsPrepared && call.Turn.Nested?.CompareRuns() is { } runs) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);
+        if (call is { IsPrepared: true, Turn.Nested: { } nested })
+        {
+            var isDivided = failure is not null && !calls.HasEnded && BatchHandlers.IsDivisible(call.Request) && nested.Summarize().Wrote;
+            var runs = isDivided ? new RunComparison(Replays: 0, Repetition.DividedBatch, Conflict: null) : nested.CompareRuns();
+            if (runs is not null) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);
+        }
 
         // The node counts all other calls when it routes them.
         if (call.Request.Origin is CallOrigin.Timer or CallOrigin.ActorMessage && !endsWithActivation)

@@ -47,7 +47,6 @@ public sealed class DifferentRunTests : FailoverTest
     });
 
     [Theory]
-    [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
     public void A_call_that_now_undoes_a_later_one_makes_the_handler_fail(bool clearsIndirectly, bool addsIndirectly) => Run(async () =>
@@ -80,15 +79,90 @@ public sealed class DifferentRunTests : FailoverTest
     });
 
     [Fact]
-    public void A_handler_that_checks_for_its_own_effect_succeeds_and_is_logged() => Run(async () =>
+    public void A_run_that_omits_a_call_is_logged() => Run(async () =>
     {
         await Probe("a").Plain(Script(async me =>
         {
-            if (await me.Probe("b").Balance() == 0) await me.Probe("b").Add(1);
+            if (Runs == 0) await me.Probe("b").Add(1);
             await CrashOnce();
+            await me.Probe("b").Balance();
         }));
         Assert.Equal((2, 1), (Runs, await SettledAsync("b")));
-        Assert.Contains("omitted a grain call", Faults, StringComparison.Ordinal);
+        Assert.Contains("omitted an earlier grain call", Faults, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_read_does_not_see_the_later_calls_of_the_first_run(int crashAfter) => Run(async () =>
+    {
+        await Probe("a").Plain(Script(async me =>
+        {
+            var missing = 3 - await me.Probe("b").Balance();
+            for (var i = 1; i <= missing; i++)
+            {
+                await me.Probe("b").Add(1);
+                if (i == crashAfter) await CrashOnce();
+            }
+        }));
+        Assert.Equal((2, 3, ""), (Runs, await SettledAsync("b"), Faults.Trim()));
+    });
+
+    [Fact]
+    public void Neither_does_a_call_that_had_no_effect() => Run(async () =>
+    {
+        var clear = Script(me => me.State.Cents = 0);
+        await Probe("b").Add(1);
+        await Probe("b").Plain(clear);
+        await Probe("a").Plain(Script(async me =>
+        {
+            await me.Probe("b").Plain(clear);
+            await me.Probe("b").Add(5);
+            await CrashOnce();
+        }));
+        Assert.Equal((2, 5), (Runs, await SettledAsync("b")));
+    });
+
+    [Fact]
+    public void A_read_that_is_too_old_to_be_replayed_is_logged() => Run(async () =>
+    {
+        await Probe("a").Plain(Script(async me =>
+        {
+            for (var i = 0; i < 9; i++) await me.Probe("b").Balance();
+            await me.Probe("b").Add(1);
+            await CrashOnce();
+        }));
+        Assert.Contains("saw its effect too early", Faults, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void A_call_with_another_request_context_is_another_call() => Run(async () =>
+    {
+        List<string?> paid = [];
+        var pay = Script(me =>
+        {
+            paid.Add(RequestContext.Get("tenant"));
+            me.State.Cents++;
+        });
+        await Probe("a").Plain(Script(async me =>
+        {
+            RequestContext.Set("tenant", $"t{Runs}");
+            await me.Probe("b").Plain(pay);
+            await CrashOnce();
+        }));
+        Assert.Equal(["t0", "t1"], paid);
+    });
+
+    [Fact]
+    public void A_stream_that_writes_runs_again_and_is_logged() => Run(async () =>
+    {
+        var add = Script(me => me.State.Cents++);
+        await Probe("a").Plain(Script(async me =>
+        {
+            await me.Probe("b").Streaming(add).ToListAsync();
+            await CrashOnce();
+        }));
+        Assert.Contains("a stream may have taken effect twice", Faults, StringComparison.Ordinal);
     });
 
     [Theory]

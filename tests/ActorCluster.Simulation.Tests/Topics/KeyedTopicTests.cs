@@ -241,6 +241,16 @@ public sealed class KeyedTopicTests : RuleTest
         }
     });
 
+    [Fact]
+    public void A_batch_whose_grain_calls_are_made_again_for_single_events_is_logged() => Run(kinds => kinds.Add<Closer>("closer"), async () =>
+    {
+        await Client.PublishAsync(Topic, Postings("a", 1, 2, 3));
+        await Delay(10_000);
+
+        var node = Cluster.Run.Running(Cluster.Run.Nodes[0])!;
+        Assert.Contains(node.Faults, fault => fault.Contains("take effect again for each event", StringComparison.Ordinal));
+    });
+
     [Theory]
     [InlineData("delete", 7)]
     [InlineData("keep", 10)]
@@ -388,6 +398,15 @@ public sealed class KeyedTopicTests : RuleTest
                 KeepChanges();
                 throw new InvalidDataException("The event is counted, but invalid.");
             }
+        });
+    }
+
+    sealed class Closer : Grain<Money>
+    {
+        public Closer() => OnEvents<Posting>(Topic, async events =>
+        {
+            await Grains.Probe(Identity).Add(events.Count);
+            DeleteState();
         });
     }
 

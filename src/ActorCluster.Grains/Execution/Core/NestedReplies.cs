@@ -12,11 +12,13 @@ static class NestedReplies
         // A reentrant call may still be in progress, which only its activation knows.
         records.Find(request) is { Reply: var stored } && !stored.PartReply.Equals(Segments.ProvisionalReply)
             ? Complete(records, request, CallResponse.Of(stored).Reply)
-            : null;
+            : ReplayRead(records, request);
 
     /// <summary>Returns a copy of a reply, with what the records say about its request.</summary>
     public static GrainReply Complete(NestedRecords records, NestedRequest request, GrainReply reply)
     {
+        // The record that carries this read may have been applied while the read was waiting.
+        if (reply is { Failure: null, WroteNothing: true } && ReplayRead(records, request) is { } read) return read;
         var report = reply.Nested?.Clone() ?? new NestedReport();
         if (records.Find(request) is { Request: var first })
         {
@@ -43,4 +45,11 @@ static class NestedReplies
     /// </summary>
     public static NestedRequest Unrepeatable(NestedRequest request, uint joinedDepth) =>
         new(request) { Request = request.Request ^ request.Run, JoinedDepth = joinedDepth };
+
+    static GrainReply? ReplayRead(NestedRecords records, NestedRequest request)
+    {
+        if (records.FindRead(request) is not { } read) return null;
+        var report = new NestedReport { WasReplayed = true, EarlierMethods = { records.MethodsOfOtherRuns(request) } };
+        return new GrainReply { MessageType = read.ReplyType, Message = read.Reply, WroteNothing = true, Nested = report };
+    }
 }

@@ -18,11 +18,15 @@ sealed class NestedRecords
     /// <summary>The approximate memory of a record, excluding its reply and its list of requests.</summary>
     const int OverheadBytes = 560;
 
+    /// <summary>The approximate memory of a read that a record carries, excluding its reply.</summary>
+    const int ReadOverheadBytes = 240;
+
     /// <summary>The number of a target's newest records that <see cref="MethodsOfOtherRuns"/> examines.</summary>
     const int MaxExamined = 64;
 
     readonly ConcurrentDictionary<Key, Entry> _byRequest = new(concurrencyLevel: 1, capacity: 0);
     readonly ConcurrentDictionary<Key, Entry> _newestByTarget = new(concurrencyLevel: 1, capacity: 0);
+    readonly ConcurrentDictionary<Key, NestedRead> _reads = new(concurrencyLevel: 1, capacity: 0);
     readonly Queue<Entry> _oldest = new();
     long _nowMs;
 
@@ -44,6 +48,9 @@ sealed class NestedRecords
         request is not null && _byRequest.TryGetValue(Key.OfRequest(request), out var entry) && entry.Reply is { } reply
             ? (entry.Request, reply)
             : null;
+
+    /// <summary>Returns the first reply to a request that changed nothing, if the record of a later request has carried it here.</summary>
+    public NestedRead? FindRead(NestedRequest request) => _reads.GetValueOrDefault(Key.OfRequest(request));
 
     /// <summary>Returns the method of each record that other runs of a request's handler have left at its target.</summary>
     public IEnumerable<uint> MethodsOfOtherRuns(NestedRequest request)
@@ -104,6 +111,7 @@ sealed class NestedRecords
         var target = Key.OfTarget(entry.Request);
         entry.Previous = _newestByTarget.GetValueOrDefault(target);
         _newestByTarget[target] = _byRequest[Key.OfRequest(entry.Request)] = entry;
+        foreach (var read in entry.Request.Reads) _reads[target with { Part = read.Request }] = read;
         _oldest.Enqueue(entry);
         Bytes += entry.Bytes;
     }
@@ -114,6 +122,7 @@ sealed class NestedRecords
         Bytes -= entry.Bytes;
         _byRequest.TryRemove(Key.OfRequest(entry.Request), out _);
         _newestByTarget.TryRemove(KeyValuePair.Create(Key.OfTarget(entry.Request), entry));
+        foreach (var read in entry.Request.Reads) _reads.TryRemove(Key.OfTarget(entry.Request) with { Part = read.Request }, out _);
 
         // A newer record of the same target may still refer to this one.
         entry.Previous = null;
@@ -140,6 +149,8 @@ sealed class NestedRecords
         /// <summary>Gets or sets the previous record of the same handler at the same target.</summary>
         public Entry? Previous { get; set; }
 
-        public long Bytes => OverheadBytes + (sizeof(uint) * request.Follows.Count) + (Reply?.PartReply.Length ?? 0);
+        public long Bytes => OverheadBytes + (sizeof(uint) * request.Follows.Count) + ReadBytes + (Reply?.PartReply.Length ?? 0);
+
+        int ReadBytes => request.Reads.Count == 0 ? 0 : request.Reads.Sum(read => ReadOverheadBytes + read.Reply.Length);
     }
 }
