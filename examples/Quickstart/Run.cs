@@ -91,11 +91,14 @@ sealed class Run(Repository repository, FileInfo? file, bool keep)
                 + $"with {adds.Length:N0} messages to {Kind} grains, {InFlight} in flight"));
 
         var clock = Stopwatch.StartNew();
-        var accident = KillAndRestartAsync(client, nodes, adds.Length, ct);
+        var kill = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var accident = KillAndRestartAsync(client, nodes, adds.Length, kill, ct);
         await ShowProgressAsync(
             adds.Length,
             Parallel.ForEachAsync(adds, new ParallelOptions { MaxDegreeOfParallelism = InFlight, CancellationToken = ct }, async (add, stop) =>
         {
+            // The last quarter waits for the kill, because the counting could otherwise end before it.
+            if (Volatile.Read(ref _done) >= adds.Length * 3 / 4) await Task.WhenAny(kill.Task, accident);
             await client.Grains.CallAsync<CounterValue>(Kind, add.Word, new CounterAdd { Amount = add.Amount }, stop);
             Interlocked.Increment(ref _done);
         }));
@@ -117,7 +120,8 @@ sealed class Run(Repository repository, FileInfo? file, bool keep)
     /// <summary>
     /// Kills the node that leads the most partitions when counting is half done, and restarts it once the other nodes detect the failure.
     /// </summary>
-    async Task<NodeProcess> KillAndRestartAsync(ActorClusterClient client, NodeProcess[] nodes, int total, CancellationToken ct)
+    async Task<NodeProcess> KillAndRestartAsync(
+        ActorClusterClient client, NodeProcess[] nodes, int total, TaskCompletionSource kill, CancellationToken ct)
     {
         while (Volatile.Read(ref _done) < total / 2) await Task.Delay(5, ct);
         var partitions = await client.Admin.PartitionsAsync(ct);
@@ -125,6 +129,7 @@ sealed class Run(Repository repository, FileInfo? file, bool keep)
         var node = nodes.Single(n => n.Name == leader.Key);
         var at = Volatile.Read(ref _done);
         await node.KillAsync();
+        kill.SetResult();
         Say(string.Create(
             CultureInfo.InvariantCulture,
             $"[yellow]kill -9 {node.Name}[/], the leader of {leader.Count()} of {partitions.Partitions_.Count} partitions, "

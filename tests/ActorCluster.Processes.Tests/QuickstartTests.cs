@@ -6,6 +6,10 @@ namespace ActorCluster.Processes.Tests;
 public class QuickstartTests
 {
     [Fact]
-    public async Task B81_The_quick_start_counts_exactly_through_a_kill_and_exits() =>
-        Assert.Contains("Unreachable", await Example.RunAsync("Quickstart", [], TimeSpan.FromMinutes(3)), StringComparison.Ordinal);
+    public async Task B81_The_quick_start_counts_exactly_through_a_kill_and_exits()
+    {
+        var text = await Example.RunAsync("Quickstart", [], TimeSpan.FromMinutes(3));
+        Assert.Contains("Unreachable", text, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"after\s+([\d,]+)\s+of\s+\1\s+messages", text);
+    }
 }
