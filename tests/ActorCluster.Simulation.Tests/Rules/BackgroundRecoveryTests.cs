@@ -31,6 +31,20 @@ public sealed class BackgroundRecoveryTests : RuleTest
     }
 
     [Fact]
+    public void A_placed_transaction_succeeds_before_its_callers_deadline_after_its_reply_was_lost()
+    {
+        var lost = new HashSet<string>();
+        ProbeOptions = new() { Placement = new OffLeader() };
+        Options = Options with { Nodes = 3, LosesResponse = sent => sent.PlacedGrain is { Call.Transaction: not null } call && lost.Add(call.Id) };
+        Run(async () =>
+        {
+            await Probe("a").Transactional(Script(me => me.State.Cents++));
+            Assert.NotEmpty(lost);
+            Assert.Equal(1, await Probe("a").Balance());
+        });
+    }
+
+    [Fact]
     public void A_simulated_caller_stops_waiting_for_a_partition_that_was_merged()
     {
         Options = Options with { Nodes = 3, Partitions = 1, Splits = 1, Merges = 1 };

@@ -17,6 +17,9 @@ namespace ActorCluster.Grains.Actors;
 /// </summary>
 sealed class PlacedGrainActor(Activation activation, HostingNode place, GrainHost.Shared shared, PID host) : IActor
 {
+    /// <summary>How long the first attempt waits if no caller retries. The time doubles, because most handlers are quick and few are slow.</summary>
+    const long FirstAttemptMs = 1000;
+
     CancellationTokenRegistration _life;
     bool _isOver;
 
@@ -110,7 +113,8 @@ sealed class PlacedGrainActor(Activation activation, HostingNode place, GrainHos
     /// <summary>The leader sends a tick or the start of a transaction only once and waits for minutes, so a lost reply would stall it.</summary>
     async ValueTask<GrainReply> CallInAttemptsAsync(GrainCall call, TimeSpan patience)
     {
-        var attemptMs = (long)shared.Options.RequestTimeout.TotalMilliseconds;
+        var longestMs = (long)shared.Options.RequestTimeout.TotalMilliseconds;
+        var attemptMs = Math.Min(FirstAttemptMs, longestMs);
         var endsMs = shared.NowMs + (long)patience.TotalMilliseconds;
         for (var attempt = call; ;)
         {
@@ -121,6 +125,7 @@ sealed class PlacedGrainActor(Activation activation, HostingNode place, GrainHos
                 && shared.NowMs - beganMs > attemptMs / 2;
             if (!hasTimedOut || leftMs <= 0 || activation.State == ActivationState.Ended) return reply;
             attempt = new GrainCall(call) { Repeated = true, PatienceMs = (uint)Math.Min(call.PatienceMs, leftMs) };
+            attemptMs = Math.Min(2 * attemptMs, longestMs);
         }
     }
 
