@@ -57,7 +57,8 @@ sealed class SequentialModel(WriteIntoReader choice)
         }
 
         Truncate(_result.Replies, replied);
-        _result.Unspecified ??= _waits.FindDeadlock(Order);
+        if (_waits.FindDeadlock(Order) is { } blocked)
+            _result.Unspecified ??= program.Calls().First(call => call.Id == blocked.Id || call.Id == ~blocked.Id);
         return _result;
     }
 
@@ -85,7 +86,7 @@ sealed class SequentialModel(WriteIntoReader choice)
             Op.Parallel => Parallel(step, scope),
             Op.Block => Block(step, scope),
             Op.InvalidCall => FailCall(scope),
-            Op.Call when step.IsAwaited() => Call(step, scope) || FailCall(scope),
+            Op.Call when step.IsAwaited() => (Call(step, scope) && AwaitDuplicate(step, scope)) || FailCall(scope),
             Op.Call when step.IsMessage() => Change(step, scope),
             Op.Call => Start(step),
             _ => true,
@@ -119,6 +120,16 @@ sealed class SequentialModel(WriteIntoReader choice)
         // A callback that throws after a change fails the whole turn.
         if (!returned && work.Pending.Count > savepoint) work.IsDoomed = true;
         return returned;
+    }
+
+    /// <summary>The second call with an idempotency key has no effect, but waits for the grain while the messages of the first one run.</summary>
+    bool AwaitDuplicate(Step call, Scope scope)
+    {
+        if (call.Origin != Origin.AwaitOnce) return true;
+        var duplicate = call with { Id = ~call.Id };
+        Order.Begin(duplicate);
+        _waits.Enter(new Frame(duplicate, new Work(), Interleaves: false), scope);
+        return true;
     }
 
     bool Throw(Step step, Scope scope)
