@@ -1,4 +1,5 @@
 using ActorCluster.Rollout.Tests.Fixture;
+using Application;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Rollout.Tests;
@@ -36,6 +37,42 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         AssertServed(result, [.. BranchMethods, "InMemory", "KeyedTopic", "Placed", "Workflow"]);
     }
 
+    [LongFact("ROLLOUTS")]
+    public async Task G12_An_a9154996_cluster_upgrades_under_nested_calls_and_then_repeats_none()
+    {
+        var release = await Checkout.BuildReleaseAsync("a9154996", Folder("release"));
+        var compiled = await release.CompileAsync(version: 5, Folder("compiled"));
+        var (released, upgraded) = (release.Install(compiled, Folder("released")), Checkout.Current.Install(compiled, Folder("upgraded")));
+        await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = 100 };
+        await cluster.StartAsync(released);
+        var client = await cluster.StartLoadAsync(released);
+        for (var node = 0; node < ApplicationCluster.Size; node++) await cluster.DeployAsync(node, upgraded);
+        await AwaitCurrentCapabilityAsync(cluster);
+        var during = await client.StopLoadAsync();
+
+        client = await cluster.StartLoadAsync(released);
+        for (var node = 0; node < ApplicationCluster.Size; node++)
+        {
+            await cluster.KillAndRestartAsync(node, upgraded);
+            await cluster.DeployAsync(node, upgraded);
+        }
+
+        var after = await client.StopLoadAsync();
+        var effects = (await client.ReadEffectsAsync()).CountBy(effect => effect.Operation).ToDictionary();
+        output.WriteLine($"{during.Count} operations during the upgrade, {during.Count(IsRepeated)} of them twice; {after.Count} after it");
+        Assert.DoesNotContain(during, attempt => attempt.Receipt is null);
+        Assert.DoesNotContain(during.Concat(after), attempt => attempt.Receipt is not null && !effects.ContainsKey(attempt.Operation));
+
+        // A node of the release still repeats the calls of a handler that its stop interrupts.
+        Assert.DoesNotContain(after, IsRepeated);
+
+        bool IsRepeated(Attempt attempt) => effects.GetValueOrDefault(attempt.Operation) > 1;
+    }
+
+    static Task AwaitCurrentCapabilityAsync(ApplicationCluster cluster) => Eventually.HoldsAsync(
+        ApplicationCluster.Timeout,
+        async () => (await cluster.Admin.MembersAsync()).Capability >= CurrentCapability ? null : "the capability level did not rise");
+
     static void AssertServed(Reconciliation result, string[] methods)
     {
         // A handover may interrupt a reentrant call between its segments (docs/guides/grain-failures.md).
@@ -66,9 +103,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         await cluster.DeployAsync(1, recompiled);
         Assert.Equal(capability, (await cluster.Admin.MembersAsync()).Capability);
         await cluster.DeployAsync(2, recompiled);
-        await Eventually.HoldsAsync(
-            ApplicationCluster.Timeout,
-            async () => (await cluster.Admin.MembersAsync()).Capability >= CurrentCapability ? null : "the capability level did not rise");
+        await AwaitCurrentCapabilityAsync(cluster);
         await cluster.DeployAsync(0, recompiled);
 
         var result = await Reconciliation.VerifyAsync(cluster, client, await client.StopLoadAsync());
