@@ -301,6 +301,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         if (message.TableRequest is { } table) SeparatePrincipal(table);
         if (message.GrainRequest?.Call is not { } call) return message;
         call.Repeated |= mayHaveHappened;
+        call.MayHaveRun |= mayHaveHappened;
         if (request.Ends is { } ends)
             call.PatienceMs = (uint)Math.Clamp(time.GetElapsedTime(time.GetTimestamp(), ends).TotalMilliseconds, 1, uint.MaxValue);
         return message;

@@ -1,4 +1,5 @@
 using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Tests;
 
@@ -27,10 +28,14 @@ public sealed class NestedRecordsTests
     [Fact]
     public void A_read_is_kept_as_long_as_the_record_that_carries_it()
     {
-        var read = new NestedRead { Request = 2, ReplyType = "balance" };
-        var request = new NestedRequest(Request(1)) { Reads = { read } };
-        _partition.Count("charge", new SessionRef { SessionId = _session, Sequence = 1, Nested = request });
+        var read = new NestedRead { ReplyType = "balance" };
+        var request = new NestedRequest(Request(1)) { ReadRequests = ByteString.CopyFrom(2, 0, 0, 0, 0, 0, 0, 0) };
+        request.ReadReplies = new NestedReads { Replies = { read } }.ToByteString();
+        _partition.Count("charge", SessionOf(request));
         Assert.Equal(read, _partition.Machine.Nested.FindRead(Request(2)));
+        Count(request: 3);
+        Assert.Equal(read, _partition.Machine.Nested.FindRead(Request(2)));
+        Assert.Null(_partition.Machine.Nested.Find(Request(2)));
 
         while (_partition.Machine.Nested.Count > 0) _partition.Machine.Nested.Pass(NestedRecords.MaxStepMs);
         Assert.Null(_partition.Machine.Nested.FindRead(Request(2)));
@@ -53,12 +58,12 @@ public sealed class NestedRecordsTests
     public void The_oldest_records_are_evicted_at_the_capacity_and_the_eviction_is_known()
     {
         var records = new NestedRecords();
-        records.Store(Request(1), new CommandReply());
+        records.Store(SessionOf(Request(1)), new CommandReply());
         Assert.False(records.MayHaveEvicted(Request(1)));
 
         for (ulong request = 2; request <= 10_000; request++)
         {
-            records.Store(Request(request), new CommandReply());
+            records.Store(SessionOf(Request(request)), new CommandReply());
             Assert.InRange(records.Bytes, 1, CapacityKib * 1024);
         }
 
@@ -79,8 +84,10 @@ public sealed class NestedRecordsTests
             new() { Request = Request(request), Reply = new CommandReply { Version = version }, AgeMs = ageMs };
     }
 
-    static NestedRequest Request(ulong request) => new() { ParentLow = 1, Request = request, KeepMs = KeepMs, CapacityKib = CapacityKib };
+    static NestedRequest Request(ulong request) => new() { ParentLow = 1, Request = request, KeepMs = KeepMs };
 
-    CommandReply Count(ulong request) =>
-        _partition.Count("charge", new SessionRef { SessionId = _session, Sequence = ++_sequence, Nested = Request(request) });
+    CommandReply Count(ulong request) => _partition.Count("charge", SessionOf(Request(request)));
+
+    SessionRef SessionOf(NestedRequest request) =>
+        new() { SessionId = _session, Sequence = ++_sequence, Nested = request, NestedCapacityKib = CapacityKib };
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
@@ -19,8 +20,8 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
 
     public int WritesBefore => writesBefore;
 
-    /// <summary>Gets the form in which <see cref="NestedRequest.Follows"/> lists it.</summary>
-    public uint ShortId => (uint)(request.ParentLow ^ request.Request);
+    /// <summary>Gets or sets the form in which <see cref="NestedRequest.Follows"/> lists it, or null if it is not listed.</summary>
+    public ulong? Listing { get; set; }
 
     /// <summary>Gets or sets what its reply has reported, or null while it is in flight.</summary>
     public NestedReport? Report { get; set; }
@@ -29,6 +30,13 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
 
     /// <summary>Gets or sets its position among the calls that have ended with an effect, or null if it is not one of them.</summary>
     public int? WriteNumber { get; set; }
+
+    uint ShortId => (uint)(request.ParentLow ^ request.Request);
+
+    /// <summary>Returns whether an item of <see cref="NestedRequest.Follows"/> stands for this call, whatever its reply was.</summary>
+    public bool IsListedAs(ulong listing) => (uint)listing == ShortId;
+
+    public ulong ListingWith(GrainReply reply) => reply.Failure is null ? (StableHash.Of(reply.Message.Span) << 32) | ShortId : ShortId;
 
     public void AddTo(GrainCall call) => call.Nested = request;
 

@@ -17,20 +17,16 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>The number of calls of one run that get an ID.</summary>
     public const int MaxCalls = 65_536;
 
-    /// <summary>The number of earlier reads of its target that a request carries.</summary>
-    const int MaxCarriedReads = 8;
-
-    /// <summary>The largest reply that is carried.</summary>
-    const int MaxCarriedBytes = 1024;
+    static readonly NestedReport NoReport = new();
 
     readonly List<NestedCall> _calls = [];
     readonly Dictionary<ulong, EqualRequests> _equal = [];
 
-    /// <summary>The replies that each target has given since it last stored a record.</summary>
-    readonly Dictionary<ulong, List<NestedRead>> _reads = [];
+    /// <summary>The last read of each target since it has stored a record.</summary>
+    readonly Dictionary<ulong, CarriedRead> _reads = [];
 
-    /// <summary>What the next request follows. It is replaced instead of changed, because requests share it.</summary>
-    uint[] _unrecorded = [.. origin.Follows];
+    /// <summary>What the next request follows.</summary>
+    ByteString _unrecorded = origin.Follows;
     int _writes;
     uint _joinedDepth;
     bool _hasUnprotectedWrite;
@@ -65,10 +61,10 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
                 Run = origin.Run,
                 Rejections = equal.Rejections,
                 KeepMs = origin.KeepMs,
-                Follows = { _unrecorded },
+                Follows = _unrecorded,
                 IsRetry = origin.IsRetry,
             };
-            if (_reads.TryGetValue(targetHash, out var reads)) request.Reads.Add(reads);
+            if (_reads.TryGetValue(targetHash, out var read)) read.AddTo(request);
             var call = new NestedCall(this, request, content, equal.Count++, _writes);
             _calls.Add(call);
             return call;
@@ -104,7 +100,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Takes the reply to a call.</summary>
     internal void End(NestedCall call, GrainReply reply)
     {
-        var report = reply.Nested ?? new NestedReport();
+        var report = reply.Nested ?? NoReport;
         lock (_calls)
         {
             call.Report = report;
@@ -115,19 +111,19 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
                 _joinedDepth = report.JoinedDepth;
             if (reply.Failure?.Outcome == OutcomeKind.NotExecuted) Release(call);
             if (report.IsRecorded) _reads.Remove(call.Request.Target);
-            else if (reply is { Failure: null, WroteNothing: true, Message.Length: <= MaxCarriedBytes }) Carry(call.Request, reply);
+            else if (reply is { Failure: null, WroteNothing: true, Message.Length: <= CarriedRead.MaxBytes }) Carry(call.Request, reply);
 
             // A call that has changed a waiting turn is known to run again, so it does not count as one that had no effect.
-            if (report is { IsRecorded: false, JoinedDepth: 0 } && _unrecorded.Length <= RunComparison.MaxFollows)
-                _unrecorded = [.. _unrecorded, call.ShortId];
+            if (report is not { IsRecorded: false, JoinedDepth: 0 }) return;
+            call.Listing = call.ListingWith(reply);
+            if (PackedNumbers.Count(_unrecorded) <= RunComparison.MaxFollows) _unrecorded = PackedNumbers.Append(_unrecorded, call.Listing.Value);
         }
     }
 
     void Carry(NestedRequest request, GrainReply reply)
     {
-        var reads = CollectionsMarshal.GetValueRefOrAddDefault(_reads, request.Target, out _) ??= [];
-        if (reads.Count == MaxCarriedReads) reads.RemoveAt(0);
-        reads.Add(new NestedRead { Request = request.Request, ReplyType = reply.MessageType, Reply = reply.Message });
+        ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_reads, request.Target, out _);
+        last = new CarriedRead(request.Request, reply.MessageType, reply.Message, last);
     }
 
     /// <summary>A retry of a rejected call takes its ID, because another run may need more or fewer attempts.</summary>

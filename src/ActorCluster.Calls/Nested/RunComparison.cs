@@ -6,8 +6,11 @@ enum Repetition
     /// <summary>An earlier run has called the same method of the same grain with other arguments.</summary>
     OtherArguments,
 
-    /// <summary>A call of an earlier run has taken effect, and this run does not make it or has seen its effect before it.</summary>
+    /// <summary>A call of an earlier run has taken effect, and this run does not make it.</summary>
     OtherBranch,
+
+    /// <summary>A read before a replayed call has returned another value than in the earlier run, possibly because of that call.</summary>
+    OtherReads,
 
     /// <summary>The callee had changed the lost turn through a callback.</summary>
     Callback,
@@ -48,17 +51,22 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
     static bool IsOvertaken(NestedCall replay, IReadOnlyList<NestedCall> calls)
     {
         if (replay is not { WritesBefore: > 0, Report.Follows: var follows }) return false;
-        return follows.Count > MaxFollows || calls.Any(call => call.WriteNumber < replay.WritesBefore && follows.Contains(call.ShortId));
+        return follows.Count > MaxFollows || calls.Any(call => call.WriteNumber < replay.WritesBefore && follows.Any(call.IsListedAs));
     }
 
     /// <summary>Returns whether an earlier run has called a method of a grain more often, as when it has refunded a payment.</summary>
     static bool OmitsCall(IEnumerable<NestedCall> toOneGrain) =>
         EarlierCounts(toOneGrain).Any(earlier => earlier.Value > toOneGrain.Count(call => call.Request.Method == earlier.Key));
 
-    /// <summary>Returns whether a read has run again, and so has seen the effect of a call that follows it.</summary>
-    static bool SeesReplay(IEnumerable<NestedCall> toOneGrain) => toOneGrain
-        .SkipWhile(call => call.Report is not { WasReplayed: false, IsRecorded: false, Wrote: false } || call.HasFailed)
-        .Any(call => call.Report is { WasReplayed: true, IsRecorded: true });
+    /// <summary>Returns whether a replayed call has depended on a reply that this run has not got, or may have.</summary>
+    static bool HasOtherReads(IReadOnlyList<NestedCall> calls)
+    {
+        var follows = calls.Where(call => call.Report is { WasReplayed: true }).Select(replay => replay.Report!.Follows).ToList();
+        var repeated = calls.Where(call => call is { Listing: not null, HasFailed: false, Report.WasReplayed: false }).ToList();
+        if (follows.Exists(listings => listings.Count > MaxFollows)) return repeated.Count > 0;
+        var first = follows.SelectMany(listings => listings).ToHashSet();
+        return repeated.Exists(call => !first.Contains(call.Listing!.Value) && first.Any(call.IsListedAs));
+    }
 
     static Repetition? RepetitionOf(IReadOnlyList<NestedCall> calls)
     {
@@ -73,8 +81,8 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
             }
         }
 
-        if (calls.GroupBy(call => call.Request.Target).Any(toOneGrain => OmitsCall(toOneGrain) || SeesReplay(toOneGrain)))
-            return Calls.Repetition.OtherBranch;
+        if (calls.GroupBy(call => call.Request.Target).Any(OmitsCall)) return Calls.Repetition.OtherBranch;
+        if (HasOtherReads(calls)) return Calls.Repetition.OtherReads;
         return calls.Any(call => call.Report is { MayBeEvicted: true }) ? Calls.Repetition.Evicted : null;
     }
 

@@ -19,6 +19,7 @@ namespace ActorCluster.Protocol.Keyspace;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class LeaseState;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class LeasedKey;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class NestedRead;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class NestedReads;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class NestedRecord;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class NestedRequest;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class NumberFloor;

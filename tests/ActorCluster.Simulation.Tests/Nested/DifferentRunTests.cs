@@ -132,7 +132,51 @@ public sealed class DifferentRunTests : FailoverTest
             await me.Probe("b").Add(1);
             await CrashOnce();
         }));
-        Assert.Contains("saw its effect too early", Faults, StringComparison.Ordinal);
+        Assert.Contains("read other values", Faults, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_read_of_another_grain_is_logged_only_if_it_has_changed(bool isChanged, bool addsIndirectly) => Run(async () =>
+    {
+        var add = Script(async me =>
+        {
+            await me.Probe("b").Add(1);
+            if (isChanged) await me.Probe("mirror").Add(1);
+        });
+        await Probe("a").Plain(Script(async me =>
+        {
+            await me.Probe(addsIndirectly ? "b" : "mirror").Balance();
+            await me.Probe("c").Plain(add);
+            await CrashOnce();
+        }));
+        Assert.Equal(1, await SettledAsync("b"));
+        Assert.Equal(isChanged || addsIndirectly, Faults.Contains("read other values", StringComparison.Ordinal));
+    });
+
+    /// <summary>This is the row <c>checkout</c> of the benchmarks, which counts every purchase.</summary>
+    [Fact]
+    public void Concurrent_buyers_that_choose_the_poorest_seller_pay_once() => Run(async () =>
+    {
+        const int Buyers = 12;
+        const int Purchases = 10;
+        string[] sellers = ["s1", "s2", "s3", "s4", "s5"];
+        var runs = 0;
+        var buy = Script(async me =>
+        {
+            var balances = await Task.WhenAll(sellers.Select(seller => me.Probe(seller).Balance()));
+            await me.Probe(sellers[Array.IndexOf(balances, balances.Min())]).Add(1);
+            if (++runs % 50 == 0) await Cluster.FailLeaderAsync(me.Identity);
+            me.State.Cents++;
+        });
+        await InParallel(Buyers, async buyer =>
+        {
+            for (var i = 0; i < Purchases; i++) await Probe($"b{buyer}").Plain(buy);
+        });
+        Assert.InRange(runs, (Buyers * Purchases) + 2, int.MaxValue);
+        Assert.Equal(Buyers * Purchases, (await Task.WhenAll(sellers.Select(seller => Probe(seller).Balance()))).Sum());
     });
 
     [Fact]
@@ -222,19 +266,30 @@ public sealed class DifferentRunTests : FailoverTest
         static ByteString WithoutCapacity(ByteString bytes)
         {
             var command = PartitionCommand.Parser.ParseFrom(bytes);
-            command.Session?.Nested?.CapacityKib = 0;
+            command.Session?.NestedCapacityKib = 0;
             return command.ToByteString();
         }
     }
 
-    [Fact]
-    public void A_transaction_block_that_runs_again_is_logged() => Run(async () =>
+    [Theory]
+    [InlineData("call")]
+    [InlineData("idempotency key")]
+    [InlineData("message")]
+    [InlineData("reminder")]
+    public void A_transaction_block_that_runs_again_is_logged(string origin) => Run(async () =>
     {
-        await Probe("a").Plain(Script(async me =>
+        var pay = Script(async me =>
         {
             await me.Grains.RunTransactionAsync(() => me.Probe("b").Add(1));
             await CrashOnce();
-        }));
+        });
+        await (origin switch
+        {
+            "call" => Probe("a").Plain(pay),
+            "idempotency key" => Client.Once("key").Probe("a").Plain(pay),
+            "message" => Probe("a").Plain(Script(me => me.Send(to => to.Probe("a").Plain(pay)))),
+            _ => Schedule(Trigger.Reminder, a => a.Plain(pay)),
+        });
         Assert.Equal(2, await SettledAsync("b"));
         Assert.Contains("a transaction block", Faults, StringComparison.Ordinal);
     });

@@ -25,7 +25,7 @@ static class PlantedFaults
             if (session?.Nested is not { } nested) continue;
             if (fault == PlantedFault.NoRecord) session.Nested = null;
             else if (fault == PlantedFault.IdDependsOnRun) nested.ParentLow ^= nested.Run;
-            else nested.CapacityKib = 0;
+            else session.NestedCapacityKib = 0;
         }
 
         return command.ToByteString();

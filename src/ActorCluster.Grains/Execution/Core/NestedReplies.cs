@@ -1,4 +1,5 @@
 using ActorCluster.Keyspace;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
@@ -8,29 +9,35 @@ namespace ActorCluster.Grains.Actors;
 static class NestedReplies
 {
     /// <summary>Returns the reply that a request has got before, or null if it must be passed to its grain.</summary>
-    public static GrainReply? Replay(NestedRecords records, NestedRequest request) =>
+    public static GrainReply? Replay(NestedRecords records, NestedRequest request)
+    {
+        if (!records.HasAnyFor(request)) return null;
+
         // A reentrant call may still be in progress, which only its activation knows.
-        records.Find(request) is { Reply: var stored } && !stored.PartReply.Equals(Segments.ProvisionalReply)
+        return records.Find(request)?.Parse() is { Reply: var stored } && !stored.PartReply.Equals(Segments.ProvisionalReply)
             ? Complete(records, request, CallResponse.Of(stored).Reply)
             : ReplayRead(records, request);
+    }
 
-    /// <summary>Returns a copy of a reply, with what the records say about its request.</summary>
+    /// <summary>Returns a reply with what the records say about its request. It does not change the original.</summary>
     public static GrainReply Complete(NestedRecords records, NestedRequest request, GrainReply reply)
     {
+        if (reply.WroteNothing && !records.HasAnyFor(request)) return reply;
+
         // The record that carries this read may have been applied while the read was waiting.
         if (reply is { Failure: null, WroteNothing: true } && ReplayRead(records, request) is { } read) return read;
         var report = reply.Nested?.Clone() ?? new NestedReport();
-        if (records.Find(request) is { Request: var first })
+        if (records.Find(request) is { } first)
         {
             if (first.Run == request.Run) report.Wrote = true;
-            else report = new NestedReport { WasReplayed = true, Follows = { first.Follows } };
+            else report = new NestedReport { WasReplayed = true, Follows = { PackedNumbers.Unpack(first.Parse().Request.Follows) } };
             report.IsRecorded = true;
         }
-        else if (!reply.WroteNothing && records.Find(Unrepeatable(request, joinedDepth: 0)) is { Request.JoinedDepth: var depth })
+        else if (!reply.WroteNothing && records.Find(Unrepeatable(request, joinedDepth: 0)) is { } unrepeatable)
         {
             // The reply may come from the session, which does not store the report.
             report.Wrote = true;
-            report.JoinedDepth = depth;
+            report.JoinedDepth = unrepeatable.Parse().Request.JoinedDepth;
         }
 
         var hasWritten = report.IsRecorded ? report.Wrote : reply is { Failure: null, WroteNothing: false };

@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Actors;
@@ -200,11 +201,9 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
         public static ulong KeyOf(Invocation call) => call.Turn.Number;
     }
 
-    readonly record struct NestedKey(ulong ParentHigh, ulong ParentLow, ulong Request);
-
     readonly struct ByNestedKey : ICallIndex<NestedKey>
     {
-        public static NestedKey KeyOf(Invocation call) => call.Nested is { } id ? new(id.ParentHigh, id.ParentLow, id.Request) : default;
+        public static NestedKey KeyOf(Invocation call) => call.Nested is { } request ? NestedKey.OfRequest(request) : default;
     }
 
     readonly struct ByKey : ICallIndex<CallKey>

@@ -37,10 +37,9 @@ sealed class InMemoryRecords(Func<long> nowMs)
             var before = _passedMs;
             _passedMs = nowMs();
             _records.Pass((ulong)(_passedMs - before));
-            _records.Store(request, stored);
+            _records.Store(new SessionRef { Nested = request, NestedCapacityKib = CapacityKib }, stored);
         }
     }
 
-    static NestedRequest Within(Epoch activation, NestedRequest request) =>
-        new(request) { ParentHigh = activation.HashWith(request.ParentHigh), CapacityKib = CapacityKib };
+    static NestedRequest Within(Epoch activation, NestedRequest request) => new(request) { ParentHigh = activation.HashWith(request.ParentHigh) };
 }

@@ -61,6 +61,7 @@ sealed class DeliveryRequest(OutboxCommand.Deliver order, uint patienceMs)
             Context = message.Context,
             UsesNumber = true,
             Repeated = delivery.IsRepeat,
+            MayHaveRun = delivery.IsRepeat,
             Round = delivery.FailedRuns,
             TraceParent = span?.Id ?? "",
             TraceState = span?.TraceStateString ?? "",

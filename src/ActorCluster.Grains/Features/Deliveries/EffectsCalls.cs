@@ -54,6 +54,7 @@ sealed class EffectsCalls(EffectsActor.Services services)
         using var activity = GrainTracing.Later("remind", due.Kind, due.Identity, reminder.MessageType, reminder.TraceParent);
         var call = new GrainCall { MessageType = reminder.MessageType, Message = reminder.Message, Tick = order.Tick, PatienceMs = HandlerMs };
         call.Round = order.Round;
+        call.MayHaveRun = order.MayHaveRun;
         if (activity is not null) GrainTracing.Inject(null)?.Invoke(call);
         var reply = await services.Grains.CallAsync(new LinkMessage
         {

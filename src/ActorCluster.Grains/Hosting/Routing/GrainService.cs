@@ -92,8 +92,14 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         return _records.Covers(request) ? ExecuteNestedAsync(question, from, cancellation) : ExecuteReplicatedAsync(question, from, cancellation);
     }
 
-    async ValueTask<GrainReply> ExecuteNestedAsync(LinkMessage question, LinkPeer? from, CancellationToken cancellation) =>
-        _records.Begin(question.GrainRequest) ?? _records.End(question.GrainRequest, await ExecuteReplicatedAsync(question, from, cancellation));
+    async ValueTask<GrainReply> ExecuteNestedAsync(LinkMessage question, LinkPeer? from, CancellationToken cancellation)
+    {
+        var call = question.GrainRequest.Call;
+        var records = _records.Of(question.GrainRequest);
+        if (_records.Begin(records, call) is { } first) return first;
+        var reply = await ExecuteReplicatedAsync(question, from, cancellation);
+        return records is null ? reply : NestedReplies.Complete(records, call.Nested, reply);
+    }
 
     ValueTask<GrainReply> ExecuteReplicatedAsync(LinkMessage question, LinkPeer? from, CancellationToken cancellation) =>
         from is not null && IsRetryUnderOverload(question.GrainRequest)

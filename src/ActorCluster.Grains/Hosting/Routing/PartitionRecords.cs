@@ -1,6 +1,5 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Grains.Actors;
 
@@ -23,18 +22,16 @@ sealed class PartitionRecords(GrainHost.Shared shared)
         request.Call is { Nested: not null, Session: not null, Transaction: null } && !shared.Hosts.IsInMemory(request.Kind);
 
     /// <summary>Returns the first reply to a call that has one. Otherwise, it has the call's entry store a record.</summary>
-    public GrainReply? Begin(CallGrain request)
+    public GrainReply? Begin(NestedRecords? records, GrainCall call)
     {
-        var call = request.Call;
-        if (RecordsOf(request) is { } records && NestedReplies.Replay(records, call.Nested) is { } first) return first;
-        call.Session.Nested = new NestedRequest(call.Nested) { CapacityKib = CapacityKib() };
+        if (records is not null && NestedReplies.Replay(records, call.Nested) is { } first) return first;
+        call.Session.Nested = call.Nested;
+        call.Session.NestedCapacityKib = CapacityKib();
         return null;
     }
 
-    public GrainReply End(CallGrain request, GrainReply reply) =>
-        RecordsOf(request) is { } records ? NestedReplies.Complete(records, request.Call.Nested, reply) : reply;
-
-    NestedRecords? RecordsOf(CallGrain request) =>
+    /// <summary>Returns the records of a call's partition, or null if this node has no replica of it.</summary>
+    public NestedRecords? Of(CallGrain request) =>
         shared.State.Map?.Find(request.Identity) is { } partition ? shared.State.Replica(partition.Group)?.Nested : null;
 
     uint CapacityKib()

@@ -4,6 +4,7 @@ using System.Text;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains;
 
@@ -25,10 +26,10 @@ static class TurnIds
             ParentLow = low,
             Run = turn.Grain.FirstEpoch.HashWith(turn.Number),
             KeepMs = Math.Max(patienceMs, call.Nested?.KeepMs ?? 0),
-            Follows = { call.Nested?.Follows ?? [] },
+            Follows = call.Nested?.Follows ?? ByteString.Empty,
 
-            // Messages and calls with an idempotency key are marked as retries without evidence.
-            IsRetry = call is { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true },
+            // An idempotency key marks a call as repeated without evidence, and a 0.4.0 client sets no other mark.
+            IsRetry = call is { MayHaveRun: true } or { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true },
         };
     }
 

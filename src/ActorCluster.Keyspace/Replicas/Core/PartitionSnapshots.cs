@@ -266,7 +266,7 @@ public static class PartitionSnapshots
         IRowFiles? itemFiles,
         HashRange range,
         OrderedStore<AnsweredRequest>.View answered,
-        NestedRecord[] nested,
+        IEnumerable<NestedRecord> nested,
         IEnumerable<LeaseState> leases,
         LeasedView leased,
         CapturedPart[] parts,

@@ -345,7 +345,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         if (command.Calls.Count > 0) return ApplyBatch(command);
         if (command.IdempotencyKey.Length > 0) return ApplyOnce(command, IdempotencyTable.IdOf(command));
         if (command.Session is not { } session) return Execute(command);
-        if (_nested.Find(session.Nested) is { } first) return first.Reply;
+        if (_nested.Find(session.Nested) is { } first) return first.Parse().Reply;
         if (session.IdempotencyKey.Length > 0) return ApplyOnce(command, session.IdempotencyKey);
         session.Principal = command.Principal;
         if (_sessions.Begin(session, command.RequestHash, TimeMs, out var reply) != SessionVerdict.Execute) return reply!;
@@ -363,7 +363,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     /// </summary>
     public CommandReply? Look(SessionRef session, ulong requestHash)
     {
-        if (_nested.Find(session.Nested) is { } first) return first.Reply;
+        if (_nested.Find(session.Nested) is { } first) return first.Parse().Reply;
         if (session.IdempotencyKey.Length > 0) return _answered.Find(session.IdempotencyKey, requestHash, session.Principal);
         _sessions.Look(session, requestHash, out var reply);
         if (reply is not null || session.MessageKey.Length == 0) return reply;
@@ -400,7 +400,7 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
     CommandReply ExecuteAndRecord(PartitionCommand command)
     {
         var reply = Execute(command);
-        if (reply.Failure is null) _nested.Store(command.Session?.Nested, reply);
+        if (reply.Failure is null) _nested.Store(command.Session, reply);
         return reply;
     }
 

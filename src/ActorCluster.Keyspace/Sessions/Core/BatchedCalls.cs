@@ -26,7 +26,7 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered, N
             var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
             if (IsNumbered(call)) sessions.Store(call.Session, reply, call.RequestHash);
             if (KeyOf(call) is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
-            nested.Store(call.Session.Nested, reply);
+            nested.Store(call.Session, reply);
         }
 
         return executed;

@@ -15,19 +15,15 @@ sealed class NestedRecords
     /// <summary>How long a record outlives the deadline of its outermost call.</summary>
     public const ulong MarginMs = 30_000;
 
-    /// <summary>The approximate memory of a record, excluding its reply and its list of requests.</summary>
-    const int OverheadBytes = 560;
-
-    /// <summary>The approximate memory of a read that a record carries, excluding its reply.</summary>
-    const int ReadOverheadBytes = 240;
-
     /// <summary>The number of a target's newest records that <see cref="MethodsOfOtherRuns"/> examines.</summary>
     const int MaxExamined = 64;
 
-    readonly ConcurrentDictionary<Key, Entry> _byRequest = new(concurrencyLevel: 1, capacity: 0);
-    readonly ConcurrentDictionary<Key, Entry> _newestByTarget = new(concurrencyLevel: 1, capacity: 0);
-    readonly ConcurrentDictionary<Key, NestedRead> _reads = new(concurrencyLevel: 1, capacity: 0);
-    readonly Queue<Entry> _oldest = new();
+    readonly ConcurrentDictionary<NestedKey, StoredRecord> _newestByTarget = new(concurrencyLevel: 1, capacity: 0);
+
+    /// <summary>The other records, by their requests and by the reads that they carry. Most handlers change a grain only once.</summary>
+    readonly ConcurrentDictionary<NestedKey, StoredRecord> _older = new(concurrencyLevel: 1, capacity: 0);
+
+    readonly Queue<StoredRecord> _oldest = new();
     long _nowMs;
 
     /// <summary>When the newest of the records was stored that were removed before they expired.</summary>
@@ -40,45 +36,46 @@ sealed class NestedRecords
     /// <summary>Returns the records of two partitions, oldest first. A split has copied records to both, and only their owner updates them.</summary>
     public static IEnumerable<NestedRecord> Unite(IEnumerable<NestedRecord> lower, IEnumerable<NestedRecord> upper) => lower.Concat(upper)
         .OrderByDescending(record => record.Reply.Version)
-        .DistinctBy(record => Key.OfRequest(record.Request))
+        .DistinctBy(record => NestedKey.OfRequest(record.Request))
         .OrderByDescending(record => record.AgeMs);
 
-    /// <summary>Returns the first reply to a request, together with the request as the first run sent it.</summary>
-    public (NestedRequest Request, CommandReply Reply)? Find(NestedRequest? request) =>
-        request is not null && _byRequest.TryGetValue(Key.OfRequest(request), out var entry) && entry.Reply is { } reply
-            ? (entry.Request, reply)
-            : null;
+    /// <summary>Returns whether any run of a request's handler has left a record at its target.</summary>
+    public bool HasAnyFor(NestedRequest request) => _newestByTarget.ContainsKey(NestedKey.OfTarget(request));
+
+    public StoredRecord? Find(NestedRequest? request) => request is not null && Holder(request) is { } record && record.Key.Part == request.Request
+        ? record
+        : null;
 
     /// <summary>Returns the first reply to a request that changed nothing, if the record of a later request has carried it here.</summary>
-    public NestedRead? FindRead(NestedRequest request) => _reads.GetValueOrDefault(Key.OfRequest(request));
+    public NestedRead? FindRead(NestedRequest request) => Holder(request)?.ReplyTo(request.Request);
 
     /// <summary>Returns the method of each record that other runs of a request's handler have left at its target.</summary>
     public IEnumerable<uint> MethodsOfOtherRuns(NestedRequest request)
     {
-        var entry = _newestByTarget.GetValueOrDefault(Key.OfTarget(request));
-        for (var examined = 0; entry is not null && examined < MaxExamined; examined++, entry = entry.Previous)
-            if (entry.Request.Run != request.Run) yield return entry.Request.Method;
+        var record = _newestByTarget.GetValueOrDefault(NestedKey.OfTarget(request));
+        for (var examined = 0; record is not null && examined < MaxExamined; examined++, record = record.Previous)
+            if (record.Run != request.Run) yield return record.Method;
     }
 
     /// <summary>Returns whether a record was removed early that may have belonged to an earlier run of a request.</summary>
     public bool MayHaveEvicted(NestedRequest request) => Volatile.Read(ref _evictedMs) >= Volatile.Read(ref _nowMs) - request.KeepMs;
 
-    /// <summary>Stores or replaces the reply to a request, and removes the oldest records beyond the capacity.</summary>
-    public void Store(NestedRequest? request, CommandReply reply)
+    /// <summary>Stores or replaces the reply to a session's nested request, and removes the oldest records beyond the capacity.</summary>
+    public void Store(SessionRef? session, CommandReply reply)
     {
-        if (request is null) return;
-        if (_byRequest.TryGetValue(Key.OfRequest(request), out var known))
+        if (session?.Nested is not { } request) return;
+        if (Find(request) is { } known)
         {
             Bytes -= known.Bytes;
-            known.Reply = reply;
+            known.Replace(reply);
             Bytes += known.Bytes;
         }
         else
         {
-            Add(new Entry(request, _nowMs) { Reply = reply });
+            Add(new StoredRecord(request, reply, _nowMs));
         }
 
-        while (Bytes > request.CapacityKib * 1024L)
+        while (Bytes > session.NestedCapacityKib * 1024L)
         {
             var evicted = RemoveOldest();
             if (!HasExpired(evicted)) Volatile.Write(ref _evictedMs, evicted.StoredMs);
@@ -88,12 +85,21 @@ sealed class NestedRecords
     /// <summary>Advances the time. Records expire in their order, so one that is kept for long delays those behind it.</summary>
     public void Pass(ulong ms)
     {
+        if (ms == 0) return;
         Volatile.Write(ref _nowMs, _nowMs + (long)Math.Min(ms, MaxStepMs));
         while (_oldest.TryPeek(out var oldest) && HasExpired(oldest)) RemoveOldest();
     }
 
-    public NestedRecord[] Capture() =>
-        [.. _oldest.Select(entry => new NestedRecord { Request = entry.Request, Reply = entry.Reply, AgeMs = (ulong)(_nowMs - entry.StoredMs) })];
+    /// <summary>Returns the present records. Any thread may enumerate them later.</summary>
+    public IEnumerable<NestedRecord> Capture() => _oldest
+        .Select(record => (record.Content, AgeMs: (ulong)(_nowMs - record.StoredMs)))
+        .ToArray()
+        .Select(captured =>
+        {
+            var record = NestedRecord.Parser.ParseFrom(captured.Content);
+            record.AgeMs = captured.AgeMs;
+            return record;
+        });
 
     /// <summary>Adds a record of a snapshot as the newest one.</summary>
     /// <exception cref="InvalidDataException">The record is incomplete or a duplicate.</exception>
@@ -101,56 +107,48 @@ sealed class NestedRecords
     {
         if (record is not { Request: not null, Reply: not null } || Find(record.Request) is not null)
             throw new InvalidDataException("partition snapshot: the record of a nested call is incomplete or a duplicate");
-        Add(new Entry(record.Request, _nowMs - (long)record.AgeMs) { Reply = record.Reply });
+        Add(new StoredRecord(record.Request, record.Reply, _nowMs - (long)record.AgeMs));
     }
 
-    bool HasExpired(Entry entry) => _nowMs - entry.StoredMs >= entry.Request.KeepMs + (long)MarginMs;
+    bool HasExpired(StoredRecord record) => _nowMs - record.StoredMs >= record.KeepMs + (long)MarginMs;
 
-    void Add(Entry entry)
+    /// <summary>Returns the record that is a request's own or carries its reply.</summary>
+    StoredRecord? Holder(NestedRequest request)
     {
-        var target = Key.OfTarget(entry.Request);
-        entry.Previous = _newestByTarget.GetValueOrDefault(target);
-        _newestByTarget[target] = _byRequest[Key.OfRequest(entry.Request)] = entry;
-        foreach (var read in entry.Request.Reads) _reads[target with { Part = read.Request }] = read;
-        _oldest.Enqueue(entry);
-        Bytes += entry.Bytes;
+        if (!_newestByTarget.TryGetValue(NestedKey.OfTarget(request), out var newest)) return null;
+        if (newest.Key.Part == request.Request) return newest;
+        return _older.GetValueOrDefault(NestedKey.OfRequest(request)) ?? (newest.Reads.Contains(request.Request) ? newest : null);
     }
 
-    Entry RemoveOldest()
+    void Add(StoredRecord record)
     {
-        var entry = _oldest.Dequeue();
-        Bytes -= entry.Bytes;
-        _byRequest.TryRemove(Key.OfRequest(entry.Request), out _);
-        _newestByTarget.TryRemove(KeyValuePair.Create(Key.OfTarget(entry.Request), entry));
-        foreach (var read in entry.Request.Reads) _reads.TryRemove(Key.OfTarget(entry.Request) with { Part = read.Request }, out _);
+        var target = record.Key with { Part = record.Target };
+        if (_newestByTarget.TryGetValue(target, out var previous))
+        {
+            // Readers must find the previous record at every moment, so it is indexed before it is replaced.
+            _older[previous.Key] = previous;
+            foreach (var read in previous.Reads) _older.TryAdd(previous.Key with { Part = read }, previous);
+            record.Previous = previous;
+            previous.Next = record;
+        }
 
-        // A newer record of the same target may still refer to this one.
-        entry.Previous = null;
-        entry.Reply = null;
-        return entry;
+        _newestByTarget[target] = record;
+        _oldest.Enqueue(record);
+        Bytes += record.Bytes;
     }
 
-    readonly record struct Key(ulong ParentHigh, ulong ParentLow, ulong Part)
+    StoredRecord RemoveOldest()
     {
-        public static Key OfRequest(NestedRequest request) => new(request.ParentHigh, request.ParentLow, request.Request);
+        var record = _oldest.Dequeue();
+        Bytes -= record.Bytes;
+        if (record.Next is not { } next)
+        {
+            _newestByTarget.TryRemove(record.Key with { Part = record.Target }, out _);
+            return record;
+        }
 
-        public static Key OfTarget(NestedRequest request) => new(request.ParentHigh, request.ParentLow, request.Target);
-    }
-
-    sealed class Entry(NestedRequest request, long storedMs)
-    {
-        public NestedRequest Request => request;
-
-        public long StoredMs => storedMs;
-
-        /// <summary>Gets or sets the reply, which is null after the record was removed.</summary>
-        public CommandReply? Reply { get; set; }
-
-        /// <summary>Gets or sets the previous record of the same handler at the same target.</summary>
-        public Entry? Previous { get; set; }
-
-        public long Bytes => OverheadBytes + (sizeof(uint) * request.Follows.Count) + ReadBytes + (Reply?.PartReply.Length ?? 0);
-
-        int ReadBytes => request.Reads.Count == 0 ? 0 : request.Reads.Sum(read => ReadOverheadBytes + read.Reply.Length);
+        next.Previous = null;
+        foreach (var part in record.Reads.Append(record.Key.Part)) _older.TryRemove(KeyValuePair.Create(record.Key with { Part = part }, record));
+        return record;
     }
 }

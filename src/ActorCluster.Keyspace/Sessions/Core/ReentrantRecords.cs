@@ -26,7 +26,7 @@ readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answere
             var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
             if (call.Session.IdempotencyKey is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
             else sessions.Replace(call.Session, reply, call.RequestHash, timeMs);
-            nested.Store(call.Session.Nested, reply);
+            nested.Store(call.Session, reply);
         }
 
         return executed;

@@ -11,6 +11,9 @@ sealed record TickCommand(DueReminder Due, ReminderTick Tick)
 {
     /// <inheritdoc cref="GrainCall.Round"/>
     public ulong Round { get; init; }
+
+    /// <inheritdoc cref="GrainCall.MayHaveRun"/>
+    public bool MayHaveRun { get; init; }
 }
 
 /// <summary>
@@ -37,6 +40,9 @@ sealed class ReminderClock(DeliveryLimits limits)
     readonly Queue<EffectsProgress> _progress = new();
     ulong _readAtMs = ulong.MaxValue;
     ulong _verifyAtMs;
+
+    /// <summary>When this leader began. An earlier leader may have started the ticks that were due by then.</summary>
+    ulong? _beganMs;
     bool _isReading;
 
     /// <summary>The delayed ticks that do not count toward the window, so that they do not hold back other reminders.</summary>
@@ -105,6 +111,7 @@ sealed class ReminderClock(DeliveryLimits limits)
     /// <summary>Returns the ticks to deliver now.</summary>
     public IReadOnlyList<TickCommand> Next(ulong nowMs)
     {
+        _beganMs ??= nowMs;
         while (MayRetry && _paused.TryPeek(out var active, out var at) && at <= nowMs)
         {
             _paused.Dequeue();
@@ -113,7 +120,7 @@ sealed class ReminderClock(DeliveryLimits limits)
             else Line(active);
         }
 
-        TickCommand[] orders = [.. _ready.Select(active => new TickCommand(active.Due, TickOf(active.Due, nowMs)) { Round = active.Round })];
+        TickCommand[] orders = [.. _ready.Select(active => CommandOf(active, nowMs))];
         _ready.Clear();
         return orders;
     }
@@ -204,6 +211,12 @@ sealed class ReminderClock(DeliveryLimits limits)
         if (reminder.Attempts is not { FailingSinceMs: > 0 } && IsSkipped(active.Due, nowMs)) Skip(active, nowMs);
         else Line(active);
     }
+
+    TickCommand CommandOf(Active active, ulong nowMs) => new(active.Due, TickOf(active.Due, nowMs))
+    {
+        Round = active.Round,
+        MayHaveRun = active.Retry is not null || active.Due.Id.DueMs <= _beganMs,
+    };
 
     void Fail(Active active, Failure failure, ulong nowMs)
     {

@@ -1,0 +1,63 @@
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
+
+namespace ActorCluster.Keyspace;
+
+/// <summary>
+/// One of the <see cref="NestedRecords"/>. It is kept serialized, because few records are ever read, and the garbage collector would promote a dozen
+/// objects for each.
+/// </summary>
+sealed class StoredRecord(NestedRequest request, CommandReply reply, long storedMs)
+{
+    /// <summary>The approximate memory of a record and its index entries, excluding its content.</summary>
+    const int OverheadBytes = 256;
+
+    /// <summary>The approximate memory of the index entry of a read.</summary>
+    const int ReadOverheadBytes = 100;
+
+    volatile byte[] _content = Serialize(request, reply);
+
+    public NestedKey Key { get; } = NestedKey.OfRequest(request);
+
+    public ulong Target { get; } = request.Target;
+
+    public ulong Run { get; } = request.Run;
+
+    public uint Method { get; } = request.Method;
+
+    public uint KeepMs { get; } = request.KeepMs;
+
+    public long StoredMs => storedMs;
+
+    /// <summary>Gets the requests of the reads that it carries.</summary>
+    public ulong[] Reads { get; } = PackedNumbers.Unpack(request.ReadRequests);
+
+    /// <summary>Gets or sets the previous record of the same handler at the same target.</summary>
+    public StoredRecord? Previous { get; set; }
+
+    public StoredRecord? Next { get; set; }
+
+    /// <summary>Gets the serialized <see cref="NestedRecord"/>, which must not be changed.</summary>
+    public byte[] Content => _content;
+
+    public long Bytes => OverheadBytes + (ReadOverheadBytes * Reads.Length) + _content.Length;
+
+    public NestedRecord Parse() => NestedRecord.Parser.ParseFrom(_content);
+
+    /// <summary>Returns the reply to a read, or null if the record does not carry it.</summary>
+    public NestedRead? ReplyTo(ulong read) =>
+        Array.IndexOf(Reads, read) is >= 0 and var index ? NestedReads.Parser.ParseFrom(Parse().Request.ReadReplies).Replies[index] : null;
+
+    public void Replace(CommandReply final) => _content = Serialize(Parse().Request, final);
+
+    static byte[] Serialize(NestedRequest request, CommandReply reply) => new NestedRecord { Request = request, Reply = reply }.ToByteArray();
+}
+
+/// <summary>Identifies one request, or all requests to one grain, in all runs of a handler.</summary>
+readonly record struct NestedKey(ulong ParentHigh, ulong ParentLow, ulong Part)
+{
+    public static NestedKey OfRequest(NestedRequest request) => new(request.ParentHigh, request.ParentLow, request.Request);
+
+    public static NestedKey OfTarget(NestedRequest request) => new(request.ParentHigh, request.ParentLow, request.Target);
+}
