@@ -11,4 +11,10 @@ static class BackupPlaces
     /// <exception cref="ArgumentException">The URL is invalid.</exception>
     public static IBackupPlace Open(string place, Func<string, string?> environment) =>
         CloudPlaces.IsCloud(place) ? CloudPlaces.Open(place, environment) : new BackupFolder(place);
+
+    /// <summary>Opens the location of a new backup. An existing backup can be read wherever it is.</summary>
+    /// <exception cref="ArgumentException">The location is invalid.</exception>
+    public static IBackupPlace OpenNew(string place, Func<string, string?> environment) => BackupLocations.FindMistake(place) is { } mistake
+        ? throw new ArgumentException($"'{CloudPlaces.WithoutSecrets(place)}' is not a folder or the URL of a cloud location: {mistake}")
+        : Open(place, environment);
 }

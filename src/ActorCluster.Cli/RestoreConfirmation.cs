@@ -10,13 +10,16 @@ static class RestoreConfirmation
     public static async Task<bool> ConfirmAsync(ActorCtl ctl, RestorePlan plan, bool isConfirmed, CancellationToken ct)
     {
         if (plan.Target.Resumes) await ctl.Errors.WriteLineAsync($"Resuming the interrupted restore to {PointInTime.Format(plan.Point.Time)}.");
-        if (!plan.Target.HasData) return true;
+        if (plan.Lacking >= TimeSpan.FromSeconds(1))
+            await ctl.Errors.WriteLineAsync($"The backup may lack the last {(long)plan.Lacking.TotalSeconds} s before that time.");
+        if (plan.Unprotected is { } why) await ctl.Errors.WriteLineAsync(Printable.Of($"Retention may delete this point meanwhile: {why}"));
+        if (!plan.Target.HasData || plan.Target.HasOnlyLeftovers) return true;
         foreach (var line in Describe(plan)) await ctl.Errors.WriteLineAsync(line);
         if (isConfirmed) return true;
         if (!ctl.CanPrompt)
         {
             // Existing scripts restore manual backups without a flag.
-            if (!plan.Point.IsContinuous || plan.Target.Resumes) return true;
+            if (plan is { Point.IsContinuous: false, Target.Replaces: false } or { Target.Resumes: true }) return true;
             await ctl.Errors.WriteLineAsync("Nothing was restored. Add --yes to overwrite this data.");
             return false;
         }
@@ -34,7 +37,7 @@ static class RestoreConfirmation
     {
         if (isConfirmed) return true;
         await ctl.Errors.WriteLineAsync("An abandoned restore leaves inconsistent data: collections can be incomplete or disagree with their grain.");
-        await ctl.Errors.WriteLineAsync("Resume the restore, or restore another point. If neither is possible, add --yes.");
+        await ctl.Errors.WriteLineAsync("Resume the restore, or restore another point with --replace. If neither is possible, add --yes.");
         return false;
     }
 
@@ -43,14 +46,15 @@ static class RestoreConfirmation
         var target = plan.Target;
         var source = target.ClusterId == plan.Point.Manifest.ClusterId ? ", from which the backup was taken," : "";
         yield return $"Cluster {target.ClusterId}{source} {(target.FirstStep is null ? "may have" : "has")} data. "
-            + $"The restore overwrites the following with their state of {PointInTime.Format(plan.Point.Time)}:";
+            + $"The restore {(target.Replaces ? "deletes all of it, and writes" : "overwrites")} the following with their state of "
+            + $"{PointInTime.Format(plan.Point.Time)}:";
         yield return $"  {plan.Keys} key(s)";
         yield return $"  {plan.Items} table item(s)";
         foreach (var (kind, count) in plan.Grains) yield return $"  {count} grain(s) of kind '{Printable.Of(kind)}'";
         yield return "Their later changes are lost, and messages that were pending then are delivered.";
-        yield return "All other data stays, including the messages that are pending now.";
+        if (!target.Replaces) yield return "All other data stays, including the messages that are pending now. --replace deletes it.";
         if (target.FirstStep is not null) yield return "The cluster rejects all calls until the restore has ended.";
-        if (target is { Resumes: false, Unfinished: { } other })
+        if (target is { Resumes: false, State: { IsFinished: false, Latest: var other } })
             yield return $"Another restore was interrupted. To resume it instead, use its backup with --at {BackupPoint.Format(other.TakenMs)}";
     }
 }

@@ -82,6 +82,23 @@ public sealed class AccessClient
     public async Task<IReadOnlyList<AuditEntry>> AuditAsync(int limit = 100, CancellationToken ct = default) =>
         (await AskAsync(new AccessRequest { Tell = new TellAccess { Audit = (uint)Math.Max(limit, 0) } }, ct)).Audit;
 
+    /// <summary>Creates a token of a backup with its secret and its expiry time. An expired one is left out.</summary>
+    /// <returns>False if the cluster has a token with that name or that secret.</returns>
+    internal async Task<bool> TryRestoreAsync(Token token, CancellationToken ct)
+    {
+        var livesMs = token.ExpiresMs == 0 ? 0 : (long)token.ExpiresMs - _options.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        if (token.ExpiresMs > 0 && livesMs <= 0) return true;
+        try
+        {
+            await CommandAsync(new AccessCommand { Create = new CreateToken { Token = token, LivesMs = (ulong)livesMs } }, ct);
+            return true;
+        }
+        catch (ClusterRequestException e) when (e.Error == ErrorCode.Conflict)
+        {
+            return false;
+        }
+    }
+
     static (string Token, ByteString Hash) NewSecret()
     {
         var token = Credential.NewToken();

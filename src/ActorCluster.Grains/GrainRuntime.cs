@@ -119,6 +119,10 @@ public sealed partial class GrainRuntime
 
     internal NodeCondition ActivationsFull => Features.ActivationsFull;
 
+    /// <summary>Gets the application versions that the members run, in order.</summary>
+    internal IEnumerable<string> ApplicationVersions =>
+        Features.Hosts.Catalog.Builds.Select(build => build.Manifest.Version).Where(name => name.Length > 0).Distinct().Order(StringComparer.Ordinal);
+
     internal NodeCondition CrashCondition => Features.CrashCondition;
 
     internal NodeCondition[] TopicConditions => Features.Topics.Conditions;

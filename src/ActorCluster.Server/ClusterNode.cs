@@ -356,8 +356,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
             MeasureLoad = new LoadMeter(System, () => Groups, _setup.Time).Measure,
             LogStalledFor = () => _member.LogStalledFor,
             IsDiskless = _options.IsInMemory,
+            HasBackup = !string.IsNullOrEmpty(_options.BackupTo),
         };
-        _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part]);
+        _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part, new ArchivePart()]);
         var cacheBytes = _options.CacheMegabytes == 0 ? Memory.Cache : _options.CacheMegabytes * 1024L * 1024;
         _rows = new NodeRowStores(_options, _setup, cacheBytes, _member, Fail);
         var keyspace = _options.Keyspace with { Memory = Memory };
@@ -399,7 +400,8 @@ public sealed partial class ClusterNode : IAsyncDisposable
 
     void StartBackups()
     {
-        if (!string.IsNullOrEmpty(_options.BackupTo)) _backups = new BackupHost(_options, _member, _keyspace.State, NewCaller(), _logger);
+        if (string.IsNullOrEmpty(_options.BackupTo)) return;
+        _backups = new BackupHost(_options, _member, _keyspace.State, NewCaller(), _keyspace.ApplicationVersions, _logger);
     }
 
     /// <inheritdoc cref="KeyspaceHost.NewCaller"/>

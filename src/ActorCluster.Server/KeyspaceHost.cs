@@ -105,6 +105,9 @@ sealed class KeyspaceHost(
     /// <summary>Gets the node's view of the partitions and their leaders.</summary>
     public KeyspaceState State => _runtime.State;
 
+    /// <inheritdoc cref="GrainRuntime.ApplicationVersions"/>
+    public IEnumerable<string> ApplicationVersions() => _runtime.ApplicationVersions;
+
     /// <summary>Creates the coordinator part that stores this layer's state.</summary>
     public static ICoordinatorPart CoordinatorPart() => new PartitionMapPart();
 
@@ -151,7 +154,7 @@ sealed class KeyspaceHost(
             PartitionConditions.MemoryFull(options.Memory.State),
             PartitionConditions.DisklessMajority(State));
         member.Warnings.Watch(_runtime.IndexBuilders.Condition, _runtime.ActivationsFull, _runtime.CrashCondition);
-        member.Warnings.Watch(DeliveryConditions.Of(() => LocalDeliveries, setup.Time));
+        member.Warnings.Watch(DeliveryConditions.Of(() => LocalDeliveries, setup.Time, () => State.Replicas.Any(replica => replica.IsRestoring)));
         member.Warnings.Watch(_runtime.TopicConditions);
         member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));
         member.Warnings.Watch(Clock.Conditions);

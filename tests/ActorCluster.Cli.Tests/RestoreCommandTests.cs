@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Spectre.Console;
 
 namespace ActorCluster.Cli.Tests;
@@ -74,6 +76,47 @@ public sealed class RestoreCommandTests : IDisposable
         Assert.Equal((ActorCtl.Failed, $"{Path.GetFileName(file)} is missing"), (code, problem));
     }
 
+    [Fact]
+    public async Task The_rehearsal_of_the_manual_works()
+    {
+        await using var production = await StartAsync(isContinuous: true);
+        await RunActorCtlAsync(null, ["--node", production.Addresses[0], "kv", "put", "greeting", "hello"]);
+        await BackedUpAsync(production);
+        await using var copy = await StartAsync(isContinuous: false);
+        var page = await File.ReadAllLinesAsync(Path.Combine(AppContext.BaseDirectory, "rehearse-a-restore.md"));
+        List<string> outputs = [];
+
+        foreach (var line in page.Where(line => line.StartsWith("actorctl ", StringComparison.Ordinal)))
+        {
+            var arguments = Regex.Matches(line.Split('#')[0], "\"([^\"]*)\"|\\S+").Skip(1).Select(word => word.Value switch
+            {
+                "/mnt/backups/shop" => _folder,
+                "127.0.0.1:4060" => copy.Addresses[0],
+                "\"1m ago\"" => "0s ago",
+                var text => text,
+            });
+            var (code, output, errors) = await RunActorCtlAsync(null, [.. arguments]);
+            Assert.True(code == ActorCtl.Done, $"{line} exited with {code}: {output}{errors}");
+            outputs.Add(output + errors);
+        }
+
+        Assert.Contains(outputs, output => output.Contains("The point is intact", StringComparison.Ordinal));
+        Assert.Contains(outputs, output => output.Contains("Deliveries are held", StringComparison.Ordinal));
+        Assert.Contains(outputs, output => output.Contains("hello", StringComparison.Ordinal));
+        await UntilAsync(() => copy.Nodes[0].Warnings.Any(warning => warning.Contains("backup release", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_backup_is_not_taken_to_a_mistyped_url()
+    {
+        await using var cluster = await StartAsync(isContinuous: false);
+
+        var (code, _, errors) = await RunAsync(cluster, null, "take", "s3:/bucket/shop");
+
+        Assert.NotEqual(ActorCtl.Done, code);
+        Assert.Contains("needs ://", errors, StringComparison.Ordinal);
+    }
+
     Task<InProcessCluster> StartAsync(bool isContinuous) => InProcessCluster.StartWithDefaultsAsync(1, partitions: 2, configure: options =>
     {
         options.DataDirectory = ActorClusterOptions.InMemory;
@@ -87,13 +130,22 @@ public sealed class RestoreCommandTests : IDisposable
     }
 
     /// <summary>Runs a backup command, at a terminal if any text is typed.</summary>
-    static async Task<(int Code, string Output, string Errors)> RunAsync(InProcessCluster cluster, string? typed, params string[] arguments)
+    static Task<(int Code, string Output, string Errors)> RunAsync(InProcessCluster cluster, string? typed, params string[] arguments) =>
+        RunActorCtlAsync(typed, ["--node", cluster.Addresses[0], "backup", .. arguments]);
+
+    static async Task<(int Code, string Output, string Errors)> RunActorCtlAsync(string? typed, string[] arguments)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         using var errors = new StringWriter(CultureInfo.InvariantCulture);
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(output), Interactive = InteractionSupport.No });
-        var ctl = new ActorCtl(output, errors, console, _ => null) { CanPrompt = typed is not null, Input = new StringReader(typed ?? "") };
-        var code = await ctl.RunAsync(["--node", cluster.Addresses[0], "backup", .. arguments], CancellationToken.None);
-        return (code, output.ToString(), errors.ToString());
+        using var bytes = new MemoryStream();
+        var ctl = new ActorCtl(output, errors, console, _ => null)
+        {
+            CanPrompt = typed is not null,
+            Input = new StringReader(typed ?? ""),
+            Bytes = (() => Stream.Null, () => bytes),
+        };
+        var code = await ctl.RunAsync(arguments, CancellationToken.None);
+        return (code, output + Encoding.UTF8.GetString(bytes.ToArray()), errors.ToString());
     }
 }

@@ -14,6 +14,10 @@ static class BackupFinding
         {
             Advice = "give every node the same BackupTo (docs/guides/backups.md)",
         },
+        { IsDamaged: true } backup => new(About, $"the newest point in {backup.Place} cannot be restored")
+        {
+            Advice = "the warning backup_behind names the cause; the cluster replaces damaged files if it can write",
+        },
         { RestorableMs: 0 } backup => new(About, $"{backup.Place} has no restorable point yet")
         {
             Advice = "wait for the first copy of the data; the warning backup_behind names the cause if it fails",

@@ -23,12 +23,13 @@ public sealed class BackupClient
     readonly NodeLinks _links;
     readonly ClientLeaders _leaders;
     readonly AdminClient _admin;
+    readonly AccessClient _access;
 
-    internal BackupClient(PartitionCaller caller, NodeLinks links, ClientLeaders leaders, AdminClient admin) =>
-        (_caller, _links, _leaders, _admin) = (caller, links, leaders, admin);
+    internal BackupClient(PartitionCaller caller, NodeLinks links, ClientLeaders leaders, AdminClient admin, AccessClient access) =>
+        (_caller, _links, _leaders, _admin, _access) = (caller, links, leaders, admin, access);
 
-    /// <summary>Takes a backup.</summary>
-    /// <exception cref="BackupException">The location already holds a backup, or a node was lost while its partition was being copied.</exception>
+    /// <summary>Takes a backup, and reads it back to verify it.</summary>
+    /// <exception cref="BackupException">The location holds a backup already or has not stored this one, or a node was lost meanwhile.</exception>
     /// <exception cref="NotExecutedException">A partition has no leader.</exception>
     public async Task<BackupManifest> TakeAsync(IBackupPlace place, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
     {
@@ -56,14 +57,15 @@ public sealed class BackupClient
                 report.Finish(parts[i].Partition);
             });
             manifest.Parts.Add(parts);
-            await using var file = await place.CreateAsync(ManifestName, ct);
-            await file.WriteAsync(ManifestFile.Encode(manifest), ct);
-            return manifest;
+            await using (var file = await place.CreateAsync(ManifestName, ct)) await file.WriteAsync(ManifestFile.Encode(manifest), ct);
         }
         finally
         {
             await cut.ForgetAsync();
         }
+
+        // Only reading shows that the location has stored what it has accepted.
+        return await VerifyAsync(place, progress: null, ct);
     }
 
     /// <summary>Reads a whole backup, with all points of a continuous one, and verifies its checksums.</summary>
@@ -87,22 +89,40 @@ public sealed class BackupClient
     /// <exception cref="ClusterRequestException">
     /// The cluster did not accept part of the backup. It rejects calls until the restore is resumed or abandoned.
     /// </exception>
-    public async Task<BackupManifest> RestoreAsync(IBackupPlace place, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
-    {
-        var plan = await PlanRestoreAsync(place, at: null, progress: null, ct);
-        return await plan.RunAsync(progress, ct);
-    }
+    public Task<BackupManifest> RestoreAsync(IBackupPlace place, IProgress<BackupProgress>? progress = null, CancellationToken ct = default) =>
+        RestoreWithOptionsAsync(place, new RestoreOptions(), progress, ct);
 
     /// <summary>Works like <see cref="RestoreAsync"/>, but restores the last point of a continuous backup at or before a time.</summary>
     /// <returns>The description of that point.</returns>
     /// <exception cref="BackupException">The backup has no such point, or the point is corrupt.</exception>
     /// <exception cref="ClusterRequestException">The cluster did not accept part of the backup.</exception>
-    public async Task<BackupManifest> RestoreAtAsync(
-        IBackupPlace place, DateTimeOffset time, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
+    public Task<BackupManifest> RestoreAtAsync(
+        IBackupPlace place, DateTimeOffset time, IProgress<BackupProgress>? progress = null, CancellationToken ct = default) =>
+        RestoreWithOptionsAsync(place, new RestoreOptions { At = time }, progress, ct);
+
+    /// <summary>Works like <see cref="RestoreAsync"/>, with the given options.</summary>
+    /// <returns>The description of the restored point.</returns>
+    /// <exception cref="BackupException">The backup has no such point, the point is corrupt, or the result would mix it with another one.</exception>
+    /// <exception cref="ClusterRequestException">The cluster did not accept part of the backup.</exception>
+    public async Task<BackupManifest> RestoreWithOptionsAsync(
+        IBackupPlace place, RestoreOptions options, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
     {
-        var plan = await PlanRestoreAsync(place, time, progress: null, ct);
+        await using var plan = await PlanRestoreAsync(place, options, progress: null, ct);
         return await plan.RunAsync(progress, ct);
     }
+
+    /// <summary>Starts the reminders, timers, messages, events and workflows that a restore with <see cref="RestoreOptions.Hold"/> has held.</summary>
+    /// <returns>False if the cluster has never been restored.</returns>
+    /// <exception cref="BackupException">A restore is unfinished.</exception>
+    /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
+    public async Task<bool> ReleaseAsync(CancellationToken ct = default) =>
+        await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.ReleaseAsync(_caller, ct);
+
+    /// <summary>Lets a new cluster accept calls without a restore, although it has found another cluster's backup.</summary>
+    /// <returns>False if the cluster has data or has been restored, so that it does not wait for this decision.</returns>
+    /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
+    public async Task<bool> StartEmptyAsync(CancellationToken ct = default) =>
+        await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.StartEmptyAsync(_caller, ct);
 
     /// <summary>
     /// Ends an unfinished restore, so that the cluster accepts calls again. This is a last resort: the data remains partly restored, and a grain's
@@ -111,19 +131,31 @@ public sealed class BackupClient
     /// <returns>False if no restore was unfinished.</returns>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public async Task<bool> AbandonRestoreAsync(CancellationToken ct = default) =>
-        await RestoreTarget.AbandonAsync(_caller, await _admin.MembersAsync(ct), ct);
+        await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.AbandonAsync(_caller, ct);
 
     /// <summary>Inspects the cluster and verifies the backup, without writing.</summary>
     internal async Task<RestorePlan> PlanRestoreAsync(
-        IBackupPlace place, DateTimeOffset? at, IProgress<BackupProgress>? progress, CancellationToken ct)
+        IBackupPlace place, RestoreOptions? options, IProgress<BackupProgress>? progress, CancellationToken ct)
     {
-        var point = await BackupPoint.OpenAsync(place, at, ct);
-        var target = await RestoreTarget.InspectAsync(_caller, await _admin.MembersAsync(ct), point.Manifest, ct);
-        var import = new PieceImport(_caller, target.FirstStep);
-        var plan = new RestorePlan(point, target, new Restore(point.Manifest, import, _leaders.RootOf) { KeepsChanges = target.KeepsChanges });
-        await plan.VerifyAsync(progress, ct);
-        plan.Target = await target.RefreshAsync(_caller, ct);
-        return plan;
+        options ??= new RestoreOptions();
+
+        // The status comes first, because it must not cover a point that is written after this one was chosen.
+        var members = await _admin.MembersAsync(ct);
+        var point = await BackupPoint.OpenAsync(place, options.At, ct);
+        var target = RestoreTarget.Of(members, await RestoreState.ReadAsync(_caller, members, ct), point.Manifest, options.Replace, _caller);
+        var isOwnArchive = members.ClusterId == point.Manifest.ClusterId && members.Backup?.Place == place.ToString();
+        var lacking = options.At - await point.CurrentUntilAsync(isOwnArchive ? members.Backup!.RestorableMs : 0, ct);
+        var plan = new RestorePlan(point, target, options, _caller, _leaders.RootOf, _access) { Lacking = lacking ?? TimeSpan.Zero };
+        try
+        {
+            await plan.PrepareAsync(progress, ct);
+            return plan;
+        }
+        catch (Exception)
+        {
+            await plan.DisposeAsync();
+            throw;
+        }
     }
 
     static async Task<BackupPart> CopyAsync(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Keyspace;
 
@@ -7,6 +8,9 @@ namespace ActorCluster.Client.Backups;
 /// <summary>The state of a cluster at one time: a manual backup, or a point of a continuous backup.</summary>
 sealed class BackupPoint
 {
+    /// <summary>The longest time between a backup's last known state and a requested time that is accepted.</summary>
+    public static readonly TimeSpan LongestGap = TimeSpan.FromMinutes(1);
+
     readonly IBackupPlace _place;
     readonly ArchivePoint? _point;
 
@@ -18,6 +22,9 @@ sealed class BackupPoint
     public DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds((long)Manifest.TakenMs);
 
     public bool IsContinuous => _point is not null;
+
+    /// <summary>Gets the tokens that the cluster had, or null if the backup does not contain them.</summary>
+    public AccessList? Tokens => _point?.Tokens;
 
     GrainReader Grains => field ??= new GrainReader(this);
 
@@ -57,6 +64,11 @@ sealed class BackupPoint
         var (next, _) = await new Archive((IArchivePlace)_place).ReadAsync(_point.Number + 1, ct);
         return DateTimeOffset.FromUnixTimeMilliseconds((long)Math.Max(_point.TakenMs, next?.UnchangedUntilMs ?? restorableMs));
     }
+
+    /// <summary>Protects the point from retention until the result is disposed. A manual backup needs no protection.</summary>
+    /// <exception cref="BackupException">The point has expired.</exception>
+    public async Task<ArchivePin?> PinAsync(TimeProvider time, CancellationToken ct) =>
+        _point is null ? null : await ArchivePin.CreateAsync((IArchivePlace)_place, _point.Number, time, ct);
 
     public static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 

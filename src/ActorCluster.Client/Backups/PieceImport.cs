@@ -34,6 +34,37 @@ sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
     public Task SendFirstAsync(PartitionSnapshot piece, NumberFloor highest, CancellationToken ct) =>
         SendAsync(new ImportRequest { Piece = piece, Highest = highest, LastHash = ulong.MaxValue }, isLast: false, ct);
 
+    /// <summary>Deletes the data of all partitions.</summary>
+    public Task EraseAsync(Erasure erasure, CancellationToken ct) =>
+        SendAsync(new ImportRequest { Piece = new PartitionSnapshot(), Erasure = erasure, LastHash = ulong.MaxValue }, isLast: false, ct);
+
+    /// <summary>Sends a request to the partitions of its hash range, until each has completed it.</summary>
+    public static async Task SendAsync(PartitionCaller caller, ImportRequest import, CancellationToken ct)
+    {
+        for (var hasMore = true; hasMore;)
+        {
+            var responses = await SendToRangeAsync(caller, import.FirstHash, import.LastHash, RequestOf, ct);
+            hasMore = responses.Exists(response => response.ImportReply.HasMore);
+        }
+
+        // Any key would select its own partition, so the key is empty and the session is also opened by partition id.
+        PartitionRequest RequestOf(PartitionRange share) => new("", Effect.Once, session => new LinkMessage
+        {
+            ImportRequest = new ImportRequest
+            {
+                Session = session,
+                Partition = share.Partition,
+                Piece = import.Piece,
+                FirstHash = share.FirstHash,
+                LastHash = share.LastHash,
+                Highest = import.Highest,
+                Step = import.Step,
+                Erasure = import.Erasure,
+                Releases = import.Releases,
+            },
+        });
+    }
+
     /// <summary>Sends each partition a request for its share of a hash range, and returns the responses.</summary>
     public static async Task<List<LinkMessage>> SendToRangeAsync(
         PartitionCaller caller, ulong firstHash, ulong lastHash, Func<PartitionRange, PartitionRequest> requestOf, CancellationToken ct)
@@ -70,19 +101,6 @@ sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
     {
         if (++_steps < firstStep?.Number) return;
         if (firstStep is not null) import.Step = new RestoreStep(firstStep) { Number = _steps, IsLast = isLast };
-        // Any key would select its own partition, so the key is empty and the session is also opened by partition id.
-        await SendToRangeAsync(caller, import.FirstHash, import.LastHash, share => new PartitionRequest("", Effect.Once, session => new LinkMessage
-        {
-            ImportRequest = new ImportRequest
-            {
-                Session = session,
-                Partition = share.Partition,
-                Piece = import.Piece,
-                FirstHash = share.FirstHash,
-                LastHash = share.LastHash,
-                Highest = import.Highest,
-                Step = import.Step,
-            },
-        }), ct);
+        await SendAsync(caller, import, ct);
     }
 }

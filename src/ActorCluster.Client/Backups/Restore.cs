@@ -14,9 +14,8 @@ namespace ActorCluster.Client.Backups;
 /// their participants knowing it are completed.
 /// </summary>
 /// <param name="manifest">The backup's manifest.</param>
-/// <param name="import">Sends pieces to the target cluster.</param>
 /// <param name="rootOf">Returns the partition by which the target cluster numbers the messages to an identity.</param>
-sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, uint> rootOf)
+sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
 {
     public const string GrainsPart = "grains";
     public const string TablesPart = "tables";
@@ -39,6 +38,9 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
     /// <summary>Gets whether the target cluster has the capability level to store when grains were changed.</summary>
     public bool KeepsChanges { get; init; }
 
+    /// <summary>Gets whether the target cluster has the capability level to store the ID of a message's turn.</summary>
+    public bool KeepsTurnIds { get; init; }
+
     /// <summary>Records a piece's processed messages, leases and transactions. Call it for every piece before the first is written.</summary>
     public void Note(uint partition, PartitionSnapshot piece)
     {
@@ -56,14 +58,22 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
     }
 
     /// <summary>Raises versions and epochs, then writes the leases: a partition would remove the keys of a lease that does not exist yet.</summary>
-    public async Task BeginAsync(CancellationToken ct)
+    public async Task BeginAsync(PieceImport import, Erasure? erasure, CancellationToken ct)
     {
         await import.SendFirstAsync(Deliveries(areHeld: true), _highest, ct);
+        if (erasure is not null)
+        {
+            await import.EraseAsync(erasure, ct);
+
+            // A leader forgets the erased messages when its epochs rise.
+            await import.SendFirstAsync(Deliveries(areHeld: true), _highest, ct);
+        }
+
         foreach (var leases in _leases.Chunk(Limits.MaxImportedKeys))
             await import.SendAsync(new PartitionSnapshot { Leases = { leases } }, LeaseIds.HomeHash, LeaseIds.HomeHash, ct);
     }
 
-    public async Task WriteAsync(BackupPart part, PartitionSnapshot piece, CancellationToken ct)
+    public async Task WriteAsync(PieceImport import, BackupPart part, PartitionSnapshot piece, CancellationToken ct)
     {
         // Sessions and stored replies are not restored, because their callers know nothing of this cluster.
         var wanted = new PartitionSnapshot();
@@ -97,9 +107,6 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
             await import.SendAsync(wanted, part.FirstHash, part.LastHash, ct);
     }
 
-    /// <summary>Releases the held messages and reminders, now that every grain has its state.</summary>
-    public Task CompleteAsync(CancellationToken ct) => import.SendLastAsync(Deliveries(areHeld: false), ct);
-
     /// <summary>Returns the piece that holds or releases a partition's messages and reminders.</summary>
     public static PartitionSnapshot Deliveries(bool areHeld) =>
         new() { Parts = { new PartState { Part = GrainsPart, State = new GrainStates { EffectsHeld = areHeld }.ToByteString() } } };
@@ -118,7 +125,8 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
             {
                 pending.Message.Attempts = null;
                 pending.Message.Receipt?.Partition = rootOf(pending.Sender.Identity);
-                if (!WasProcessed(pending, partition)) pending.Message.Partition = rootOf(pending.Message.Identity);
+                var session = SessionOf(pending, partition);
+                if (!WasProcessed(pending, session)) Redirect(pending, session);
                 else if (Receipts.Of(pending) is { } receipt) pending.Message = receipt;
                 else channel.Pending.Remove(pending);
             }
@@ -152,17 +160,30 @@ sealed class Restore(BackupManifest manifest, PieceImport import, Func<string, u
         return new PartState { Part = state.Part, State = rows.ToByteString() };
     }
 
+    /// <summary>Addresses a message to the target cluster. An external system may already know its turn's ID as an idempotency key.</summary>
+    void Redirect(PendingMessage pending, SessionState? session)
+    {
+        var message = pending.Message;
+
+        // Backups of release 0.4.0 and earlier lack the session's ID.
+        if (!KeepsTurnIds) message.TurnId = "";
+        else if (session is { SessionId: > 0 } && message.TurnId.Length == 0)
+            message.TurnId = FormattableString.Invariant($"{message.Partition}/{session.SessionId}/{pending.Sequence}");
+        message.Partition = rootOf(message.Identity);
+    }
+
     /// <summary>
-    /// Returns whether the receiver had processed a message. After splits, the receiver may be in another partition than the message names, and the
-    /// channel may differ from the sender's partition number.
+    /// Returns the receiver's session for a message, or null if its channel was never used. After splits, the receiver may be in another partition
+    /// than the message names, and the channel may differ from the sender's partition number.
     /// </summary>
-    bool WasProcessed(PendingMessage pending, uint from)
+    SessionState? SessionOf(PendingMessage pending, uint from)
     {
         var hash = StableHash.Of(pending.Message.Identity);
         var to = manifest.Parts.First(part => part.FirstHash <= hash && hash <= part.LastHash).Partition;
-        // A reply without a request hash closed the number: the message was about to become a dead letter, and has not taken effect.
-        return _taken.TryGetValue((to, pending.Channel == 0 ? from + 1 : pending.Channel), out var session)
-            && (pending.Sequence < session.LowestPending
-                || session.Replies.Any(reply => reply.Sequence == pending.Sequence && reply.RequestHash != 0));
+        return _taken.GetValueOrDefault((to, pending.Channel == 0 ? from + 1 : pending.Channel));
     }
+
+    /// <summary>A reply without a request hash closed the number: the message was about to become a dead letter, and has not taken effect.</summary>
+    static bool WasProcessed(PendingMessage pending, SessionState? session) => session is not null
+        && (pending.Sequence < session.LowestPending || session.Replies.Any(reply => reply.Sequence == pending.Sequence && reply.RequestHash != 0));
 }

@@ -1,3 +1,5 @@
+using ActorCluster.Calls;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -5,15 +7,28 @@ using ActorCluster.Protocol.Tables;
 
 namespace ActorCluster.Client.Backups;
 
-/// <summary>A restore that has yet to write. <see cref="VerifyAsync"/> must complete before <see cref="RunAsync"/>.</summary>
-sealed class RestorePlan(BackupPoint point, RestoreTarget target, Restore restore)
+/// <summary>A restore that has yet to write. <see cref="PrepareAsync"/> must complete before <see cref="RunAsync"/>.</summary>
+sealed class RestorePlan(
+    BackupPoint point, RestoreTarget target, RestoreOptions options, PartitionCaller caller, Func<string, uint> rootOf, AccessClient access)
+    : IAsyncDisposable
 {
     /// <summary>The first byte of the row key of a table item, which is part of the storage format.</summary>
     const byte ItemRow = 2;
 
+    readonly Restore _restore = new(point.Manifest, rootOf) { KeepsChanges = target.KeepsChanges, KeepsTurnIds = target.KeepsTurnIds };
+    readonly HashSet<ulong> _tables = [];
+    ArchivePin? _pin;
+    long _messages;
+
     public BackupPoint Point => point;
 
-    public RestoreTarget Target { get; set; } = target;
+    public RestoreTarget Target { get; private set; } = target;
+
+    /// <summary>Gets for how long before the requested time the backup may lack writes.</summary>
+    public TimeSpan Lacking { get; init; }
+
+    /// <inheritdoc cref="ArchivePin.Problem"/>
+    public string? Unprotected => _pin?.Problem;
 
     public long Keys { get; private set; }
 
@@ -22,30 +37,67 @@ sealed class RestorePlan(BackupPoint point, RestoreTarget target, Restore restor
     /// <summary>Gets the number of grains in the backup, by kind.</summary>
     public SortedDictionary<string, long> Grains { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Gets the backup's tokens that were not created, because the cluster has their names or their secrets.</summary>
+    public List<string> ExistingTokens { get; } = [];
+
     /// <summary>Reads the whole backup, verifies its checksums and counts its contents.</summary>
-    public Task VerifyAsync(IProgress<BackupProgress>? progress, CancellationToken ct) => point.ForEachPieceAsync((part, piece) =>
+    /// <exception cref="BackupException">The backup is corrupt, or the restore would not give what was requested.</exception>
+    public async Task PrepareAsync(IProgress<BackupProgress>? progress, CancellationToken ct)
     {
-        restore.Note(part.Partition, piece);
-        Count(piece);
-        return Task.CompletedTask;
-    }, progress, ct);
+        if (Lacking > BackupPoint.LongestGap)
+            throw new BackupException($"the backup may lack the last {(long)Lacking.TotalSeconds} s before that time; "
+                + $"to accept that, restore its point at {BackupPoint.Format(point.Time)}");
+        if (options.Tokens && point.Tokens is null) throw new BackupException("the backup has no tokens; only a continuous one with BackupTokens has");
+        _pin = await point.PinAsync(caller.Time, ct);
+        await point.ForEachPieceAsync((part, piece) =>
+        {
+            _restore.Note(part.Partition, piece);
+            Count(piece);
+            return Task.CompletedTask;
+        }, progress, ct);
+        Target = await Target.RefreshAsync(caller, ct);
+
+        // The receivers that the backup lacks would keep the effects of the first delivery.
+        if (_messages > 0 && Target is { Replaces: false, Resumes: false, State: { HasData: true, Latest.TakenMs: > 0 } })
+            throw new BackupException($"the cluster has been restored before, so the backup's {_messages} pending message(s) could take effect "
+                + "twice; add --replace to delete all data first");
+    }
 
     public async Task<BackupManifest> RunAsync(IProgress<BackupProgress>? progress, CancellationToken ct)
     {
-        await restore.BeginAsync(ct);
-        await point.ForEachPieceAsync((part, piece) => restore.WriteAsync(part, piece, ct), progress, ct);
-        await restore.CompleteAsync(ct);
+        var import = new PieceImport(caller, Target.FirstStep);
+        var erasure = Target.Replaces ? new Erasure { DroppedTables = { Target.State!.Tables.Except(_tables).Order() } } : null;
+        await _restore.BeginAsync(import, erasure, ct);
+        await point.ForEachPieceAsync((part, piece) => _restore.WriteAsync(import, part, piece, ct), progress, ct);
+        foreach (var token in options.Tokens ? point.Tokens!.Tokens : [])
+            if (!await access.TryRestoreAsync(token, ct)) ExistingTokens.Add(token.Name);
+
+        // Every grain has its state now, so messages and reminders may run.
+        await import.SendLastAsync(Restore.Deliveries(options.Hold), ct);
         return point.Manifest;
     }
+
+    public ValueTask DisposeAsync() => _pin?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     void Count(PartitionSnapshot piece)
     {
         Keys += piece.Items.Count;
         foreach (var state in piece.Parts)
         {
-            if (state.Part == Restore.TablesPart) Items += TableRows.Parser.ParseFrom(state.State).Rows.Count(row => row.Key is [ItemRow, ..]);
-            if (state.Part != Restore.GrainsPart) continue;
-            foreach (var grain in GrainStates.Parser.ParseFrom(state.State).Grains) Grains[grain.Kind] = Grains.GetValueOrDefault(grain.Kind) + 1;
+            if (state.Part == Restore.TablesPart) Count(TableRows.Parser.ParseFrom(state.State));
+            if (state.Part == Restore.GrainsPart) Count(GrainStates.Parser.ParseFrom(state.State));
         }
+    }
+
+    void Count(TableRows tables)
+    {
+        Items += tables.Rows.Count(row => row.Key is [ItemRow, ..]);
+        _tables.UnionWith(tables.Rows.Select(row => TableRowIds.TableOf(row.Key.Span, row.Value)).OfType<ulong>());
+    }
+
+    void Count(GrainStates states)
+    {
+        foreach (var grain in states.Grains) Grains[grain.Kind] = Grains.GetValueOrDefault(grain.Kind) + 1;
+        _messages += states.Channels.Sum(channel => channel.Pending.Count);
     }
 }

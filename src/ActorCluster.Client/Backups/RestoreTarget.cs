@@ -6,69 +6,76 @@ using Google.Protobuf;
 
 namespace ActorCluster.Client.Backups;
 
-/// <summary>What a restore finds in the cluster that it is about to write.</summary>
-/// <param name="ClusterId">The cluster's ID.</param>
-/// <param name="HasData">Whether the cluster has keys, grains or tables, or is too old to report that.</param>
+/// <summary>What a restore finds in the cluster that it is about to write, and how it therefore begins.</summary>
+/// <param name="Members">The cluster's ID and capability level.</param>
+/// <param name="State">Its earlier restores, or null if it is too old to report them.</param>
 /// <param name="FirstStep">The first step to import, or null if the cluster is too old to track steps.</param>
-/// <param name="Unfinished">The last step of an interrupted restore, or null.</param>
-sealed record RestoreTarget(string ClusterId, bool HasData, RestoreStep? FirstStep, RestoreStep? Unfinished)
+sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State, RestoreStep? FirstStep)
 {
-    /// <summary>The capability level from which partitions track the steps of a restore.</summary>
-    const uint ResumableLevel = 7;
+    /// <summary>The capability level from which a restore can replace all data, and a message keeps its turn's ID.</summary>
+    const uint ExactLevel = 8;
 
     /// <summary>Increment this whenever a backup is divided into other steps, so that such a tool does not resume an older tool's restore.</summary>
     const ulong StepsVersion = 1;
 
+    public string ClusterId => Members.ClusterId;
+
+    /// <summary>Gets whether the cluster has keys, grains or tables, or is too old to report that.</summary>
+    public bool HasData => State?.HasData != false;
+
     /// <summary>Gets whether grains store their last changes, which needs the same capability level as steps.</summary>
     public bool KeepsChanges => FirstStep is not null;
 
+    public bool KeepsTurnIds => Members.Capability >= ExactLevel;
+
     /// <summary>Gets whether the restore continues an interrupted one of the same backup.</summary>
-    public bool Resumes => Unfinished is not null && Unfinished.Run == FirstStep?.Run;
+    public bool Resumes => State is { IsFinished: false } && State.Latest.Run == FirstStep?.Run;
 
-    /// <exception cref="BackupException">The cluster is too old for the backup.</exception>
-    /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
-    public static async Task<RestoreTarget> InspectAsync(
-        PartitionCaller caller, Protocol.Admin.Members members, BackupManifest manifest, CancellationToken ct)
+    /// <summary>Gets whether the restore first deletes all data.</summary>
+    public bool Replaces => FirstStep is { Replaces: true };
+
+    /// <summary>Gets whether all the cluster's data stems from an interrupted restore, so that the cluster has none of its own to lose.</summary>
+    public bool HasOnlyLeftovers => State is { IsFinished: false, Latest: { BeganEmpty: true } or { Replaces: true } };
+
+    /// <exception cref="BackupException">The cluster is too old for the restore, or the result would mix two points.</exception>
+    public static RestoreTarget Of(Protocol.Admin.Members members, RestoreState? state, BackupManifest manifest, bool replace, PartitionCaller caller)
     {
-        if (members.Capability < manifest.Capability)
-            throw new BackupException($"the backup needs capability level {manifest.Capability}, "
+        var level = Math.Max(manifest.Capability, replace ? ExactLevel : 0);
+        if (members.Capability < level)
+            throw new BackupException($"the restore needs capability level {level}, "
                 + $"and the cluster has level {members.Capability}; upgrade all its nodes first");
-        if (members.Capability < ResumableLevel) return new(members.ClusterId, HasData: true, null, null);
+        var target = new RestoreTarget(members, state, FirstStep: null);
+        if (state is null) return target;
+        var latest = state.Latest;
+        if (!state.IsFinished && latest.Source == SourceOf(manifest, latest.Replaces) && (latest.Replaces || !replace))
+            return target with { FirstStep = WithoutProgress(latest) };
 
-        var (hasData, latest, isFinished) = await ReadAsync(caller, ct);
-        var unfinished = isFinished ? null : latest;
-        var first = new RestoreStep { Source = StableHash.Of(manifest.ToByteArray()) + StepsVersion, TakenMs = manifest.TakenMs };
-        (first.Run, first.Number) = unfinished?.Source == first.Source ? (latest.Run, latest.Number) : (RunAfter(latest, caller), 1);
-        return new(members.ClusterId, hasData, first, unfinished);
+        replace |= target.HasOnlyLeftovers;
+        if (state is { IsFinished: false, HasData: true } && !replace)
+            throw new BackupException($"the restore to {BackupPoint.Format(latest.TakenMs)} was interrupted, and this one would mix with it; "
+                + "resume it, or add --replace to delete all data first");
+        var first = new RestoreStep { Source = SourceOf(manifest, replace), Run = state.NextRun(caller), Number = 1, TakenMs = manifest.TakenMs };
+        first.Replaces = replace;
+        return target with { FirstStep = first };
     }
 
-    /// <summary>Returns this target with the data that callers have written since it was inspected.</summary>
-    public async Task<RestoreTarget> RefreshAsync(PartitionCaller caller, CancellationToken ct) =>
-        HasData ? this : this with { HasData = (await ReadAsync(caller, ct)).HasData };
-
-    /// <summary>Ends an unfinished restore with an empty one, which also stops a tool that is still writing.</summary>
-    /// <returns>Whether a restore was unfinished.</returns>
-    public static async Task<bool> AbandonAsync(PartitionCaller caller, Protocol.Admin.Members members, CancellationToken ct)
+    /// <summary>Returns this target with the data and the tables that callers have written since it was inspected.</summary>
+    public async Task<RestoreTarget> RefreshAsync(PartitionCaller caller, CancellationToken ct)
     {
-        if (members.Capability < ResumableLevel) return false;
-        var (_, latest, isFinished) = await ReadAsync(caller, ct);
-        if (isFinished) return false;
-        var import = new PieceImport(caller, new RestoreStep { Run = RunAfter(latest, caller), TakenMs = latest.TakenMs });
-        await import.SendLastAsync(Restore.Deliveries(areHeld: false), ct);
-        return true;
+        if (State is null || FirstStep is null) return this;
+        var now = await RestoreState.ReadAsync(caller, ct);
+        var first = FirstStep.Clone();
+        if (!Resumes) first.BeganEmpty = !now.HasData && Members.Capability >= ExactLevel;
+        return this with { State = State with { HasData = now.HasData, Tables = now.Tables }, FirstStep = first };
     }
 
-    /// <summary>The upper half of a run's number orders the restores of a cluster, and the lower half separates concurrent ones.</summary>
-    static ulong RunAfter(RestoreStep latest, PartitionCaller caller) => (((latest.Run >> 32) + 1) << 32) | (uint)caller.DrawNumber();
+    /// <summary>A restore that replaces has further steps, so no tool may take it for one that does not.</summary>
+    static ulong SourceOf(BackupManifest manifest, bool replaces) => StableHash.Of(manifest.ToByteArray()) + (replaces ? ~StepsVersion : StepsVersion);
 
-    static async Task<(bool HasData, RestoreStep Latest, bool IsFinished)> ReadAsync(PartitionCaller caller, CancellationToken ct)
+    static RestoreStep WithoutProgress(RestoreStep step)
     {
-        var replies = await PieceImport.SendToRangeAsync(caller, 0, ulong.MaxValue, range => new PartitionRequest("", Effect.Harmless, _ => new()
-        {
-            CutRequest = new() { Step = CutStep.Inspect, Partition = range.Partition, FirstHash = range.FirstHash, LastHash = range.LastHash },
-        }), ct);
-        var steps = replies.ConvertAll(reply => reply.CutReply.Restore ?? new RestoreStep());
-        var latest = steps.MaxBy(step => (step.Run, step.Number))!;
-        return (replies.Exists(reply => reply.CutReply.HasData), latest, latest.Run == 0 || steps.TrueForAll(step => step.IsLast));
+        var first = step.Clone();
+        first.Done.Clear();
+        return first;
     }
 }

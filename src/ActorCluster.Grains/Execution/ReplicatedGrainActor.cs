@@ -235,6 +235,13 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             return;
         }
 
+        // A timer could resume a workflow in a restored copy that an operator only inspects.
+        if (Services.AreEffectsHeld(Grain.Identity))
+        {
+            timer.Postpone();
+            return;
+        }
+
         var (request, rejection) = timer.Request(_calls.Turns);
         if (rejection is not null) Services.FaultLog.FailedUnobserved(Grain.Kind, Grain.Identity, "a timer", rejection);
         if (request is not null) _calls.Admit(NewCall(request, default, null, timer));

@@ -121,7 +121,8 @@ public sealed class CutService : IDisposable
 
     async ValueTask<CutReply> InspectAsync(HashRange range, PartitionReplica replica, CancellationToken deadline)
     {
-        var (state, failure) = await replica.ReadAsync(machine => (Layer: machine.CaptureLayer(since: null), machine.RestoreStep), deadline);
+        var (state, failure) = await replica.ReadAsync(
+            machine => (Layer: machine.CaptureLayer(since: null), machine.RestoreStep, Tables: machine.Tables.ToArray()), deadline);
         if (failure is not null) return new CutReply { Failure = failure };
         using var layer = state.Layer;
         if (!Owns(replica, range)) return new CutReply { Failure = HasOtherHashes(replica) };
@@ -129,7 +130,7 @@ public sealed class CutService : IDisposable
         var step = state.RestoreStep?.Clone();
         // After a merge, only a part of the range may have received the last step.
         step?.IsLast &= RestoreSteps.Remaining(step, step, range).Count == 0;
-        return new CutReply { HasData = hasData, Restore = step };
+        return new CutReply { HasData = hasData, Restore = step, Tables = { state.Tables } };
     }
 
     async ValueTask<ImportReply> ImportAsync(ImportRequest request)
@@ -138,7 +139,11 @@ public sealed class CutService : IDisposable
         if ((RequestValidation.CheckPiece(request.Piece) ?? NumberFloors.Check(request.Highest)) is { } wrong)
             return new ImportReply { Failure = wrong };
         var level = Math.Max(Commands.LevelOf(request.Piece), request.Step is null ? 0 : Capabilities.Archives);
-        var admission = Admit(request.Partition, level, needsMemory: true);
+        if (request is { Erasure: not null } or { Step.Replaces: true }) level = Math.Max(level, Capabilities.ExactRestores);
+
+        // A full node must accept the steps that empty it.
+        var frees = request is { Erasure: not null } or { Step.Replaces: true, Highest: not null } or { Releases: true };
+        var admission = Admit(request.Partition, level, needsMemory: !frees);
         if (admission.IsRejected) return new ImportReply { Failure = admission.Failure };
         var replica = admission.Replica;
         var range = new HashRange(request.FirstHash, request.LastHash);
@@ -148,10 +153,10 @@ public sealed class CutService : IDisposable
         if (noClock is not null) return new ImportReply { Failure = noClock };
         var clockMs = request.Piece.Leases.Count > 0 || request.Piece.Items.Any(i => i.ExpiresMs > 0) ? clock.Ms : 0;
         var import = new ImportState { Piece = request.Piece, FirstHash = range.First, LastHash = range.Last, Floor = FloorOf(request, replica) };
-        import.Step = request.Step;
+        (import.Step, import.Erasure) = (request.Step, request.Erasure);
         var command = Commands.Import(import, request.Session, StableHash.Of(request.Piece.ToByteArray()), replica.NowMs, clockMs);
         var (reply, failure, _) = await replica.ProposeStampedAsync(command, clock, deadline);
-        return new ImportReply { Failure = reply?.Failure ?? failure };
+        return new ImportReply { Failure = reply?.Failure ?? failure, HasMore = reply?.Found == true };
     }
 
     /// <summary>Tools of the previous release do not send the highest numbers, so their first piece raises them by the clock alone.</summary>

@@ -44,8 +44,8 @@ sealed class RequestDispatcher(KeyspaceState state, DeadlineTokens deadlines)
 
     /// <summary>
     /// Admits a valid request. Clients can observe the order of the checks: the node is not fenced, it knows the map, the partition exists and is
-    /// the one that the caller expects, the node has a replica, the replica is the leader, no restore is in progress, the cluster has the
-    /// capability level, and memory is free.
+    /// the one that the caller expects, the node has a replica, the replica is the leader, no restore is in progress or required, the cluster
+    /// has the capability level, and memory is free.
     /// </summary>
     /// <param name="target">The request's partition.</param>
     /// <param name="anyReplica">Whether a follower may execute the request.</param>
@@ -65,6 +65,8 @@ sealed class RequestDispatcher(KeyspaceState state, DeadlineTokens deadlines)
         // Only a ready leader knows whether the restore has ended.
         if (replica.IsRestoring && !target.IsForRestore)
             return new(status.LeaderReady ? RestoreSteps.Unfinished() : state.NotLeader(partition), partition);
+        if (state.Members.Archive is { IsClosed: true } archive && !replica.HasRestoreBegun && !target.IsForRestore)
+            return new(status.LeaderReady ? RestoreSteps.Required(archive.LostCluster) : state.NotLeader(partition), partition);
         return new(CheckCapacity(replica, level, needsMemory), partition, map, replica, isLeader, status.Term);
     }
 

@@ -291,6 +291,9 @@ public sealed partial class PartitionReplica(
     /// <inheritdoc cref="PartitionStateMachine.IsRestoring"/>
     internal bool IsRestoring => machine.IsRestoring;
 
+    /// <summary>Gets whether a restore has ever begun.</summary>
+    internal bool HasRestoreBegun => machine.RestoreStep is not null;
+
     /// <summary>The partition's position in the keyspace, according to this replica's log.</summary>
     internal OwnPlace Place => machine.Place;
 

@@ -50,6 +50,9 @@ public sealed record MembershipOptions
     /// <summary>Gets whether the node keeps its data only in memory, so that other nodes are preferred for replicas and votes.</summary>
     public bool IsDiskless { get; init; }
 
+    /// <summary>Gets whether the node has a continuous backup. A cluster that such nodes form first looks for the backup of a lost one.</summary>
+    public bool HasBackup { get; init; }
+
     /// <summary>Gets the seeds at which to discover nodes (see <see cref="SeedSource"/>). They may include the node's own address.</summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 

@@ -208,6 +208,7 @@ public sealed partial class MembershipService : IAsyncDisposable
                 Capability = Options.Capability,
                 Removal = Options.Removal,
                 IsDiskless = Options.IsDiskless,
+                HasBackup = Options.HasBackup,
             };
             self.Roles.Add(Options.Roles.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
             self.Kinds.Add(kinds.Order(StringComparer.Ordinal));

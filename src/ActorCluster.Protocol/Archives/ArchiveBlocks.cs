@@ -59,13 +59,19 @@ static class ArchiveBlocks
     /// <exception cref="InvalidDataException">The block is corrupt.</exception>
     public static byte[] Decompress(ReadOnlySpan<byte> block, ulong checksum)
     {
-        if (ChecksumOf(block) != checksum) throw new InvalidDataException("a checksum does not match");
+        Verify(block, checksum);
         if (!BinaryPrimitives.TryReadInt32LittleEndian(block, out var length) || length is < 0 or > MaxBytes)
             throw new InvalidDataException("a block has an invalid length");
         var content = new byte[length];
         return BrotliDecoder.TryDecompress(block[sizeof(int)..], content, out var written) && written == length
             ? content
             : throw new InvalidDataException("a block cannot be decompressed");
+    }
+
+    /// <exception cref="InvalidDataException">The block is corrupt.</exception>
+    public static void Verify(ReadOnlySpan<byte> block, ulong checksum)
+    {
+        if (ChecksumOf(block) != checksum) throw new InvalidDataException("a checksum does not match");
     }
 
     public static ulong ChecksumOf(ReadOnlySpan<byte> block) => BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(block));

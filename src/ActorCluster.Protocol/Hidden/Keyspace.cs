@@ -9,6 +9,7 @@ namespace ActorCluster.Protocol.Keyspace;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CommandReply;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class DropSplitOff;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class EndPartition;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Erasure;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ExecutedOrder;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ExpireSessions;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GetRoutes;

@@ -2,6 +2,8 @@
 namespace ActorCluster.Protocol.Membership;
 
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class AdmitDecision;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ArchiveFound;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ArchiveState;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CommittedView;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CoordinatorCommand;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CoordinatorPartCommand;

@@ -15,6 +15,7 @@ static class BackupTarget
     {
         if (options.BackupTo is not { Length: > 0 } setting) return null;
         var shown = CloudPlaces.WithoutSecrets(setting);
+        if (FindMistake(setting) is { } mistake) return new(nameof(options.BackupTo), shown, mistake);
         try
         {
             (Open(setting) as IDisposable)?.Dispose();
@@ -27,6 +28,10 @@ static class BackupTarget
             return new(nameof(options.BackupTo), shown, $"a folder or the URL of a cloud location ({e.Message})");
         }
     }
+
+    static string? FindMistake(string setting) => BackupLocations.FindMistake(setting) is { } mistake
+        ? $"a folder, the URL of a cloud location, or nothing for no backup ({mistake})"
+        : null;
 
     static string FolderOf(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) + Path.DirectorySeparatorChar;
 }

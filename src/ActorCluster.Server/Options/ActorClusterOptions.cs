@@ -306,6 +306,9 @@ public sealed class ActorClusterOptions
     /// <summary>Gets or sets how far back the continuous backup can be restored.</summary>
     public TimeSpan BackupRetention { get; set; } = TimeSpan.FromDays(7);
 
+    /// <summary>Gets or sets whether the continuous backup also holds the tokens, with the hashes of their secrets.</summary>
+    public bool BackupTokens { get; set; }
+
     /// <summary>
     /// Gets or sets how long two partitions that resulted from a split must be nearly idle before they are merged. Zero disables automatic merging.
     /// </summary>

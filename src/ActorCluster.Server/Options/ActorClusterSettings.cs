@@ -232,6 +232,7 @@ public static class ActorClusterSettings
         Duration("BackupInterval", "--backup-interval", Defaults.BackupInterval, "time between restorable points", (o, v) => o.BackupInterval = v),
         Duration("BackupRetention", "--backup-retention", Defaults.BackupRetention, "how far back the continuous backup can be restored", (o, v) =>
             o.BackupRetention = v),
+        Flag("BackupTokens", "--backup-tokens", Defaults.BackupTokens, "include the hashes of tokens in the backup", (o, v) => o.BackupTokens = v),
         Integer(
             "SnapshotMegabytesPerSecond",
             "--snapshot-megabytes-per-second",

@@ -12,14 +12,14 @@ namespace ActorCluster.TableStore;
 /// </summary>
 static class RowSpaces
 {
-    public const byte Definitions = 1;
+    public const byte Definitions = TableRowIds.Definitions;
     public const byte Items = 2;
     public const byte Indexes = 3;
     public const byte Chores = 4;
     public const byte Counts = 5;
     public const byte Streams = 6;
     public const byte Histories = 7;
-    public const byte Catalog = 9;
+    public const byte Catalog = TableRowIds.Catalog;
     public const byte Locks = TransactionRows.Locks;
     public const byte Prepared = 21;
     public const byte Decisions = 22;

@@ -133,6 +133,8 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, 
 
     IRowStore IPartitionPart.Rows => _stored;
 
+    IEnumerable<ulong> IArchivedPart.Tables => TableErasure.TablesIn(_rows);
+
     public IEnumerable<ByteString> Capture() => Capture(_rows.Capture());
 
     /// <remarks>
@@ -147,6 +149,13 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, 
     {
         ImportedRows.Take(_rows, _tables, chunk, range, context);
         _watch?.Invoke(0);
+    }
+
+    bool IArchivedPart.Erase(Erasure erasure, int atMost)
+    {
+        var hasMore = TableErasure.Apply(_rows, erasure.DroppedTables, atMost);
+        See(_rows);
+        return hasMore;
     }
 
     void IArchivedPart.Track(ChangeJournal journal)

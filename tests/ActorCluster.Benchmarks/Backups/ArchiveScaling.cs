@@ -2,6 +2,7 @@ using System.Diagnostics;
 using ActorCluster.Benchmarks.Calls;
 using ActorCluster.Benchmarks.Reports;
 using ActorCluster.Benchmarks.Systems;
+using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
 using ActorCluster.Membership;
@@ -20,21 +21,7 @@ static class ArchiveScaling
 
     public static async Task<Report> MeasureAsync(string directory, IEnumerable<int> sizes, string conditions, CancellationToken ct)
     {
-        var address = $"{ServerProcess.FreeEndpoints(1)[0]}";
-        var options = new ActorClusterOptions
-        {
-            Name = "n1",
-            Listen = address,
-            Seeds = [address],
-            Expect = 1,
-            Partitions = 4,
-            DataDirectory = Path.Combine(directory, "node"),
-            Keyspace = new() { TracksChanges = true },
-            RequestTimeout = TimeSpan.FromMinutes(1),
-        };
-        await using var node = new ClusterNode(options, new() { Kinds = new GrainKinds().Add<NoteGrain>("note") });
-        await node.StartAsync();
-        await node.Joined;
+        await using var node = await StartAsync(Path.Combine(directory, "node"));
         var (rows, stored) = (new List<string[]>(), 0);
         foreach (var size in sizes.Order())
         {
@@ -46,9 +33,39 @@ static class ArchiveScaling
             [conditions, $"One node, 4 partitions, states of {StateBytes} bytes. An increment has {ChangedGrains} changes; medians of {Increments}."],
             [
                 "Grains", "Base, MiB", "Extra heap to write it, MiB", "Extra heap to read a point, MiB", "Increment, KiB", "Increment, ms",
-                "Read for one grain, KiB",
+                "Read for one grain, KiB", "Restored grains/s",
             ],
             [.. rows]);
+    }
+
+    static async Task<ClusterNode> StartAsync(string directory)
+    {
+        var address = $"{ServerProcess.FreeEndpoints(1)[0]}";
+        var options = new ActorClusterOptions
+        {
+            Name = "n1",
+            Listen = address,
+            Seeds = [address],
+            Expect = 1,
+            Partitions = 4,
+            DataDirectory = directory,
+            Keyspace = new() { TracksChanges = true },
+            RequestTimeout = TimeSpan.FromMinutes(1),
+        };
+        var node = new ClusterNode(options, new() { Kinds = new GrainKinds().Add<NoteGrain>("note") });
+        await node.StartAsync();
+        await node.Joined;
+        return node;
+    }
+
+    /// <summary>Restores the newest point into a new node, including the verification that precedes it.</summary>
+    static async Task<TimeSpan> RestoreAsync(DirectoryInfo folder, CancellationToken ct)
+    {
+        await using var node = await StartAsync($"{folder.FullName}-restored");
+        await using var client = await ActorClusterClient.ConnectAsync([node.System.Address], ct: ct);
+        var began = Stopwatch.GetTimestamp();
+        await client.Backups.RestoreAsync(new BackupFolder(folder.FullName), progress: null, ct);
+        return Stopwatch.GetElapsedTime(began);
     }
 
     static async Task<string[]> MeasureAsync(ClusterNode node, int size, DirectoryInfo folder, CancellationToken ct)
@@ -78,7 +95,7 @@ static class ArchiveScaling
         double[] cells =
         [
             size, baseBytes / MiB, writing.PeakBytes / MiB, reading.PeakBytes / MiB, BackupCommand.Median(increments.Select(i => i.Bytes)) / KiB,
-            BackupCommand.Median(increments.Select(i => i.Ms)), grainBytes / KiB,
+            BackupCommand.Median(increments.Select(i => i.Ms)), grainBytes / KiB, size / (await RestoreAsync(folder, ct)).TotalSeconds,
         ];
         return [.. cells.Select(cell => Cells.Number(cell))];
     }
@@ -97,6 +114,7 @@ static class ArchiveScaling
     /// <summary>Samples the live heap whenever the number of steps has doubled, and keeps its largest rise above an earlier sample.</summary>
     sealed class HeapGrowth
     {
+        readonly Lock _gate = new();
         long _lowest = GC.GetTotalMemory(forceFullCollection: true);
         int _steps;
 
@@ -104,10 +122,13 @@ static class ArchiveScaling
 
         public void Step()
         {
-            if (!int.IsPow2(++_steps)) return;
-            GC.Collect();
-            var bytes = GC.GetTotalMemory(forceFullCollection: false);
-            (PeakBytes, _lowest) = (Math.Max(PeakBytes, bytes - _lowest), Math.Min(_lowest, bytes));
+            lock (_gate)
+            {
+                if (!int.IsPow2(++_steps)) return;
+                GC.Collect();
+                var bytes = GC.GetTotalMemory(forceFullCollection: false);
+                (PeakBytes, _lowest) = (Math.Max(PeakBytes, bytes - _lowest), Math.Min(_lowest, bytes));
+            }
         }
     }
 

@@ -9,6 +9,7 @@ using ActorCluster.Testing.Backups;
 
 namespace ActorCluster.Tests.Backups;
 
+[Collection(nameof(TellerGrain.Blocked))]
 public sealed class ArchiveTests
 {
     [Theory]
@@ -54,9 +55,10 @@ public sealed class ArchiveTests
 
         await using var target = await ArchivedNode.StartAsync(partitions: 1);
         var pieces = 0;
-        while (!await TryRestoreAsync(target.Client, source.Place, ++pieces))
+        while (!await target.TryRestoreAsync(source.Place, new(), ++pieces))
         {
-            Assert.True((await target.Client.Backups.PlanRestoreAsync(source.Place, null, null, default)).Target.Resumes);
+            await using var plan = await target.Client.Backups.PlanRestoreAsync(source.Place, null, null, default);
+            Assert.True(plan.Target.Resumes);
             await Assert.ThrowsAsync<BackupException>(() => target.Writer.WritePointAsync(Membership.Capabilities.Current, Soon));
             var change = pieces % 2 == 1 ? new ChangePartition { SplitAt = 0 } : new ChangePartition { MergeNext = true };
             await UntilAsync(() => Record.ExceptionAsync(() => target.Client.Admin.ChangePartitionAsync(change)), error => error is null);
@@ -65,7 +67,8 @@ public sealed class ArchiveTests
 
         Assert.True(pieces > 4);
         Assert.Equal(new long[] { 1, 2, 3 }, await TellerLoad.ReceiptsAsync(target.Client, account));
-        Assert.False((await target.Client.Backups.PlanRestoreAsync(source.Place, null, null, default)).Target.Resumes);
+        await using var again = await target.Client.Backups.PlanRestoreAsync(source.Place, new() { Replace = true }, null, default);
+        Assert.False(again.Target.Resumes);
     }
 
     [Fact]
@@ -118,6 +121,7 @@ public sealed class ArchiveTests
         await source.PointAsync();
         Assert.InRange(source.Place.Bytes - baseBytes, 1, 1_000);
 
+        source.Place.ReadBytes = 0;
         Assert.Single(await GrainsAsync(source.Place, ["1", "absent"]));
         Assert.InRange(source.Place.ReadBytes, 1, baseBytes / 20);
     }
@@ -154,7 +158,8 @@ public sealed class ArchiveTests
         await CountAsync(source, 3);
         await source.Place.DeleteAsync(await source.Place.ListAsync(Archive.NameOf(Archive.DataPrefix, 1), default).SingleAsync(), default);
 
-        for (var round = 0; round < 4; round++) await source.PointAsync();
+        Assert.EndsWith("is missing", Assert.Single(await source.VerifyAsync()), StringComparison.Ordinal);
+        await source.PointAsync();
 
         Assert.Equal(3, await RestoreCountAsync(source, source.Writer.RestorableMs));
     }
@@ -184,9 +189,9 @@ public sealed class ArchiveTests
         source.Place.Files["data-of-an-operator"] = [];
         var nowMs = (await source.Archive.ReadAsync(11, default)).Point!.ElapsedMs + 1_001;
 
-        await ArchiveRetention.ApplyAsync(source.Archive, "another cluster", nowMs, TimeSpan.FromSeconds(1), default);
+        await new ArchiveRetention(source.Archive, "another cluster", TimeSpan.FromSeconds(1)).ApplyAsync(nowMs, default);
         Assert.Equal(times, await BackupContents.TimesAsync(source.Place));
-        await ArchiveRetention.ApplyAsync(source.Archive, source.Node.Membership.ClusterId, nowMs, TimeSpan.FromSeconds(1), default);
+        await new ArchiveRetention(source.Archive, source.Node.Membership.ClusterId, TimeSpan.FromSeconds(1)).ApplyAsync(nowMs, default);
 
         Assert.Equal(times[10..], await BackupContents.TimesAsync(source.Place));
         // The base, one merged layer, three increments and the operator's file remain.
@@ -245,19 +250,6 @@ public sealed class ArchiveTests
         return await node.Client.Kv.AddAsync("count", 0);
     }
 
-    static async Task<bool> TryRestoreAsync(ActorClusterClient client, MemoryPlace place, int pieces)
-    {
-        try
-        {
-            await client.Backups.RestoreAsync(place, new Interruption(pieces));
-            return true;
-        }
-        catch (OperationCanceledException)
-        {
-            return false;
-        }
-    }
-
     /// <summary>A store uses files only above 1 MiB.</summary>
     static async Task FillFilesAsync(ActorClusterClient client)
     {
@@ -311,14 +303,4 @@ public sealed class ArchiveTests
     }
 
     public sealed record Note(string Name, string Text);
-
-    sealed class Interruption(int reports) : IProgress<BackupProgress>
-    {
-        int _reports;
-
-        public void Report(BackupProgress value)
-        {
-            if (++_reports == reports) throw new OperationCanceledException();
-        }
-    }
 }

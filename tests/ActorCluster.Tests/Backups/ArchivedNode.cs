@@ -42,6 +42,28 @@ sealed class ArchivedNode(InProcessCluster cluster, ActorClusterClient client) :
         return Writer.RestorableMs;
     }
 
+    /// <summary>Reads the newest point back once, and returns what is damaged.</summary>
+    public async Task<List<string>> VerifyAsync()
+    {
+        List<string> found = [];
+        await new ArchiveVerifier(Archive, Writer, TimeProvider.System) { IsUnlimited = true, Found = found.Add }.RunPassAsync(default);
+        return found;
+    }
+
+    /// <summary>Restores a backup, and returns false if that was interrupted at a report of its progress.</summary>
+    public async Task<bool> TryRestoreAsync(IBackupPlace place, RestoreOptions options, int reports)
+    {
+        try
+        {
+            await client.Backups.RestoreWithOptionsAsync(place, options, new Interruption(reports));
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
     public async Task RestartAsync()
     {
         await Node.StopAsync();
@@ -57,4 +79,14 @@ sealed class ArchivedNode(InProcessCluster cluster, ActorClusterClient client) :
     }
 
     static void AddKinds(GrainKinds kinds) => kinds.Add<TellerGrain>("teller");
+
+    sealed class Interruption(int reports) : IProgress<BackupProgress>
+    {
+        int _reports;
+
+        public void Report(BackupProgress value)
+        {
+            if (++_reports == reports) throw new OperationCanceledException();
+        }
+    }
 }

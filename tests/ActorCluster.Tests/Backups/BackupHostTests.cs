@@ -1,5 +1,8 @@
 using System.Diagnostics.Metrics;
+using ActorCluster.Client;
 using ActorCluster.Client.Backups;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Access;
 using ActorCluster.Raft;
 using ActorCluster.Testing.Backups;
 
@@ -47,7 +50,89 @@ public sealed class BackupHostTests : IDisposable
         await BackupClient.VerifyAsync(new BackupFolder(Target));
     }
 
+    [Fact]
+    public async Task A_damaged_base_is_a_warning_until_it_is_replaced()
+    {
+        await using var cluster = await StartAsync(nodes: 1, TimeSpan.FromDays(1));
+        var node = cluster.Nodes[0];
+        await node.Kv.AddAsync("key");
+        await UntilAsync(() => node.Members().Backup is { VerifiedMs: > 0, OldestMs: > 0, ArchiveBytes: > 0 });
+
+        // No point can be added while another writer holds this lock.
+        await using (await UntilLockedAsync())
+        {
+            await File.WriteAllBytesAsync(Directory.GetFiles(Target, "data-*").Min(StringComparer.Ordinal)!, new byte[10]);
+            await node.WarnsAsync("cannot be restored");
+            Assert.Equal(0UL, node.Members().Backup.RestorableMs);
+        }
+
+        await node.StopsWarningAsync("continuous backup");
+        Assert.Single(await BackupContents.OfAsync(new BackupFolder(Target)));
+        Assert.Contains(node.Members().Backup.History.Gaps, gap => gap.IsDamage);
+    }
+
+    [Fact]
+    public async Task A_restart_without_the_mount_begins_no_second_archive()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1, configure: options => Configure(options, TimeSpan.FromDays(1)));
+        await UntilAsync(() => cluster.Nodes[0].Members().Backup.RestorableMs > 0);
+        await cluster.Nodes[0].StopAsync();
+        Directory.Move(Target, $"{Target}-unmounted");
+
+        var node = cluster.Nodes[0] = await cluster.StartNodeAsync(0);
+
+        await node.WarnsAsync("has disappeared");
+        await node.Kv.AddAsync("key");
+        Assert.False(Directory.Exists(Target));
+        Directory.Move($"{Target}-unmounted", Target);
+        await node.StopsWarningAsync("continuous backup");
+    }
+
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_cluster_that_finds_the_archive_of_a_lost_one_waits_for_an_operator(bool restores)
+    {
+        await using (var lost = await StartAsync(nodes: 1, TimeSpan.FromDays(1), hasTokens: true))
+        {
+            await using var admin = await ActorClusterClient.ConnectAsync(lost.Addresses);
+            await lost.Nodes[0].Kv.AddAsync("account", 100);
+            await admin.Access.CreateAsync("shop", AccessRole.Writer);
+            var nowMs = (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+            await UntilAsync(() => lost.Nodes[0].Members().Backup.RestorableMs > nowMs);
+        }
+
+        await using var cluster = await StartAsync(nodes: 3, TimeSpan.FromDays(1));
+        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Kv.AddAsync("account", 17));
+        Assert.Equal(ErrorCode.Restoring, rejected.Error);
+        foreach (var node in cluster.Nodes) await node.WarnsAsync("actorctl backup start-empty");
+
+        if (restores) await client.Backups.RestoreWithOptionsAsync(new BackupFolder(Target), new() { Tokens = true });
+        else Assert.True(await client.Backups.StartEmptyAsync());
+
+        Assert.Equal(restores ? 117 : 17, await client.Kv.AddAsync("account", 17));
+        Assert.Equal(restores ? ["shop"] : [], (await client.Access.ListAsync()).Select(token => token.Name));
+        foreach (var node in cluster.Nodes) await node.StopsWarningAsync("actorctl backup start-empty");
+        Assert.False(await client.Backups.StartEmptyAsync());
+    }
+
+    [Theory]
+    [InlineData("backups")]
+    [InlineData("./none")]
+    [InlineData("/mnt/2026-03-01T14:05/price$list")]
+    public void An_unusual_folder_is_accepted(string place) => Assert.Null(BackupLocations.FindMistake(place));
+
+    [Theory]
+    [InlineData("s3:/bucket/shop", "needs ://")]
+    [InlineData("s3//bucket/shop", "needs ://")]
+    [InlineData("nas.example:/backups", "must be mounted")]
+    [InlineData("${BACKUP_URL}", "not expanded")]
+    [InlineData("/mnt/$(SHOP)", "not expanded")]
+    [InlineData("s3://{{ .Values.bucket }}/shop", "not expanded")]
+    [InlineData("None", "write ./None")]
+    [InlineData("\"/mnt/backups\"", "quotes")]
+    [InlineData("~/backups", "shell")]
     [InlineData("ftp://localhost/folder?sig=secret", "no backup package")]
     [InlineData("s3://backups/shop", "package ActorCluster.S3")]
     [InlineData("http://127.0.0.1:10000/account/backups?sig=secret", "package ActorCluster.AzureBlobs")]
@@ -77,9 +162,20 @@ public sealed class BackupHostTests : IDisposable
         return ages;
     }
 
-    Task<InProcessCluster> StartAsync(int nodes, TimeSpan retention) => InProcessCluster.StartAsync(nodes, configure: options =>
+    async Task<FileStream> UntilLockedAsync()
     {
-        (options.DataDirectory, options.Partitions) = (ActorClusterOptions.InMemory, nodes);
+        FileStream? held = null;
+        await UntilAsync(() => Record.Exception(() => held = File.Open(Path.Combine(Target, "lock"), FileMode.Open)) is null);
+        return held!;
+    }
+
+    Task<InProcessCluster> StartAsync(int nodes, TimeSpan retention, bool hasTokens = false) =>
+        InProcessCluster.StartAsync(nodes, configure: options =>
+        {
+            (options.DataDirectory, options.Partitions, options.BackupTokens) = (ActorClusterOptions.InMemory, nodes, hasTokens);
+            Configure(options, retention);
+        });
+
+    void Configure(ActorClusterOptions options, TimeSpan retention) =>
         (options.BackupTo, options.BackupInterval, options.BackupRetention) = (Target, TimeSpan.FromMilliseconds(250), retention);
-    });
 }

@@ -46,9 +46,9 @@ public sealed class UnfinishedRestoreTests : IAsyncLifetime
     [Fact]
     public async Task An_abandoned_restore_admits_calls_and_cannot_write_again()
     {
-        var earlier = await Client.Backups.PlanRestoreAsync(Backup, null, null, default);
+        await using var earlier = await Client.Backups.PlanRestoreAsync(Backup, null, null, default);
         await InterruptAsync();
-        var resumed = await Client.Backups.PlanRestoreAsync(Backup, null, null, default);
+        await using var resumed = await Client.Backups.PlanRestoreAsync(Backup, null, null, default);
 
         Assert.Equal(1, (await _cluster.ActorCtlAsync("backup abandon")).Code);
         await AssertRejectsAsync();
@@ -67,9 +67,10 @@ public sealed class UnfinishedRestoreTests : IAsyncLifetime
     public async Task A_write_during_the_verification_counts_as_data_that_the_restore_overwrites()
     {
         await using var empty = await DeployedCluster.StartAsync();
-        Assert.False((await empty.Client.Backups.PlanRestoreAsync(Backup, null, null, default)).Target.HasData);
+        await using var before = await empty.Client.Backups.PlanRestoreAsync(Backup, null, null, default);
+        Assert.False(before.Target.HasData);
 
-        var plan = await empty.Client.Backups.PlanRestoreAsync(Backup, null, new EarlyCaller(empty.Client), default);
+        await using var plan = await empty.Client.Backups.PlanRestoreAsync(Backup, null, new EarlyCaller(empty.Client), default);
 
         Assert.True(plan.Target.HasData);
     }

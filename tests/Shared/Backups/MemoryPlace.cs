@@ -11,6 +11,12 @@ sealed class MemoryPlace : IArchivePlace
     /// <summary>Gets or sets whether a write fails. It is called before and after the write takes effect.</summary>
     public Func<bool> Fails { get; set; } = static () => false;
 
+    /// <summary>Gets or sets what a file holds, given what was written to it.</summary>
+    public Func<string, byte[], byte[]> Stores { get; set; } = static (_, content) => content;
+
+    /// <summary>Gets or sets what each read awaits. It receives the file's name.</summary>
+    public Func<string, Task> BeforeRead { get; set; } = static _ => Task.CompletedTask;
+
     public long Bytes => Files.Values.Sum(file => (long)file.Length);
 
     public long ReadBytes { get; set; }
@@ -21,8 +27,11 @@ sealed class MemoryPlace : IArchivePlace
 
     public ValueTask<bool> ExistsAsync(string name, CancellationToken ct) => new(Files.ContainsKey(name));
 
-    public ValueTask<Stream> OpenAsync(string name, CancellationToken ct) =>
-        new(new MemoryStream(Files.GetValueOrDefault(name) ?? throw new FileNotFoundException(name)));
+    public async ValueTask<Stream> OpenAsync(string name, CancellationToken ct)
+    {
+        await BeforeRead(name);
+        return new MemoryStream(Files.GetValueOrDefault(name) ?? throw new FileNotFoundException(name));
+    }
 
     public async ValueTask ReadAsync(string name, long offset, Memory<byte> buffer, CancellationToken ct)
     {
@@ -44,7 +53,7 @@ sealed class MemoryPlace : IArchivePlace
     bool Add(string name, byte[] content)
     {
         if (Fails()) throw new BackupException("the location is full");
-        var isNew = Files.TryAdd(name, content);
+        var isNew = Files.TryAdd(name, Stores(name, content));
         return Fails() ? throw new BackupException("the response was lost") : isNew;
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorCluster.Grains;
 
 namespace ActorCluster.Testing.Backups;
@@ -11,6 +12,9 @@ public interface ITeller : IGrain
     Task Credit(long amount);
 
     Task Receive(long id);
+
+    /// <summary>Credits 1 in a timer, which is due immediately.</summary>
+    Task CreditInTimer();
 
     /// <summary>Changes collections and reminders, or deletes everything, depending on the step.</summary>
     Task Churn(int step, string key, string value);
@@ -28,6 +32,9 @@ public sealed class TellerGrain : Grain<TellerState>, ITeller
 {
     /// <summary>Gets or sets the account whose receipts fail, so that they stay pending.</summary>
     public static string Blocked { get; set; } = "";
+
+    /// <summary>Gets the IDs of the turns in which each inbox has got a receipt, also in vain.</summary>
+    public static ConcurrentQueue<(string Inbox, string TurnId)> Receipts { get; } = new();
 
     public static string InboxOf(string account) => $"{account} inbox";
 
@@ -49,8 +56,15 @@ public sealed class TellerGrain : Grain<TellerState>, ITeller
 
     public Task Receive(long id)
     {
+        if (Identity.StartsWith("traced", StringComparison.Ordinal)) Receipts.Enqueue((Identity, Turn.Current!.Id));
         if (Identity == InboxOf(Blocked)) throw new InvalidOperationException("the inbox is blocked");
         GetList<long>("ids").Add(id);
+        return Task.CompletedTask;
+    }
+
+    public Task CreditInTimer()
+    {
+        StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, () => Credit(1));
         return Task.CompletedTask;
     }
 

@@ -15,6 +15,7 @@ sealed class Archive(IArchivePlace place)
     public const uint Format = 3;
 
     const int Digits = 12;
+    const string UnknownOwner = "(unknown)";
 
     public IArchivePlace Place => place;
 
@@ -34,23 +35,39 @@ sealed class Archive(IArchivePlace place)
     /// <exception cref="BackupException">The file is corrupt or has an unknown format.</exception>
     public Task<BackupManifest> ReadOwnerAsync(CancellationToken ct) => ManifestFile.ReadAsync(place, OwnerName, [Format], ct);
 
-    /// <summary>Makes a cluster the owner of an unused location, or checks that it is the owner.</summary>
-    /// <exception cref="BackupException">The location holds another backup, or has lost an archive that must exist.</exception>
-    public async Task ClaimAsync(string clusterId, bool mustExist, CancellationToken ct)
+    /// <summary>Returns the cluster whose archive or manual backup the location holds, or null if it holds neither.</summary>
+    public async Task<string?> FindOwnerAsync(CancellationToken ct)
     {
-        const string advice = "set BackupTo to an empty location";
-        if (!await place.ExistsAsync(OwnerName, ct))
+        try
         {
-            // The mount point of a lost volume looks like an unused folder.
-            if (mustExist) throw new BackupException($"the archive in {place} has disappeared; reconnect it, or restart all nodes to begin again");
-            if (await place.ExistsAsync(BackupClient.ManifestName, ct)) throw new BackupException($"{place} contains a manual backup; {advice}");
-            if (await RangeAsync(ct) is not null) throw new BackupException($"{place} contains points, but {OwnerName} is missing; {advice}");
-            var owner = new BackupManifest { Format = Format, ClusterId = clusterId, Version = ManifestFile.ProgramVersion };
-            if (await place.TryCreateAsync(OwnerName, ManifestFile.Encode(owner), ct)) return;
+            if (await place.ExistsAsync(OwnerName, ct)) return (await ReadOwnerAsync(ct)).ClusterId;
+            if (await place.ExistsAsync(BackupClient.ManifestName, ct)) return (await BackupPoint.OpenAsync(place, at: null, ct)).Manifest.ClusterId;
+        }
+        catch (BackupException e) when (e.InnerException is InvalidProtocolBufferException or InvalidJsonException)
+        {
+            return UnknownOwner;
         }
 
-        var ownerId = (await ReadOwnerAsync(ct)).ClusterId;
-        if (ownerId != clusterId) throw new BackupException($"{place} belongs to cluster {ownerId}, not to this cluster {clusterId}; {advice}");
+        return await RangeAsync(ct) is null ? null : UnknownOwner;
+    }
+
+    /// <summary>Makes a cluster the owner of an unused location, or checks that it is the owner.</summary>
+    /// <returns>Null, or the problem if the location holds another backup or has lost an archive that must exist.</returns>
+    public async Task<string?> ClaimAsync(string clusterId, bool mustExist, CancellationToken ct)
+    {
+        const string advice = "set BackupTo to a new, empty location";
+        if (await FindOwnerAsync(ct) is not { } ownerId)
+        {
+            // The mount point of a lost volume looks like an unused folder.
+            if (mustExist) return $"the archive in {place} has disappeared, or this node does not share it; reconnect it, or {advice}";
+            var owner = new BackupManifest { Format = Format, ClusterId = clusterId, Version = ManifestFile.ProgramVersion };
+            await place.TryCreateAsync(OwnerName, ManifestFile.Encode(owner), ct);
+            return await ClaimAsync(clusterId, mustExist: true, ct);
+        }
+
+        if (await place.ExistsAsync(BackupClient.ManifestName, ct)) return $"{place} contains a manual backup; {advice}";
+        if (ownerId == UnknownOwner) return $"{place} contains a backup, but {OwnerName} is missing or corrupt; {advice}";
+        return ownerId == clusterId ? null : $"{place} belongs to cluster {ownerId}, not to this cluster {clusterId}; {advice}";
     }
 
     /// <summary>Returns the numbers of the oldest and the newest point, or null if there is no point.</summary>
@@ -110,6 +127,14 @@ sealed class Archive(IArchivePlace place)
     public async Task<ArchivePoint?> NewestAsync(ulong first, ulong last, CancellationToken ct)
     {
         for (var number = last; number >= first; number--)
+            if ((await ReadAsync(number, ct)).Point is { } point) return point;
+        return null;
+    }
+
+    /// <summary>Returns the oldest readable point in a range, or null.</summary>
+    public async Task<ArchivePoint?> OldestAsync(ulong first, ulong last, CancellationToken ct)
+    {
+        for (var number = first; number <= last; number++)
             if ((await ReadAsync(number, ct)).Point is { } point) return point;
         return null;
     }

@@ -1,11 +1,13 @@
+using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Backup;
 
 namespace ActorCluster.Client.Backups;
 
 /// <summary>
-/// Adds points to a cluster's archive. It has one caller at a time. Invariant: a point is written only after all its data, and only if its number is
-/// free, so a writer that was replaced cannot fork or damage the archive.
+/// Adds points to a cluster's archive. It has one caller at a time, except for the members that its verifier uses. Invariant: a point is written only
+/// after all its data, and only if its number is free, so a writer that was replaced cannot fork or damage the archive.
 /// </summary>
 /// <param name="archive">The archive.</param>
 /// <param name="caller">Calls the cluster's partitions.</param>
@@ -13,30 +15,65 @@ namespace ActorCluster.Client.Backups;
 /// <param name="retention">The age at which a base is renewed.</param>
 sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clusterId, TimeSpan retention)
 {
-    /// <summary>The state of each partition in the archive. It is ahead of the last point if a round has copied only some partitions.</summary>
-    Dictionary<uint, ArchiveChain> _chains = [];
+    readonly ChainWriter _chains = new(archive.Place, caller.Time);
+
+    /// <summary>The damage that no point has replaced yet.</summary>
+    readonly ConcurrentDictionary<ArchiveLayer, string> _damaged = new();
 
     /// <summary>The content of the newest point, if it was readable. If that changes, the location was damaged or replaced.</summary>
-    ArchivePoint? _lastFile;
+    volatile ArchivePoint? _lastFile;
 
+    volatile string? _lostFiles;
+    volatile bool _isVerified;
     ArchivePoint? _last;
     bool _isAtPoint;
     (ulong ElapsedMs, long Timestamp) _origin;
-    int _checks;
 
     /// <summary>Gets how long a round starts further bases. The rest wait for the next round, so that no node keeps a capture for long.</summary>
     public TimeSpan BaseTime { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Gets or sets the callback that runs after each write of data.</summary>
-    public Action? Progress { get; set; }
+    /// <summary>Gets the time without a point from which the history shows a gap.</summary>
+    public TimeSpan ShortestGap { get; init; } = BackupPoint.LongestGap;
 
-    /// <summary>Gets the time up to which the archive is known to hold all writes, or 0.</summary>
+    /// <summary>Gets the source of the application versions that the members run.</summary>
+    public Func<IEnumerable<string>> Versions { get; init; } = static () => [];
+
+    /// <summary>Gets the source of the tokens to store with each point.</summary>
+    public Func<AccessList?> Tokens { get; init; } = static () => null;
+
+    /// <summary>Gets or sets whether the cluster has begun an archive at this location, so that it must not begin another.</summary>
+    public bool MustExist { get; set; }
+
+    /// <inheritdoc cref="ChainWriter.Progress"/>
+    public Action? Progress { get => _chains.Progress; set => _chains.Progress = value; }
+
+    /// <summary>Gets the time up to which the archive has got all writes, or 0. It may have been damaged since.</summary>
     public ulong RestorableMs { get; private set; }
+
+    /// <summary>Gets the newest point, or null if it is unknown or unreadable.</summary>
+    public ArchivePoint? Newest => _lastFile;
+
+    /// <summary>Gets whether each layer of the newest point has been read back at some time. Release 0.4.0 did not do that.</summary>
+    public bool IsVerified => _isVerified;
+
+    /// <summary>Gets why the newest point cannot be restored, or null.</summary>
+    public string? Damage => _lostFiles ?? _damaged.Values.Order(StringComparer.Ordinal).FirstOrDefault();
 
     /// <summary>Gets the archive's monotonic time, or null until the cluster is known to own the archive.</summary>
     public ulong? ElapsedMs => _last is null ? null : _origin.ElapsedMs + (ulong)caller.Time.GetElapsedTime(_origin.Timestamp).TotalMilliseconds;
 
-    public IEnumerable<ArchiveMark> Marks => _chains.Values.Select(chain => chain.Mark);
+    public IEnumerable<ArchiveMark> Marks => _chains.Chains.Select(chain => chain.Mark);
+
+    /// <summary>Has the next round replace a damaged layer. Returns false if the newest point no longer needs it.</summary>
+    public bool TryReport(LayerDamage damage)
+    {
+        if (_lastFile?.Layers().Contains(damage.Layer) != true) return false;
+        _damaged[damage.Layer] = damage.Problem;
+        return true;
+    }
+
+    /// <summary>Notes that all layers of the newest point have been read back.</summary>
+    public void NoteVerified() => _isVerified = true;
 
     /// <summary>Adds a point, unless nothing has changed. After a failure, the next call continues with what has been copied.</summary>
     /// <param name="capability">The capability level of the cluster.</param>
@@ -45,58 +82,60 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
     public async Task WritePointAsync(uint capability, CancellationToken ct)
     {
         // The location comes first, so that no partition pauses or captures anything during an outage.
-        await archive.ClaimAsync(clusterId, mustExist: RestorableMs > 0, ct);
-        if (_last is null || (_lastFile is not null && !_lastFile.Equals((await archive.ReadAsync(_last.Number, ct)).Point))) await LoadAsync(ct);
-        await CheckOneFileAsync(ct);
-        var renewed = _isAtPoint ? ChainRules.DueForBase(_chains.Values, ElapsedMs!.Value, retention) : [];
+        await ClaimAsync(ct);
+        if (_last is null || !await IsUnchangedAsync(ct)) await LoadAsync(ct);
+        var damaged = _damaged.Keys.ToArray();
+        foreach (var layer in damaged) _chains.Drop(layer);
+        _isAtPoint &= damaged.Length == 0;
+        var renewed = _isAtPoint ? ChainRules.DueForBase(_chains.Chains, ElapsedMs!.Value, retention) : [];
         var cut = await ArchiveCheckpoint.TakeAsync(
-            caller, partition => renewed.Contains(partition) ? null : _chains.GetValueOrDefault(partition)?.Mark, skipsIdle: _isAtPoint, ct);
+            caller, partition => renewed.Contains(partition) ? null : _chains.Find(partition)?.Mark, skipsIdle: _isAtPoint && !HasNews(), ct);
         if (cut.Layers is { } layers)
         {
             _isAtPoint = false;
             try
             {
-                await CopyIncrementsAsync(cut, layers, ct);
-                await CopyBasesAsync(cut, layers, ct);
+                await _chains.CopyIncrementsAsync(cut, layers, ct);
+                await _chains.CopyBasesAsync(cut, layers, ElapsedMs!.Value, BaseTime, ct);
             }
             finally
             {
                 _ = layers.ForgetAsync(); // A node that has stopped responding must not delay the point.
             }
 
-            await CommitAsync(cut, capability, ct);
+            await CommitAsync(cut, capability, await GapBeforeAsync(cut, damaged, ct), ct);
+            foreach (var layer in damaged) _damaged.TryRemove(layer, out _);
         }
 
-        RestorableMs = cut.TakenMs;
+        (RestorableMs, _lostFiles) = (cut.TakenMs, null);
     }
 
-    /// <summary>Merges increments within the archive, longest chain first, until a time has passed. The next point uses the results.</summary>
-    public async Task CompactAsync(TimeSpan longest, CancellationToken ct)
+    /// <summary>Merges increments within the archive until a time has passed. The next point uses the results.</summary>
+    public Task CompactAsync(TimeSpan longest, CancellationToken ct) =>
+        _last is null ? Task.CompletedTask : _chains.CompactAsync(longest, damage => _damaged[damage.Layer] = damage.Problem, ct);
+
+    async Task ClaimAsync(CancellationToken ct)
     {
-        var due = _chains.Values.Where(chain => ChainRules.DueForMerge(chain).Length > 0).OrderByDescending(chain => chain.Layers.Count).ToArray();
-        if (due.Length == 0 || _last is null) return;
-        var began = caller.Time.GetTimestamp();
-        await WriteFileAsync(due.TakeWhile((_, i) => i == 0 || caller.Time.GetElapsedTime(began) < longest), MergeAsync, ct);
-
-        async Task<ArchiveChain> MergeAsync(DataFile file, ArchiveChain chain)
-        {
-            var layers = ChainRules.DueForMerge(chain);
-            try
-            {
-                var merged = await file.AppendAsync(new ChainReader(archive.Place, layers).MergeAsync(ct), ct);
-                merged.Level = layers[0].Level + 1;
-                var shorter = chain.Clone();
-                shorter.Layers.Insert(chain.Layers.IndexOf(layers[0]), merged);
-                foreach (var layer in layers) shorter.Layers.Remove(layer);
-                return shorter;
-            }
-            catch (BackupException e) when (LayerReader.IsDamage(e))
-            {
-                _chains.Remove(chain.Partition); // The next point gets a new base.
-                throw;
-            }
-        }
+        var mustExist = MustExist || RestorableMs > 0;
+        if (await archive.ClaimAsync(clusterId, mustExist, ct) is not { } problem) return;
+        if (mustExist) _lostFiles = problem;
+        throw new BackupException(problem);
     }
+
+    async Task<bool> IsUnchangedAsync(CancellationToken ct)
+    {
+        if (_lastFile is not { } known) return true;
+        var (point, damage) = await archive.ReadAsync(known.Number, ct);
+        if (known.Equals(point)) return true;
+        _lostFiles = damage ?? $"point {known.Number} was replaced";
+
+        // Whatever has changed the point may have changed the files that its predecessor needs.
+        _isVerified = false;
+        return false;
+    }
+
+    /// <summary>Returns whether a point would differ from the last one even if no partition has changed.</summary>
+    bool HasNews() => _last!.IsVerified != _isVerified || !Equals(_last.Tokens, Tokens()) || !Versions().SequenceEqual(_last.History?.Running ?? []);
 
     async Task LoadAsync(CancellationToken ct)
     {
@@ -104,72 +143,29 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
         var range = await archive.RangeAsync(ct);
         var newest = range is var (first, last) ? await archive.NewestAsync(first, last, ct) : null;
         _isAtPoint = newest is not null && newest.Number == range?.Last;
+        if (range is not null && !_isAtPoint) _lostFiles ??= $"{Archive.NameOf(Archive.PointPrefix, range.Value.Last)} cannot be read";
+
+        // Without a point to continue, every layer is new, and so is read back.
+        _isVerified = !_isAtPoint || (newest!.IsVerified && _lostFiles is null);
         _lastFile = _isAtPoint ? newest : null;
-        _chains = _lastFile?.Chains.ToDictionary(chain => chain.Partition) ?? [];
+        _chains.Reset(_lastFile);
         _last = newest ?? new ArchivePoint();
         _last.Number = range?.Last ?? 0;
+        _chains.NextPoint = _last.Number + 1;
         _origin = (_last.ElapsedMs, caller.Time.GetTimestamp());
         RestorableMs = _last.TakenMs;
     }
 
-    /// <summary>Checks the files of the last point in turn, because every later point would also depend on a lost one.</summary>
-    async Task CheckOneFileAsync(CancellationToken ct)
+    /// <summary>Returns the period before a new point that cannot be restored, or null.</summary>
+    async Task<ArchiveGap?> GapBeforeAsync(ArchiveCheckpoint cut, ArchiveLayer[] damaged, CancellationToken ct)
     {
-        var files = _chains.Values.SelectMany(chain => chain.Layers).Select(layer => layer.File).Distinct().Order(StringComparer.Ordinal).ToList();
-        if (files.Count == 0) return;
-        _checks = (_checks <= 0 ? files.Count : Math.Min(_checks, files.Count)) - 1;
-        var file = files[_checks];
-        if (await archive.Place.ExistsAsync(file, ct)) return;
-        _chains = _chains.Where(pair => pair.Value.Layers.All(layer => layer.File != file)).ToDictionary();
-        _isAtPoint = false;
-        throw new BackupException($"{file} is missing from {archive.Place}; the next point replaces it");
+        if (damaged.Min(layer => Archive.NumberOf(Archive.DataPrefix, layer.File)) is { } firstAffected)
+            return new ArchiveGap { FromMs = (await archive.ReadAsync(firstAffected, ct)).Point?.TakenMs ?? 0, ToMs = cut.TakenMs, IsDamage = true };
+        var isLate = RestorableMs > 0 && RestorableMs + ShortestGap.TotalMilliseconds < cut.TakenMs;
+        return isLate ? new ArchiveGap { FromMs = RestorableMs, ToMs = cut.TakenMs } : null;
     }
 
-    async Task CopyIncrementsAsync(ArchiveCheckpoint cut, BackupCheckpoint layers, CancellationToken ct)
-    {
-        var changed = cut.Parts.Where(part => part.Reply is { HasData: true, IsBase: false }).ToArray();
-        if (changed.Length == 0) return;
-        await WriteFileAsync(changed, async (file, part) => new ArchiveChain(_chains[part.Range.Partition])
-        {
-            Mark = part.Reply.Mark,
-            Layers = { await file.AppendAsync(layers.ReadAsync(part.Range.Partition, ct), ct) },
-        }, ct);
-    }
-
-    /// <summary>Each base has its own file, because it outlives those of other partitions. The oldest bases go first.</summary>
-    async Task CopyBasesAsync(ArchiveCheckpoint cut, BackupCheckpoint layers, CancellationToken ct)
-    {
-        var began = caller.Time.GetTimestamp();
-        var bases = cut.Parts.Where(part => part.Reply.IsBase).OrderBy(p => _chains.GetValueOrDefault(p.Range.Partition)?.BaseElapsedMs).ToArray();
-        for (var i = 0; i < bases.Length; i++)
-        {
-            if (i > 0 && caller.Time.GetElapsedTime(began) >= BaseTime)
-                throw new BackupException($"{bases.Length - i} of {cut.Parts.Count} partitions have yet to be copied in full");
-            await WriteFileAsync([bases[i]], async (file, part) => new ArchiveChain
-            {
-                Partition = part.Range.Partition,
-                FirstHash = part.Range.FirstHash,
-                LastHash = part.Range.LastHash,
-                Mark = part.Reply.Mark,
-                BaseElapsedMs = ElapsedMs!.Value,
-                Layers = { await file.AppendAsync(layers.ReadAsync(part.Range.Partition, ct), ct) },
-            }, ct);
-        }
-    }
-
-    /// <summary>Writes one file with a layer for each item, and adopts the resulting chains once the file is durable.</summary>
-    async Task WriteFileAsync<T>(IEnumerable<T> items, Func<DataFile, T, Task<ArchiveChain>> append, CancellationToken ct)
-    {
-        var written = await DataFile.WriteAsync(archive.Place, _last!.Number + 1, Progress, async file =>
-        {
-            var chains = new List<ArchiveChain>();
-            foreach (var item in items) chains.Add(await append(file, item));
-            return chains;
-        }, ct);
-        foreach (var chain in written) _chains[chain.Partition] = chain;
-    }
-
-    async Task CommitAsync(ArchiveCheckpoint cut, uint capability, CancellationToken ct)
+    async Task CommitAsync(ArchiveCheckpoint cut, uint capability, ArchiveGap? gap, CancellationToken ct)
     {
         var point = new ArchivePoint
         {
@@ -178,11 +174,22 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             UnchangedUntilMs = RestorableMs,
             ElapsedMs = ElapsedMs!.Value,
             OrderedFrom = cut.TakenMs < _last.TakenMs ? _last.Number + 1 : _last.OrderedFrom,
-            Chains = { cut.Parts.Select(part => _chains[part.Range.Partition]) },
+            Chains = { cut.Parts.Select(part => _chains.Find(part.Range.Partition)!) },
             Capability = capability,
+            IsVerified = _isVerified,
+            WrittenBytes = _chains.WrittenBytes,
+            Tokens = Tokens(),
         };
-        _last = _lastFile = await archive.TryWriteAsync(point, ct) ? point : null;
-        if (_last is null) throw new BackupException($"another node has written point {point.Number} to {archive.Place}");
-        (_chains, _isAtPoint) = (point.Chains.ToDictionary(chain => chain.Partition), true);
+        point.History = ArchiveTimeline.Next(_last.History, point, gap, [.. Versions()], retention);
+        if (!await archive.TryWriteAsync(point, ct))
+        {
+            _last = _lastFile = null;
+            throw new BackupException($"another node has written point {point.Number} to {archive.Place}");
+        }
+
+        _last = _lastFile = point;
+        _chains.Reset(point);
+        (_chains.NextPoint, _isAtPoint) = (point.Number + 1, true);
+        if (!await IsUnchangedAsync(ct)) throw new BackupException($"{archive.Place} does not return what was just written: {_lostFiles}");
     }
 }

@@ -6,7 +6,7 @@ namespace ActorCluster.Client.Backups;
 /// <summary>Merges consecutive layers, given oldest first, into one sorted sequence of records.</summary>
 sealed class ChainReader(IArchivePlace place, IEnumerable<ArchiveLayer> layers)
 {
-    readonly LayerReader[] _layers = [.. layers.Select(layer => new LayerReader(place, layer))];
+    readonly LayerReader[] _layers = [.. layers.Select(layer => new LayerReader(place.ReadAsync, layer))];
 
     /// <summary>Returns the existing entries whose keys begin with a prefix, which must not be longer than a dropped one.</summary>
     public IAsyncEnumerable<ArchiveRecord> ReadAsync(byte[] prefix, CancellationToken ct) =>
@@ -26,7 +26,10 @@ sealed class ChainReader(IArchivePlace place, IEnumerable<ArchiveLayer> layers)
         var drops = new Stack<(byte[] Prefix, int Layer)>();
         try
         {
-            for (var layer = 0; layer < cursors.Length; layer++) await AdvanceAsync(layer);
+            // The first record of each layer takes a request, so all layers start concurrently.
+            var hasRecords = await Task.WhenAll(cursors.Select(cursor => cursor.MoveNextAsync().AsTask()));
+            for (var layer = 0; layer < cursors.Length; layer++)
+                if (hasRecords[layer]) next.Enqueue(layer, cursors[layer].Current.Key);
             while (next.TryPeek(out _, out var key))
             {
                 var (newest, newestLayer, droppingLayer) = (default(ArchiveRecord), -1, -1);

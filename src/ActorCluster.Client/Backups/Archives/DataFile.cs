@@ -8,6 +8,8 @@ sealed class DataFile(string name, Stream stream, Action? progress)
 {
     long _length;
 
+    public string Name => name;
+
     /// <summary>Creates a file for a point, and returns once it is durable. A file that is not completed is deleted if possible.</summary>
     /// <param name="place">The archive.</param>
     /// <param name="point">The number of the first point that can refer to the file.</param>

@@ -20,8 +20,7 @@ sealed record PointList(string ClusterId, PointRange All, IReadOnlyList<ulong> T
         var times = new List<ulong>();
         for (var point = end; point is not null && times.Count < count; point = await archive.NewestAsync(first, point.Number - 1, ct))
             times.Insert(0, point.TakenMs);
-        ArchivePoint? oldest = null;
-        for (var number = first; oldest is null && number < end.Number; number++) (oldest, _) = await archive.ReadAsync(number, ct);
+        var oldest = await archive.OldestAsync(first, end.Number, ct);
         var newest = await archive.NewestAsync(first, last, ct) ?? end;
         return new(owner.ClusterId, new PointRange((oldest ?? end).TakenMs, newest.TakenMs, last - first + 1), times);
     }

@@ -10,7 +10,7 @@ static class DeliveryConditions
 {
     const int NamedGroups = 3;
 
-    public static NodeCondition[] Of(Func<DeliverySummary> summary, TimeProvider time) =>
+    public static NodeCondition[] Of(Func<DeliverySummary> summary, TimeProvider time, Func<bool>? isRestoring = null) =>
     [
         new("dead_letters", _ => summary().DeadLetters is > 0 and var count
             ? Text($"dead letters in the partitions that this node leads: {count}; fix the cause, ")
@@ -27,8 +27,11 @@ static class DeliveryConditions
         new("time_zone_missing", _ => Describe(summary(), DelayReason.TimeZoneMissing, time) is { } waiting
             ? $"calendar reminders wait because this node lacks their time zone, which its log names: {waiting}"
             : null),
-        new("restore_unfinished", _ => summary().HeldPartitions is { Count: > 0 } held
+        new("restore_unfinished", _ => summary().HeldPartitions is { Count: > 0 } held && isRestoring?.Invoke() != false
             ? Text($"calls fail and messages wait until the restore of a backup has ended, in {held.Count} partitions that this node leads")
+            : null),
+        new("deliveries_held", _ => summary().HeldPartitions.Count > 0 && isRestoring?.Invoke() == false
+            ? "a restore holds all reminders, timers, messages, events and workflows until 'actorctl backup release'"
             : null),
     ];
 

@@ -33,6 +33,7 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
     readonly CommittedCollections _published = new();
     volatile GrainStore _store;
     volatile DelayReport _delays = DelayReport.Empty;
+    volatile bool _areEffectsHeld;
     ITransactionTables? _tables;
     Action<EffectsApplied>? _watch;
     HashRange _range = HashRange.All;
@@ -317,17 +318,26 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
     }
 
     /// <summary>
-    /// Whether deliveries are held during a restore. A message or a reminder could otherwise change a grain that the restore has yet to write, and
+    /// Whether a restore holds the deliveries. A message or a reminder could otherwise change a grain that the restore has yet to write, and
     /// that change would be overwritten.
     /// </summary>
-    internal bool AreEffectsHeld => _store.Rows.TryGet(GrainRows.Held, out _);
+    /// <remarks>Any thread may read it.</remarks>
+    internal bool AreEffectsHeld => _areEffectsHeld;
 
     void HoldEffects(bool areHeld)
     {
         if (areHeld == AreEffectsHeld) return;
+        _areEffectsHeld = areHeld;
         if (areHeld) _store.Rows.Set(GrainRows.Held, ByteString.Empty);
         else _store.Rows.Remove(GrainRows.Held);
         _watch?.Invoke(new EffectsApplied([], ulong.MaxValue, areHeld));
+    }
+
+    bool IArchivedPart.Erase(Erasure erasure, int atMost)
+    {
+        var hasMore = GrainErasure.Apply(_store, _range, atMost);
+        Publish();
+        return hasMore;
     }
 
     void IArchivedPart.Track(ChangeJournal journal) => _store = new GrainStore(new JournaledRows(_store.Rows, journal, GrainRecords.SectionOf));
@@ -340,6 +350,7 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
     {
         _store.Rows.Dispose();
         _store = new GrainStore(rows);
+        _areEffectsHeld = rows.TryGet(GrainRows.Held, out _);
         Publish();
     });
 

@@ -48,6 +48,7 @@ static class TurnIds
     static FormattableString Format(Turn turn, GrainRequest request, uint partition)
     {
         if (request.Call?.Transaction is { Origin.Length: > 0 } transaction) return $"{transaction.Origin}#{transaction.Path:x16}";
+        if (request.Call is { TurnId: { Length: > 0 } restored }) return $"{restored}";
         if (request.Call?.Nested is { } nested && request.Session is not { IdempotencyKey.Length: > 0 })
             return $"{NameOf(nested)}/{nested.Rejections}";
         if (request.Session is { Principal: > Principals.Node } bound) return $"{partition}/{bound.SessionId}/{bound.Sequence}/{bound.Principal:x}";

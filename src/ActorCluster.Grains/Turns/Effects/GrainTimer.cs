@@ -11,6 +11,8 @@ sealed class GrainTimer(TimerTick request, TimeSpan due, TimeSpan period, bool k
     /// <summary>A .NET timer cannot wait for more than 49 days, so a longer delay takes several waits.</summary>
     static readonly TimeSpan LongestWait = TimeSpan.FromDays(30);
 
+    static readonly TimeSpan Postponement = TimeSpan.FromSeconds(1);
+
     readonly Lock _gate = new();
     readonly TimeSpan _due = due >= TimeSpan.Zero ? due : throw new ArgumentOutOfRangeException(nameof(due), due, "due must not be negative");
     readonly TimeSpan _period = period > TimeSpan.Zero || period == Timeout.InfiniteTimeSpan
@@ -57,6 +59,13 @@ sealed class GrainTimer(TimerTick request, TimeSpan due, TimeSpan period, bool k
             if (_period == Timeout.InfiniteTimeSpan) _isOver = true;
             else _timer?.Change(TakeWait(_period), Timeout.InfiniteTimeSpan);
         }
+    }
+
+    /// <summary>Repeats a tick that has not run, a little later.</summary>
+    public void Postpone()
+    {
+        lock (_gate)
+            if (!_isOver) _timer?.Change(Postponement, Timeout.InfiniteTimeSpan);
     }
 
     public void Dispose()

@@ -1,10 +1,17 @@
 using ActorCluster.Protocol.Backup;
+using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Keyspace;
 
 /// <summary>A part of a partition's state that continuous backups contain.</summary>
 interface IArchivedPart
 {
+    /// <summary>Gets the IDs of the tables that the part knows, also dropped ones.</summary>
+    IEnumerable<ulong> Tables => [];
+
+    /// <summary>Deletes a bounded part of what a backup would contain, and returns whether more may remain.</summary>
+    bool Erase(Erasure erasure, int atMost);
+
     /// <summary>Starts adding changes to a journal. It is called before the first entry is applied.</summary>
     void Track(ChangeJournal journal);
 

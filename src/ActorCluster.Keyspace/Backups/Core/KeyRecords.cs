@@ -37,7 +37,8 @@ static class KeyRecords
         foreach (var (position, session) in sessions.Where(session => session.Channel > 0).Index())
         {
             BinaryPrimitives.WriteInt32BigEndian(key, position);
-            var state = new SessionState { Channel = session.Channel, LowestPending = session.LowestPending, Replies = { session.Save().Replies } };
+            var state = new SessionState { SessionId = session.Id, Channel = session.Channel, LowestPending = session.LowestPending };
+            state.Replies.Add(session.Save().Replies);
             yield return ArchiveRecord.Of(ArchiveSection.Header, key, new PartitionSnapshot { Sessions = { state } });
         }
     }

@@ -21,6 +21,13 @@ static class RestoreSteps
     public static Failure Unfinished() => Failures.NotExecuted(
         ErrorCode.Restoring, "a backup is being restored; if that was interrupted, run 'actorctl backup restore' again or 'actorctl backup abandon'");
 
+    /// <summary>Returns why a new cluster serves no call. Callers retry while it has yet to look for the archive of a lost one.</summary>
+    public static Failure Required(string lostCluster) => lostCluster.Length == 0
+        ? Failures.NotExecuted(ErrorCode.NotAMember, "this new cluster has not yet been able to check whether BackupTo holds another cluster's backup")
+        : Failures.NotExecuted(
+            ErrorCode.Restoring,
+            $"this new cluster has found the backup of cluster {lostCluster}; run 'actorctl backup restore' or 'actorctl backup start-empty'");
+
     public static Failure Superseded() => Failures.NotExecuted(ErrorCode.Conflict, "this restore was abandoned, or another one has replaced it");
 
     /// <summary>Returns the parts of a range that have not received a step.</summary>

@@ -111,6 +111,20 @@ sealed class KeyUpdater(KvStore store, ulong clockMs, IKeyObserver? observer)
         return keys.Length == PartitionStateMachine.MaxExpired;
     }
 
+    /// <summary>Removes a bounded number of keys, and returns whether more may remain.</summary>
+    public bool Erase(int atMost, ulong index)
+    {
+        // The keys that a split has moved away differ between replicas, so they must not count.
+        var keys = store.Capture().Entries().Select(entry => entry.Key).Where(key => Range.Contains(key)).Take(atMost).ToArray();
+        foreach (var key in keys)
+        {
+            store.Delete(key, out _);
+            Removed(key, index, expired: false);
+        }
+
+        return keys.Length == atMost;
+    }
+
     /// <summary>Returns whether a stored key has expired.</summary>
     public bool IsOver(in KvEntry entry) => entry.ExpiresMs > 0 && entry.ExpiresMs <= ClockMs;
 

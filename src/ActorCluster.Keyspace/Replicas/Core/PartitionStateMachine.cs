@@ -18,7 +18,7 @@ namespace ActorCluster.Keyspace;
 /// and the applied index is part of the state. Apply returns a <see cref="CommandReply"/> for a single command.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PartitionStateMachine : IStateMachine, IDisposable
+public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
 {
     /// <summary>The maximum number of expired keys that one entry removes. This is a replicated rule.</summary>
     public const int MaxExpired = KeyspaceLimits.ExpiredKeysPerEntry;
@@ -461,45 +461,6 @@ public sealed class PartitionStateMachine : IStateMachine, IDisposable
         TimeMs = nowMs;
         _sessions.SetTimeBack(nowMs);
         return true;
-    }
-
-    /// <summary>Imports data from another cluster, giving it this entry's version and time.</summary>
-    CommandReply Import(ImportState import)
-    {
-        if (import.Step?.Run < RestoreStep?.Run) return new CommandReply { Failure = RestoreSteps.Superseded() };
-        var remaining = RestoreSteps.Remaining(RestoreStep, import.Step, new HashRange(import.FirstHash, import.LastHash));
-        if (import.Floor is { } floor && remaining.Count > 0) Raise(floor);
-        foreach (var range in remaining)
-        {
-            if (Import(import, range) is { Failure: not null } failed) return failed;
-            _restoreStep = RestoreSteps.After(RestoreStep, import.Step, range);
-        }
-
-        return new CommandReply();
-    }
-
-    CommandReply Import(ImportState import, HashRange range)
-    {
-        try
-        {
-            foreach (var state in import.Piece.Parts)
-            {
-                var part = Array.Find(_parts, p => p.Name == state.Part) ?? throw new InvalidDataException($"part '{state.Part}' is not known here");
-                part.Import(state.State, range, Context);
-            }
-        }
-        catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException or NotSupportedException)
-        {
-            return new CommandReply { Failure = Failures.Unknown(ErrorCode.InvalidArgument, $"the piece is not one of a backup: {e.Message}") };
-        }
-
-        foreach (var item in import.Piece.Items)
-            if (range.Contains(item.Key)) _keys.Import(item, Version);
-        foreach (var pair in import.Piece.LeasedKeys)
-            if (range.Contains(pair.Key)) _keys.Import(pair);
-        foreach (var lease in import.Piece.Leases)
-            if (range.Contains(LeaseIds.HomeHash)) Leases.Put(lease.Id, lease.TtlMs, ClockMs + lease.ExpiresMs);
-        return new CommandReply();
     }
 
     /// <summary>Lifts versions and epochs to a floor, from this entry on. Earlier watch positions become too old.</summary>

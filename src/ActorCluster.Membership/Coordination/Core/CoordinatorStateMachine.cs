@@ -318,6 +318,7 @@ public sealed class CoordinatorStateMachine : IStateMachine
             PartitionsView = IsSame(partitions, View.Partitions) ? View.PartitionsView : number,
             Access = access,
             AccessView = IsSame(access, View.Access) ? View.AccessView : number,
+            Archive = _parts.Values.Select(part => part.Archive).FirstOrDefault(archive => archive is not null),
             PrunedView = prunedView,
             Capability = Capabilities.Of(_records.Values, View.Capability),
             Removal = RemovalPolicies.Agreed(_records.Values, View.Removal),

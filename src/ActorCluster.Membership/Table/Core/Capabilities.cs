@@ -97,6 +97,9 @@ public static class Capabilities
     /// <summary>The level from which the coordinator recognizes a duplicate request to change a partition.</summary>
     public const uint IdempotentOrders = 8;
 
+    /// <summary>The level from which the cluster remembers its archive, and a restore can replace all data.</summary>
+    public const uint ExactRestores = 8;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

@@ -27,6 +27,7 @@ public static class CommittedViews
             Full = full,
             Capability = view.Capability,
             Removal = view.Removal,
+            Archive = view.Archive,
         };
         foreach (var record in view.Members)
             if (record.View > fromView) delta.Members.Add(record);

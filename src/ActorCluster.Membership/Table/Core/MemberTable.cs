@@ -75,7 +75,10 @@ public sealed partial class MemberTable(NodeUid self)
         _committed.Partitions,
         _committed.Capability,
         _committed.Removal,
-        _committed.Access);
+        _committed.Access)
+    {
+        Archive = _committed.Archive,
+    };
 
     public IEnumerable<Member> Members => Sorted.Values;
 
@@ -128,6 +131,7 @@ public sealed partial class MemberTable(NodeUid self)
             PrunedView = delta.PrunedView,
             Capability = delta.Capability,
             Removal = delta.Removal,
+            Archive = delta.Archive,
         });
         return DeltaStatus.Applied;
     }
@@ -152,6 +156,7 @@ public sealed partial class MemberTable(NodeUid self)
             PrunedView = view.PrunedView,
             Capability = view.Capability,
             Removal = view.Removal,
+            Archive = view.Archive,
         });
         return DeltaStatus.Applied;
     }

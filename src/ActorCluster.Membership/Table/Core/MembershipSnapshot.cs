@@ -26,6 +26,9 @@ public sealed record MembershipSnapshot(
     RemovalPolicy? Removal = null,
     AccessList? Access = null)
 {
+    /// <summary>Gets what the cluster remembers about its continuous backup, or null.</summary>
+    public ArchiveState? Archive { get; init; }
+
     /// <summary>Creates a snapshot without members, for a node that does not know its cluster yet.</summary>
     public static MembershipSnapshot Empty(NodeUid self) =>
         new(self, "", 0, ImmutableSortedDictionary<NodeUid, Member>.Empty, [], null);

@@ -1,0 +1,57 @@
+using ActorCluster.Calls;
+using ActorCluster.Client.Backups;
+using ActorCluster.Membership;
+using ActorCluster.Membership.Actors;
+using ActorCluster.Protocol.Membership;
+
+namespace ActorCluster;
+
+/// <summary>Compares this node's location with what the cluster remembers in its <see cref="ArchivePart"/>.</summary>
+sealed class ArchiveRegistry(Archive archive, string setting, MembershipHost member, PartitionCaller caller)
+{
+    readonly CoordinatorLeader _leader = new(member.Membership, member.Links, caller.Time);
+
+    /// <summary>The setting identifies the location, because a relative path is another folder on each node.</summary>
+    readonly string _place = CloudPlaces.WithoutSecrets(setting).TrimEnd('/', '\\');
+
+    /// <summary>Gets whether the cluster has begun an archive at this node's location.</summary>
+    public bool IsKnown => State?.Places.Contains(_place) == true;
+
+    public bool IsClosed => State is { IsClosed: true };
+
+    ArchiveState? State => member.Membership.Current.Archive;
+
+    /// <summary>Claims an unused location and records what it holds. Only the coordinator's leader may call it, before each point.</summary>
+    /// <exception cref="BackupException">No point may be written.</exception>
+    public async Task UpdateAsync(CancellationToken ct)
+    {
+        if (member.Membership.Current.Capability < Capabilities.ExactRestores) return;
+        if (State is { LostCluster.Length: > 0 } && await RestoreState.ReadAsync(caller, ct) is { IsFinished: true, Latest.Run: > 0 })
+            await CommitAsync(new ArchiveFound { Opens = true }, ct);
+        if (!IsKnown) await ClaimAsync(ct);
+    }
+
+    /// <summary>Returns why this node does not see the cluster's archive, or null. It would fail as soon as it became the writer.</summary>
+    public async Task<string?> CheckAsync(CancellationToken ct) => !IsKnown || await archive.FindOwnerAsync(ct) == member.Membership.ClusterId
+        ? null
+        : "it does not contain the cluster's archive, so the folder is not shared or not mounted";
+
+    async Task ClaimAsync(CancellationToken ct)
+    {
+        var clusterId = member.Membership.ClusterId;
+        if (State is { IsClosed: true, LostCluster: "" })
+        {
+            var other = await archive.FindOwnerAsync(ct) is { } owner && owner != clusterId ? owner : "";
+            await CommitAsync(new ArchiveFound { OtherCluster = other, Opens = other.Length == 0 }, ct);
+        }
+
+        if (await archive.ClaimAsync(clusterId, mustExist: false, ct) is { } problem) throw new BackupException(problem);
+        await CommitAsync(new ArchiveFound { OwnPlace = _place }, ct);
+    }
+
+    async Task CommitAsync(ArchiveFound found, CancellationToken ct)
+    {
+        if ((await _leader.CommitAsync(ArchivePart.PartName, found, ct)).Failure is { } failure)
+            throw new BackupException($"the coordinator did not record the location: {failure.Message}");
+    }
+}
