@@ -15,6 +15,7 @@ sealed class ClusterView
 
     readonly ChangingRows<ulong> _members = new();
     readonly ChangingRows<ulong> _groups = new();
+    readonly BackupView _backup = new();
     readonly Dictionary<ulong, ulong> _numbers = [];
     Members _known = new();
     long _loadedGrains;
@@ -35,6 +36,7 @@ sealed class ClusterView
     public void Advance(Members members, Partitions partitions, IReadOnlyDictionary<ulong, MemberRates> reported, double now)
     {
         _known = members;
+        _backup.Advance(members.Backup);
         var replicas = ReplicasOf(members, reported, now);
         _members.Begin();
         foreach (var member in members.Members_)
@@ -68,20 +70,14 @@ sealed class ClusterView
         json.WriteBoolean("formed"u8, _known.Formed);
         json.WriteString("stopping"u8, _known.Stopping);
         json.WriteNumber("loadedGrains"u8, _loadedGrains);
-        if (_known.Backup is { } backup)
-        {
-            json.WriteStartObject("backup"u8);
-            if (backup.RestorableMs > 0) json.WriteNumber("ageMs"u8, backup.AgeMs);
-            json.WriteBoolean("fails"u8, backup.Error.Length > 0);
-            json.WriteEndObject();
-        }
-
+        _backup.WriteStatusTo(json);
         json.WriteStartArray("waitingFor"u8);
         foreach (var missing in _known.WaitingFor) json.WriteStringValue(missing);
         json.WriteEndArray();
         json.WriteEndObject();
         _members.WriteTo(json, "members", all);
         _groups.WriteTo(json, "groups", all);
+        _backup.WriteHistoryTo(json, all);
         if (all) return;
         json.WriteStartObject("gone"u8);
         _members.WriteGoneTo(json, "members");

@@ -29,12 +29,14 @@ sealed class NodeWithTokens : IAsyncDisposable
 
     public Uri Dashboard { get; }
 
+    public ClusterNode Node => _host.Services.GetRequiredService<ClusterNode>();
+
     public static async Task<NodeWithTokens> StartAsync(
         string? http = null, Action<ActorClusterOptions>? more = null, Action<GrainKinds>? kinds = null, TimeProvider? time = null)
     {
         var node = new NodeWithTokens(http ?? Ports.TakeAddress(), more, kinds, time);
         await node._host.StartAsync();
-        await node._host.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(ProcessCluster.Patience);
+        await node.Node.Joined.WaitAsync(ProcessCluster.Patience);
         return node;
     }
 

@@ -1,4 +1,5 @@
 import { Access } from './access.js';
+import { Backup } from './backup.js';
 import { Cluster } from './cluster.js';
 import { DeadLetters } from './dead-letters.js';
 import { Deployment } from './deployment.js';
@@ -14,7 +15,7 @@ import { signedIn } from './session.js';
 import { follow } from './stream.js';
 import { Tables } from './tables.js';
 import { Topics } from './topics.js';
-import { clock } from './words.js';
+import { day } from './words.js';
 import { Workflow } from './workflow.js';
 import { Workflows } from './workflows.js';
 
@@ -22,7 +23,7 @@ const cluster = new Cluster();
 const views = {
   overview: new Overview(), groups: new Groups(), grains: new Grains(), 'dead-letters': new DeadLetters(), keys: new Keys(), tables: new Tables(),
   access: new Access(), search: new Search(), grain: new Grain(), deployment: new Deployment(), topics: new Topics(),
-  workflows: new Workflows(), workflow: new Workflow(),
+  workflows: new Workflows(), workflow: new Workflow(), backup: new Backup(),
 };
 const tabs = { grain: 'grains', workflow: 'workflows' };
 let view;
@@ -51,7 +52,7 @@ function enter() {
 function show() {
   if (!cluster.time || document.hidden) return;
   const problems = problemsOf(cluster);
-  if (!isLive) problems.unshift(['bad', `No updates from this node since ${clock(cluster.time)}. The data below is stale.`, cluster.currentMembers.filter(m => m.id !== cluster.about?.self && m.state === 'Up').map(m => [m.http, m.name])]);
+  if (!isLive) problems.unshift(['bad', `No updates from this node since ${day(cluster.time)}. The data below is stale.`, cluster.currentMembers.filter(m => m.id !== cluster.about?.self && m.state === 'Up').map(m => [m.http, m.name])]);
   fill($('#problems'), problems, all => all.map(([level, text, others = []]) =>
     h('p', { class: level }, text, ...others.length > 0 ? [' Open the dashboard on ', ...others.slice(0, 5).flatMap(([http, name], i) => [i > 0 ? ', ' : '', linkTo(http, name)]), '.'] : [])));
   document.body.classList.toggle('stale', !isLive);

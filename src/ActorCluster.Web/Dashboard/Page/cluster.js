@@ -12,6 +12,7 @@ export class Cluster {
   groups = new Map();
   events = new Map();
   load = [];
+  archive = { gaps: [], versions: [] };
   warnings = [];
   starting = '';
   time = 0;
@@ -26,6 +27,7 @@ export class Cluster {
     }
     this.about = update.cluster;
     this.warnings = update.warnings;
+    this.archive = update.archive?.[0] ?? this.archive;
     for (const row of update.members) this.members.set(row.id, row);
     for (const row of update.groups) this.groups.set(row.id, row);
     for (const row of update.events) this.events.set(row.id, row);

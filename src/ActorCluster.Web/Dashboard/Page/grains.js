@@ -5,7 +5,7 @@ import { Faults } from './faults.js';
 import { grainLink, hashOf, kindLink, periodChoice } from './parts.js';
 import { Plot } from './plot.js';
 import { Poll } from './poll.js';
-import { bytes, clock, count, figure, latency, list, methodName, relative } from './words.js';
+import { bytes, count, day, figure, latency, list, methodName, relative } from './words.js';
 
 /** The node counts a reminder as overdue after this many milliseconds. */
 const overdueAfter = 5000;
@@ -107,7 +107,7 @@ export class Grains {
 /** Failing kinds come first and unused ones last. A finer order would make the rows jump. */
 const urgencyOf = ({ calls }) => calls?.failures > 0 ? 2 : calls?.count > 0 ? 1 : 0;
 
-const asOf = survey => survey.time ? `at ${clock(survey.time)}${survey.isComplete ? '' : ', incomplete'}` : 'counting …';
+const asOf = survey => survey.time ? `at ${day(survey.time)}${survey.isComplete ? '' : ', incomplete'}` : 'counting …';
 
 function sum(id, value, rest = '', isBad = false) {
   fill($(id), [value, rest], () => [value, h('small', {}, rest)]);

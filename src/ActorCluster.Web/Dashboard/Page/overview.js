@@ -5,7 +5,7 @@ import { periodChoice } from './parts.js';
 import { Plot } from './plot.js';
 import { Poll } from './poll.js';
 import { choicesFor } from './operator.js';
-import { clock, count, figure, span } from './words.js';
+import { count, day, figure, span } from './words.js';
 
 export class Overview {
   #minutes = 60;
@@ -60,15 +60,15 @@ export class Overview {
     say($('#sum-requests'), count((reads ?? 0) + (writes ?? 0)));
     say($('#sum-grains'), count(cluster.about.loadedGrains));
     const { backup } = cluster.about;
-    say($('#sum-backup'), !backup ? 'Off' : backup.ageMs === undefined ? 'None yet' : span(backup.ageMs));
-    $('#sum-backup').className = backup?.fails ? 'bad' : '';
+    say($('#sum-backup'), !backup ? 'Off' : backup.isDamaged ? 'Damaged' : backup.ageMs === undefined ? 'None yet' : span(backup.ageMs));
+    $('#sum-backup').className = backup?.error || backup?.isDamaged ? 'bad' : '';
     this.#live = cluster.load;
     this.#plot();
     this.#members.show(members.toSorted((a, b) => (a.state === 'Up') - (b.state === 'Up')));
     this.#map.show(cluster);
     const events = [...cluster.events.values()].sort((a, b) => b.time - a.time).slice(0, 100);
     $('#events .empty').hidden = events.length > 0;
-    fill($('#events ol'), events, events => events.map(e => h('li', { class: e.level }, e.detail ? h('details', {}, h('summary', {}, e.text), e.detail) : h('span', {}, e.text), h('time', { datetime: new Date(e.time).toISOString() }, clock(e.time)))));
+    fill($('#events ol'), events, events => events.map(e => h('li', { class: e.level }, e.detail ? h('details', {}, h('summary', {}, e.text), e.detail) : h('span', {}, e.text), h('time', { datetime: new Date(e.time).toISOString() }, day(e.time)))));
   }
 }
 

@@ -1,12 +1,10 @@
 import { h } from './dom.js';
+import { day } from './words.js';
 
 /** The smallest distance between two labels, in percent of the axis. */
-const labelWidth = 16;
+const labelWidth = 19;
 
-const date = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' });
-const time = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3 });
-
-export const instant = (ms, separator = ', ') => date.format(ms) + separator + time.format(ms);
+export const instant = (ms, separator = ' ') => day(ms, true).replace(' ', separator);
 
 /**
  * Positions a set of times. On a compressed axis, the gap between two neighbors grows with the logarithm of its duration. That keeps their
@@ -42,6 +40,12 @@ export class TimeAxis {
     const rules = this.#ticks.map(ms => this.#place(h('i', { class: 'rule' }), ms));
     const bars = marks.map(({ style, from, to }) => this.#place(h('i', { class: `mark ${style}`, title: instant(from) }), from, to));
     return h('span', { class: 'track', 'aria-hidden': 'true' }, ...rules, ...bars);
+  }
+
+  /** Labels times, each with a `text` that ends where the next one begins. */
+  flags(items) {
+    const flags = items.map(({ text, at }, i) => this.#place(h('bdi', { class: 'flag', title: text }, text), at, items[i + 1]?.at));
+    return h('span', { class: 'track', 'aria-hidden': 'true' }, ...flags);
   }
 
   #percentOf(ms) { return 100 * this.#offsets.get(ms) / (this.#length || 1); }

@@ -14,6 +14,7 @@ export function bytes(number) {
   return `${count(number / 1000 ** unit)} ${['B', 'kB', 'MB', 'GB', 'TB'][unit]}`;
 }
 
+/** Labels an axis of the last minutes. Any other time needs its date and zone. */
 export const clock = (ms, seconds = true) =>
   new Date(ms).toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit', second: seconds ? '2-digit' : undefined });
 
@@ -24,7 +25,17 @@ export function span(ms) {
   return unit === 'day' ? counted(Math.floor(ms / size), unit) : `${Math.floor(ms / size)} ${unit}`;
 }
 
-export const day = ms => new Date(ms).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
+/** The first instant of the year 9999, which stands for a time that never comes. */
+const neverMs = Date.UTC(9999, 0);
+
+/** Formats a local time with its offset, as actorctl accepts it: "2026-03-01 15:05:00 +01:00" or "2026-03-01 14:05:00 UTC". */
+export function day(ms, hasMilliseconds = false) {
+  ms = Number(ms?.rawJSON ?? ms);
+  if (!(ms < neverMs)) return ms >= neverMs ? 'never' : 'unknown';
+  const minutes = -Math.round(new Date(ms).getTimezoneOffset());
+  const zone = minutes === 0 ? 'UTC' : `${minutes < 0 ? '-' : '+'}${new Date(Math.abs(minutes) * 60e3).toISOString().slice(11, 16)}`;
+  return `${new Date(ms + minutes * 60e3).toISOString().slice(0, hasMilliseconds ? 23 : 19).replace('T', ' ')} ${zone}`;
+}
 
 /** "a", "a and b", "a, b and 5 more" */
 export function list(texts, most = 6) {
