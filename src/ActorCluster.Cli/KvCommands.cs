@@ -273,7 +273,7 @@ sealed class KvCommands
         CustomParser = result =>
         {
             if (TimeText.TryRead(result.Tokens[0].Value, out var time) && time > TimeSpan.Zero) return time;
-            result.AddError($"{name} must be {TimeText.Shape}");
+            result.AddError($"{name} must be {TimeText.ShapeFor(result.Tokens[0].Value)}");
             return null;
         },
     };

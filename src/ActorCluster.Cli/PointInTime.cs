@@ -16,9 +16,10 @@ static partial class PointInTime
     /// <exception cref="FormatException">The text is invalid or ambiguous, or names a time in the future.</exception>
     public static DateTimeOffset Parse(string text, DateTimeOffset now, string option = "--at")
     {
+        text = text.Trim();
         if (Age().Match(text) is { Success: true } age)
         {
-            var unitSeconds = age.Groups["unit"].Value switch { "s" => 1L, "m" => 60, "h" => 3600, _ => 86_400 };
+            var unitSeconds = age.Groups["unit"].Value[0] switch { 's' => 1L, 'm' => 60, 'h' => 3600, _ => 86_400 };
             return now.AddSeconds(-unitSeconds * int.Parse(age.Groups["count"].Value, CultureInfo.InvariantCulture));
         }
 
@@ -32,10 +33,20 @@ static partial class PointInTime
     /// <summary>Returns a time in a form that <see cref="Parse"/> accepts.</summary>
     public static string Format(DateTimeOffset time) => BackupPoint.Format(time);
 
-    [GeneratedRegex("^(?<count>[0-9]{1,5})(?<unit>[smhd]) ago$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    /// <summary>Returns a time of a zone, with its offset and as one shell word, in a form that <see cref="Parse"/> accepts.</summary>
+    public static string Format(ulong unixMs, TimeZoneInfo zone, bool hasMilliseconds = false)
+    {
+        var time = TimeZoneInfo.ConvertTime(Calls.DueTimes.Of(unixMs), zone);
+        var (fraction, offset) = (hasMilliseconds ? ".fff" : "", time.Offset == TimeSpan.Zero ? "'Z'" : "zzz");
+        return time.ToString($"yyyy-MM-dd'T'HH:mm:ss{fraction}{offset}", CultureInfo.InvariantCulture);
+    }
+
+    [GeneratedRegex("^(?<count>[0-9]{1,5}) ?(?<unit>s|m|min|h|d|days?)( ago)?$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Age();
 
     [GeneratedRegex(
-        @"^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d([.,]\d+)?)? ?(Z|[+-]\d\d:?\d\d)$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+        @"^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d([.,]\d+)?)? ?(Z|UTC|GMT|\+0000 UTC|[+-]\d\d(:?\d\d)?)$",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Instant();
 }

@@ -9,12 +9,12 @@ public static class TimeText
     /// <summary>A description of the accepted formats, for error messages.</summary>
     public const string Shape = "a time such as 500ms, 30s, 5m, 1h or 00:00:30";
 
-    /// <summary>Parses "500ms", "30s", "5m", "1h", and .NET's own formats, such as "00:00:30" and "1.00:00:00".</summary>
+    /// <summary>Parses "500ms", "30s", "5m", "1h", "30d", and .NET's own formats, such as "00:00:30" and "1.00:00:00".</summary>
     public static bool TryRead(string text, out TimeSpan time)
     {
         // Require a colon, because TimeSpan would parse a bare number as days.
         if (text.Contains(':', StringComparison.Ordinal))
-            return TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out time) && time >= TimeSpan.Zero;
+            return TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out time) && time >= TimeSpan.Zero && !IsAmbiguous(text);
 
         time = default;
         var digits = text.AsSpan().TrimEnd("abcdefghijklmnopqrstuvwxyz");
@@ -25,10 +25,22 @@ public static class TimeText
             "s" => TimeSpan.FromSeconds(1),
             "m" => TimeSpan.FromMinutes(1),
             "h" => TimeSpan.FromHours(1),
+            "d" => TimeSpan.FromDays(1),
             _ => null,
         };
         if (unit is null || count > TimeSpan.MaxValue / unit) return false;
         time = unit.Value * count;
         return true;
     }
+
+    /// <summary>Describes what is expected instead of a text that <see cref="TryRead"/> has rejected.</summary>
+    public static string ShapeFor(string text) => IsAmbiguous(text)
+        ? $"a time that is not ambiguous: 00:{text.PadLeft(5, '0')} for minutes and seconds, or {text.PadLeft(5, '0')}:00 for hours and minutes"
+        : Shape;
+
+    /// <summary>.NET reads "5:00" as five hours, and many users mean five minutes.</summary>
+    static bool IsAmbiguous(string text) =>
+        text.Trim().Split(':') is [var first, var second] && (NumberOf(first), NumberOf(second)) is not ((-1, _) or (_, -1) or (0, 0));
+
+    static int NumberOf(string digits) => int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
 }

@@ -118,7 +118,7 @@ public class ReportsTests
     [Fact]
     public void A_change_is_one_line() =>
         Assert.Equal(
-            "12:00:00.007 n2 Up -> Unreachable (incarnation 3, view 8) missed 3 probes",
+            "1970-01-01T12:00:00.007Z n2 Up -> Unreachable (incarnation 3, view 8) missed 3 probes",
             Reports.LineOf(
                 new MembershipChanged
                 {
@@ -135,7 +135,7 @@ public class ReportsTests
     [Fact]
     public void Any_other_event_is_one_line_with_all_its_fields() =>
         Assert.Equal(
-            "12:00:00.007 n1: SelfRefuted Evidence=missed 3 probes, Incarnation=3",
+            "1970-01-01T12:00:00.007Z n1: SelfRefuted Evidence=missed 3 probes, Incarnation=3",
             Reports.LineOf(
                 new MembershipEvent
                 {

@@ -26,6 +26,7 @@ public sealed class ConfigurationInputTests : IDisposable
     [InlineData("""{"ActorCluster":{"Tokns":true}}""", "Tokens")]
     [InlineData("""{"ActorCluster":{"Tokens":{"Http":{"Required":true}}}}""", "Tokens")]
     [InlineData("""{"ActorCluster":{"Roles":["a",{"Name":"b"}]}}""", "Roles")]
+    [InlineData("""{"ActorCluster":{"BackupInterval":"5:00"}}""", "ambiguous: 00:05:00 for minutes and seconds, or 05:00:00 for hours")]
     [InlineData("""{"Logging":{"LogLevel":{"Default":"Loud"}}}""", "Logging:LogLevel:Default")]
     public void A_file_whose_settings_would_be_ignored_is_rejected(string json, string named) =>
         Assert.Contains(Read(json).Problems, problem => problem.Contains(named, StringComparison.Ordinal));
@@ -120,6 +121,7 @@ public sealed class ConfigurationInputTests : IDisposable
         using var line = new StringWriter();
         var entry = new LogEntry<string>(LogLevel.Warning, "Tables", default, "table \u001b[2J", new IOException("\u009b1m"), (text, _) => text);
         new ShortConsoleFormatter(TimeProvider.System).Write(entry, null, line);
+        Assert.Matches(@"^\d{4}-\d\d-\d\dT[\d:.]{12}Z warn ", line.ToString());
         Assert.EndsWith("table \\u001b[2J | System.IO.IOException: \\u009b1m\n", line.ToString(), StringComparison.Ordinal);
     }
 

@@ -10,4 +10,15 @@ public class TimeTextTests
     [InlineData("999999999h", null)]
     public void Negative_and_overflowing_durations_are_rejected(string text, int? seconds) =>
         Assert.Equal(seconds, TimeText.TryRead(text, out var time) ? (int)time.TotalSeconds : null);
+
+    [Theory]
+    [InlineData("30d", 30 * 86_400)]
+    [InlineData("1.05:00", 29 * 3600)]
+    [InlineData("5:00:00", 5 * 3600)]
+    [InlineData("00:00", 0)]
+    [InlineData("5:00", null)]
+    [InlineData("00:30", null)]
+    [InlineData("24:00:00", null)]
+    public void A_duration_needs_one_meaning(string text, int? seconds) =>
+        Assert.Equal(seconds, TimeText.TryRead(text, out var time) ? (int)time.TotalSeconds : null);
 }

@@ -37,7 +37,12 @@ static partial class TimeLiterals
         return TimeSpan.TryParse(text, Invariant, out var span) ? span : null;
     }
 
-    static DateTimeOffset? Guess(string text) => DateTimeOffset.TryParse(text, Invariant, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
+    static DateTimeOffset? Guess(string text) =>
+        DateTimeOffset.TryParse(Utc().Replace(text, "Z"), Invariant, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
+
+    /// <summary>Matches the name of the zone, which .NET does not parse. Go programs print it after the offset.</summary>
+    [GeneratedRegex(@"( ?\+0000)? ?UTC$", RegexOptions.ExplicitCapture)]
+    private static partial Regex Utc();
 
     [GeneratedRegex(@"^\s*[0-9]{4}[-/.][0-9]+[-/.][0-9]")]
     private static partial Regex YearFirst();

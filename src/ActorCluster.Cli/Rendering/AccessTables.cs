@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
@@ -37,9 +36,5 @@ static class AccessTables
 
     static Text Cell(string text) => new(text.Length == 0 ? "-" : text);
 
-    static string At(ulong unixMs, TimeZoneInfo zone) =>
-        unixMs == 0
-            ? ""
-            : TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs), zone)
-                .ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+    static string At(ulong unixMs, TimeZoneInfo zone) => unixMs == 0 ? "" : PointInTime.Format(unixMs, zone);
 }

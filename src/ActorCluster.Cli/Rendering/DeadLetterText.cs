@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Web.DeadLetters;
 using static System.FormattableString;
@@ -69,7 +68,5 @@ static class DeadLetterText
     static string OriginOf(DeadLetterView letter) =>
         letter.Reminder is { } name ? $"reminder '{name}'" : $"sent by {letter.SenderKind}/{letter.SenderIdentity}";
 
-    public static string At(ulong unixMs, TimeZoneInfo zone) =>
-        TimeZoneInfo.ConvertTime(Calls.DueTimes.Of(unixMs), zone)
-            .ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+    public static string At(ulong unixMs, TimeZoneInfo zone) => PointInTime.Format(unixMs, zone);
 }

@@ -109,7 +109,7 @@ public static class Reports
         {
             var change = d.From == d.To ? d.To.ToString() : d.From == MemberState.Unspecified ? $"-> {d.To}" : $"{d.From} -> {d.To}";
             table.AddRow(
-                Text(d.Basis is null ? "" : TimeOf(d.Basis.UnixMs, zone, "yyyy-MM-dd HH:mm:ss")),
+                Text(d.Basis is null ? "" : PointInTime.Format(d.Basis.UnixMs, zone)),
                 Number(d.View),
                 Text(string.Create(CultureInfo.InvariantCulture, $"{new NodeUid(d.Subject)} i{d.Incarnation}")),
                 Text(d.Refused ? change + " rejected" : change), Text(d.Basis?.LeaderName ?? ""),
@@ -138,8 +138,7 @@ public static class Reports
         _ => throw new ArgumentException($"{happened.Descriptor.FullName} is not a membership event", nameof(happened)),
     };
 
-    static string At(ulong unixMs, TimeZoneInfo zone) =>
-        unixMs == 0 ? "" : TimeOf(unixMs, zone, "HH:mm:ss.fff ");
+    static string At(ulong unixMs, TimeZoneInfo zone) => unixMs == 0 ? "" : $"{PointInTime.Format(unixMs, zone, hasMilliseconds: true)} ";
 
     static string LineOf(MembershipChanged c, TimeZoneInfo zone)
     {
@@ -150,9 +149,6 @@ public static class Reports
             $"{at}{c.Name} {from}{c.Current} (incarnation {c.Incarnation}, view {c.View}) {c.Evidence}")
             .TrimEnd();
     }
-
-    static string TimeOf(ulong unixMs, TimeZoneInfo zone, string format) =>
-        TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs), zone).ToString(format, CultureInfo.InvariantCulture);
 
     static string LoadOf(NodeLoad? load) =>
         load is null

@@ -84,7 +84,7 @@ sealed class ClientSection(IConfiguration section)
     {
         if (Text(name) is not { } text) return byDefault;
         if (TimeText.TryRead(text, out var time)) return time;
-        _problems.Add($"{name} is \"{Printable.Of(text)}\"; expected {TimeText.Shape}");
+        _problems.Add($"{name} is \"{Printable.Of(text)}\"; expected {TimeText.ShapeFor(text)}");
         return byDefault;
     }
 

@@ -5,14 +5,14 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace ActorCluster.Node.Startup;
 
-/// <summary>One short line per event: <c>12:00:00.123 warn RaftHost: text</c>. An exception follows on the same line.</summary>
+/// <summary>One short line per event: <c>2026-03-01T12:00:00.123Z warn RaftHost: text</c>. An exception follows on the same line.</summary>
 sealed class ShortConsoleFormatter(TimeProvider time) : ConsoleFormatter(FormatterName)
 {
     public const string FormatterName = "short";
 
     public override void Write<TState>(in LogEntry<TState> entry, IExternalScopeProvider? scopes, TextWriter output)
     {
-        output.Write(time.GetUtcNow().ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture));
+        output.Write(time.GetUtcNow().ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
         output.Write(LevelOf(entry.LogLevel));
         output.Write(entry.Category.AsSpan(entry.Category.LastIndexOf('.') + 1));
         output.Write(": ");

@@ -385,7 +385,8 @@ public static class ActorClusterSettings
         foreach (var setting in All)
         {
             if (read(setting) is not { } text) continue;
-            if (!setting.Set(options, text.Trim())) unread.Add(new(setting.Field, text, setting.Shape));
+            if (setting.Set(options, text.Trim())) continue;
+            unread.Add(new(setting.Field, text, setting.Shape == TimeText.Shape ? TimeText.ShapeFor(text.Trim()) : setting.Shape));
         }
 
         return unread;
@@ -401,7 +402,7 @@ public static class ActorClusterSettings
         ];
     }
 
-    /// <summary>Parses a duration such as "500ms", "30s", "5m", "1h" or "00:00:30".</summary>
+    /// <summary>Parses a duration such as "500ms", "30s", "5m", "1h", "30d" or "00:00:30".</summary>
     public static bool TryTime(string text, out TimeSpan time) => TimeText.TryRead(text, out time);
 
     /// <summary>Formats a duration as the shortest text that <see cref="TryTime"/> can parse.</summary>

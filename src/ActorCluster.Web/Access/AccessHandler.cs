@@ -116,7 +116,7 @@ sealed class AccessHandler(IAdminQueries node, Deadlines deadlines)
         if (http.Request.Query[name].ToString() is not { Length: > 0 } text) return 0;
         return TimeText.TryRead(text, out var time)
             ? (ulong)time.TotalMilliseconds
-            : throw new FormatException($"{name} is \"{text}\"; expected {TimeText.Shape}");
+            : throw new FormatException($"{name} is \"{text}\"; expected {TimeText.ShapeFor(text)}");
     }
 
     /// <summary>Reads how long a token is valid. An explicit zero is rejected, because the command would read it as never expiring.</summary>

@@ -31,14 +31,14 @@ readonly record struct KvOptions
         var query = http.Request.Query;
         if (query["ttl"] is [{ } ttl])
         {
-            if (!TimeText.TryRead(ttl, out var time)) return Invalid("ttl", ttl, $"{TimeText.Shape}, or 0s for a key that never expires");
+            if (!TimeText.TryRead(ttl, out var time)) return Invalid("ttl", ttl, $"{TimeText.ShapeFor(ttl)}, or 0s for a key that never expires");
             options = options with { TtlMs = (ulong)Math.Ceiling(time.TotalMilliseconds) }; // Rounding down to zero would mean forever.
         }
 
         if (query["wait"] is [{ } wait])
         {
             if (!TimeText.TryRead(wait, out var time) || time > TimeSpan.FromMinutes(10))
-                return Invalid("wait", wait, $"{TimeText.Shape}, up to 10m");
+                return Invalid("wait", wait, $"{TimeText.ShapeFor(wait)}, up to 10m");
             options = options with { Wait = time };
         }
 

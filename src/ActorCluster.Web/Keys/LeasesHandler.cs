@@ -40,7 +40,7 @@ sealed class LeasesHandler(IKvOperations kv, Deadlines deadlines)
     static Failure? TryRead(HttpContext http, KvGrant grant)
     {
         var ttl = http.Request.Query["ttl"].ToString();
-        if (!TimeText.TryRead(ttl, out var time)) return KvOptions.Invalid("ttl", ttl, TimeText.Shape);
+        if (!TimeText.TryRead(ttl, out var time)) return KvOptions.Invalid("ttl", ttl, TimeText.ShapeFor(ttl));
         (grant.TtlMs, grant.Prefix) = ((ulong)time.TotalMilliseconds, http.Request.Query["prefix"].ToString());
         return null;
     }

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace ActorCluster.Benchmarks.Failover;
 
 /// <summary>
-/// Reads the new lines about one group from a node's log. Each line starts with the time at which it was logged: <c>12:00:00.123 info RaftGroupActor:
-/// group 1002: Leader in term 5, leader …</c>.
+/// Reads the new lines about one group from a node's log. Each line starts with the time at which it was logged:
+/// <c>2026-03-01T12:00:00.123Z info RaftGroupActor: group 1002: Leader in term 5, leader …</c>.
 /// </summary>
 sealed class LeadershipLog
 {
@@ -42,9 +42,12 @@ sealed class LeadershipLog
         return null;
     }
 
-    /// <summary>Parses a line's timestamp, which contains only the time of day.</summary>
+    /// <summary>Parses a line's timestamp, which contains only the time of day up to release 0.4.0.</summary>
     static DateTimeOffset? TryTime(string line, DateTimeOffset after)
     {
+        const string format = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
+        if (DateTimeOffset.TryParseExact(line.Split(' ')[0], format, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var logged))
+            return logged;
         if (!TimeSpan.TryParseExact(line.AsSpan(0, Math.Min(12, line.Length)), @"hh\:mm\:ss\.fff", CultureInfo.InvariantCulture, out var time))
             return null;
         var at = new DateTimeOffset(after.UtcDateTime.Date, TimeSpan.Zero) + time;
