@@ -62,7 +62,14 @@ public sealed class LinkHandlers
         if (!from.IsNode && QuestionRights.Deed(question) is { } action)
             AnonymousAudit?.Invoke(new AuditEntry { From = from.Caller?.ToString() ?? "", What = action, Once = true });
         CallerBinding.Apply(question, Clients?.BindsCallers() == true ? Principals.Node : Principals.None);
-        return answer(from, question);
+        return !from.IsNode && question.GrainRequest?.Kind == TopicAudit.ShardKind ? AuditAsync(from, question, answer) : answer(from, question);
+    }
+
+    async ValueTask<LinkMessage> AuditAsync(LinkPeer from, LinkMessage question, AnswerQuestion answer)
+    {
+        var reply = await answer(from, question).ConfigureAwait(false);
+        if (TopicAudit.EntryOf(question, reply) is { } change) AnonymousAudit?.Invoke(new(change) { From = from.Caller?.ToString() ?? "" });
+        return reply;
     }
 
     static ValueTask<LinkMessage> Refuse(ErrorCode code, string why) =>

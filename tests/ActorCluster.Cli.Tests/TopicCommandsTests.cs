@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Web.Admin;
 using Spectre.Console;
@@ -34,6 +35,21 @@ public sealed class TopicCommandsTests
         await RunAsync(ActorCtl.Done, "rewind", "amounts", "picky", "--from", "2020-01-01T00:00:00Z");
         await PickyGrain.UntilParkedAsync(grains);
         Assert.Contains("still handles", await RunAsync(ActorCtl.Failed, "remove", "amounts", "picky"));
+
+        await RunAsync(ActorCtl.Done, "rewind", "amounts", "picky", "--from", "2020-01-01 00:00 UTC");
+        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        var log = await UntilAsync(() => client.Access.AuditAsync(), entries => entries.Count >= 7);
+        Assert.Equal(
+            [
+                ("retry key 'ann' in topic 'amounts' for kind 'picky'", ""),
+                ("skip event 2 of key 'ann' in topic 'amounts' for kind 'picky'", "Refused"),
+                ("skip event 1 of key 'ann' in topic 'amounts' for kind 'picky'", ""),
+                ("rewind topic 'amounts' for kind 'picky' to 2020-01-01T00:00:00.000Z", ""),
+                ("remove the subscription of kind 'picky' from topic 'amounts'", ""), // Shard 0 has no events, and so nothing to remove.
+                ("remove the subscription of kind 'picky' from topic 'amounts'", "Refused in a shard"),
+                ("rewind topic 'amounts' for kind 'picky' to 2020-01-01T00:00:00.000Z", ""),
+            ],
+            log.Select(entry => (entry.What, entry.Outcome)));
 
         async Task<string> RunAsync(int expectedCode, params string[] args)
         {

@@ -30,6 +30,10 @@ public sealed class DashboardTopicTests(LocalBrowser browser) : IClassFixture<Lo
         await UntilAsync(async () => (await client.Grains.CallAsync<CounterValue>("picky", "ann", new CounterGet())).Value == 5);
         await ConfirmAsync(window, "Rewind");
         await PickyGrain.UntilParkedAsync(client);
+        await new TopicOperations(client).RetryAsync("amounts", "picky", "ann");
+        await UntilAsync(
+            async () => (await client.Access.AuditAsync()).Where(entry => entry.By == "me").Select(entry => entry.What.Split(' ')[0]).ToList(),
+            verbs => verbs is [.., "skip", "rewind", "retry"] or [.., "skip", "retry", "rewind"]);
     }
 
     static async Task ConfirmAsync(BrowserWindow window, string action)

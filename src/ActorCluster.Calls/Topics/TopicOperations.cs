@@ -75,6 +75,13 @@ public sealed class TopicOperations(IGrainCaller caller)
         await TopicShards.CallAsync<TopicRetry, Empty>(caller, topic, shard, retry, ct).ConfigureAwait(false);
     }
 
-    Task CallAllAsync<T>(TopicStatus status, T message, CancellationToken ct) where T : class, IMessage<T>, new() => Task.WhenAll(
-        Enumerable.Range(0, (int)status.Shards).Select(shard => TopicShards.CallAsync<T, Empty>(caller, status.Topic, shard, message, ct)));
+    /// <summary>Shard 0 is called first, so that the audit log has one entry for each operation.</summary>
+    async Task CallAllAsync<T>(TopicStatus status, T message, CancellationToken ct) where T : class, IMessage<T>, new()
+    {
+        var first = CallAsync(0);
+        await first.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(Enumerable.Range(1, (int)status.Shards - 1).Select(CallAsync).Prepend(first)).ConfigureAwait(false);
+
+        Task CallAsync(int shard) => TopicShards.CallAsync<T, Empty>(caller, status.Topic, shard, message, ct);
+    }
 }

@@ -10,17 +10,19 @@ sealed class GrainComparison(TransferCalls calls, CancellationToken ct)
     readonly Differences _differences = new();
 
     /// <param name="earlier">The grain from the backup, without its collections.</param>
+    /// <param name="reminders">Its reminders, which are compared even if the rewind keeps the current ones.</param>
     /// <param name="collections">The pieces of its collections, which are read once for each collection.</param>
-    public async Task<IReadOnlyList<string>> CompareAsync(TransferGrain earlier, IAsyncEnumerable<TransferCollection> collections)
+    public async Task<IReadOnlyList<string>> CompareAsync(
+        TransferGrain earlier, IReadOnlyList<ReminderState> reminders, IAsyncEnumerable<TransferCollection> collections)
     {
         var first = await calls.ReadAsync(new ExportPart { Identity = earlier.Identity }, ct);
         var live = first.Grains.SingleOrDefault() ?? new();
         var isBinary = earlier.StateBytes.Span is [not ((byte)'{' or (byte)'['), ..];
         _differences.Add("state", StateOf(live), StateOf(isBinary ? await calls.DescribeAsync(earlier, ct) : earlier));
-        if (!earlier.Rewind.KeepsReminders)
+        foreach (var name in live.Reminders.Concat(reminders).Select(reminder => reminder.Name).Distinct())
         {
-            foreach (var name in live.Reminders.Concat(earlier.Reminders).Select(reminder => reminder.Name).Distinct())
-                _differences.Add($"reminder {name}", ReminderOf(live, name), ReminderOf(earlier, name));
+            var path = earlier.Rewind.KeepsReminders ? $"(only with --reminders) reminder {name}" : $"reminder {name}";
+            Compare(path, live.Reminders.FirstOrDefault(now => now.Name == name), reminders.FirstOrDefault(then => then.Name == name));
         }
 
         var names = collections.Select(piece => piece.Name).Distinct().Order(StringComparer.Ordinal);
@@ -30,10 +32,16 @@ sealed class GrainComparison(TransferCalls calls, CancellationToken ct)
 
     static ByteString? StateOf(TransferGrain grain) => Array.Find([grain.StateJson, grain.ViewJson, grain.StateBytes], bytes => !bytes.IsEmpty);
 
-    static string? ReminderOf(TransferGrain grain, string name) => grain.Reminders
-        .Where(reminder => reminder.Name == name)
-        .Select(reminder => $"{PointInTime.Format(Calls.DueTimes.Of(reminder.DueMs))} {reminder.MessageType}")
-        .FirstOrDefault();
+    static string? TextOf(ReminderState? reminder) =>
+        reminder is null ? null : $"{PointInTime.Format(Calls.DueTimes.Of(reminder.DueMs))} {reminder.MessageType}";
+
+    void Compare(string path, ReminderState? now, ReminderState? earlier)
+    {
+        _differences.Add(path, TextOf(now), TextOf(earlier));
+        if (now is null || earlier is null) return;
+        _differences.Add($"{path} schedule", now.Schedule?.ToString(), earlier.Schedule?.ToString());
+        _differences.Add($"{path} arguments", now.Message, earlier.Message);
+    }
 
     /// <summary>Merges two sequences that are ordered by collection and key.</summary>
     async Task CompareAsync(IAsyncEnumerable<Item> live, IAsyncEnumerable<Item> earlier)

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using ActorCluster.Calls.Queries;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
+using ActorCluster.Web.Workflows;
 
 namespace ActorCluster.Cli.Rewinds;
 
@@ -22,8 +24,9 @@ sealed class GrainRestoreCommand
     readonly Option<string?> _filter = new("--filter") { Description = "select by conditions on the current state", HelpName = "FILTER" };
     readonly Option<bool> _all = new("--all") { Description = "select every grain of the kind" };
     readonly Option<bool> _deleted = new("--deleted") { Description = "also restore the grains that were deleted since, by any version" };
-    readonly Option<bool> _reminders = new("--reminders") { Description = "also restore reminders; those that are overdue fire again" };
+    readonly Option<bool> _reminders = new("--reminders") { Description = "also restore reminders, as for workflows; overdue ones fire again" };
     readonly Option<bool> _dryRun = new("--dry-run") { Description = "show the differences, but write nothing" };
+    readonly Option<bool> _yes = new("--yes") { Description = "use another cluster's backup without confirmation" };
     readonly Option<string[]> _changedBy = new("--changed-by")
     {
         Description = "select the grains that this application version changed since, unless another one changed them too; repeatable",
@@ -35,7 +38,7 @@ sealed class GrainRestoreCommand
         _ctl = ctl;
         Root = ctl.Command(
             "restore", "rewinds selected grains to their state at a time, while the cluster runs", RunAsync,
-            _kind, _identities, _at, _changedBy, _prefix, _filter, _all, _deleted, _reminders, _from, _dryRun);
+            _kind, _identities, _at, _changedBy, _prefix, _filter, _all, _deleted, _reminders, _from, _dryRun, _yes);
         Root.Validators.Add(CheckSelection);
     }
 
@@ -58,6 +61,7 @@ sealed class GrainRestoreCommand
     async Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
         var request = RequestOf(parsed);
+        request = request with { IsWorkflow = await IsWorkflowAsync(client, request.Kind, ct) };
         var members = await client.Admin.MembersAsync(ct);
         if (members.Capability < Capabilities.GrainChanges) throw new BackupException("Some nodes cannot rewind grains. Finish the upgrade.");
         var from = parsed.GetValue(_from) ?? members.Backup?.Place
@@ -67,12 +71,16 @@ sealed class GrainRestoreCommand
         var restorableMs = from == members.Backup?.Place ? members.Backup.RestorableMs : 0;
         await CheckGapAsync(request, point, request.At - await point.CurrentUntilAsync(restorableMs, ct));
 
+        if (point.Manifest.ClusterId != members.ClusterId) request = request with { OtherCluster = point.Manifest.ClusterId };
+        if (!await OtherCluster.ConfirmAsync(_ctl, request, members.ClusterId, parsed.GetValue(_yes), ct)) return ActorCtl.Failed;
+
         using var selection = new RewindSelection(client, request, ct);
         await selection.ExamineAsync(point);
-        if (!await CheckVersionsAsync(request, selection.Writers) && !request.RestoresDeleted) return ActorCtl.Failed;
+        var completesRewind = request.RestoresReminders && selection.Writers.Contains(ChangeNames.Rewind);
+        if (!await CheckVersionsAsync(request, selection.Writers) && !request.RestoresDeleted && !completesRewind) return ActorCtl.Failed;
         await _ctl.Errors.WriteLineAsync($"{selection.Count} grain(s) are selected.");
         var report = new RewindReport(_ctl, request, _ctl.IsJson(parsed));
-        await new GrainRewind(client.Transfer.CallsFor(request.Kind), point, request, report.Add, ct).RunAsync(selection.Read());
+        await new GrainRewind(client.Transfer.CallsFor(request.Kind), point, request, report.Add, ct).RunAsync(selection);
         return report.Complete(point.Time);
     }
 
@@ -96,6 +104,11 @@ sealed class GrainRestoreCommand
         if (writers.Count > 0) await _ctl.Errors.WriteLineAsync(Printable.Of($"They have changes by {string.Join(", ", writers)}."));
         return unseen.Count < request.ChangedBy.Count;
     }
+
+    /// <summary>Only a kind that is named like a workflow needs the report of the deployment.</summary>
+    static async Task<bool> IsWorkflowAsync(ActorClusterClient client, string kind, CancellationToken ct) =>
+        kind.StartsWith(WorkflowKinds.KindOf(""), StringComparison.Ordinal)
+        && WorkflowKinds.NamesIn(await client.Admin.DeploymentAsync(ct: ct)).Any(name => WorkflowKinds.KindOf(name) == kind);
 
     RewindRequest RequestOf(ParseResult parsed) =>
         new(parsed.GetRequiredValue(_kind), PointInTime.Parse(parsed.GetRequiredValue(_at), TimeProvider.System.GetUtcNow()))

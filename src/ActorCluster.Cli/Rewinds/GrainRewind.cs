@@ -12,11 +12,13 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
 
     readonly List<(TransferGrain Grain, RewindOutcome Outcome)> _window = [];
     int _windowBytes;
+    long _selected;
 
-    public async Task RunAsync(IEnumerable<FoundGrain> selected)
+    public async Task RunAsync(RewindSelection selection)
     {
+        _selected = selection.Count;
         calls.RewindsToMs = (ulong)point.Time.ToUnixTimeMilliseconds();
-        foreach (var batch in selected.Chunk(GrainsPerLookup))
+        foreach (var batch in selection.Read().Chunk(GrainsPerLookup))
         {
             var open = batch.DistinctBy(grain => grain.Identity).ToDictionary(grain => grain.Identity, StringComparer.Ordinal);
             await foreach (var earlier in point.ReadGrainsAsync(request.Kind, [.. open.Keys], ct))
@@ -28,11 +30,11 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
 
     async Task AddAsync(FoundGrain live, ArchivedGrain? earlier)
     {
-        var outcome = RewindRules.Decide(request, live, earlier?.State);
+        var outcome = await DecideAsync(live, earlier?.State);
         var grain = ImportOf(live, earlier?.State);
         var pieces = earlier is null ? AsyncEnumerable.Empty<TransferCollection>() : ArchivedCollections.ReadAsync(earlier, ct);
         if (request.IsDryRun && (outcome.Writes || outcome.Status == RewindStatus.Conflict))
-            outcome = outcome with { Differences = await new GrainComparison(calls, ct).CompareAsync(grain, pieces) };
+            outcome = outcome with { Differences = await new GrainComparison(calls, ct).CompareAsync(grain, earlier?.State.Reminders ?? [], pieces) };
         if (!outcome.Writes)
         {
             report(outcome);
@@ -53,6 +55,14 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
         if (_windowBytes >= TransferLimits.WindowBytes) await FlushAsync();
     }
 
+    async ValueTask<RewindOutcome> DecideAsync(FoundGrain live, GrainState? earlier)
+    {
+        var outcome = RewindRules.Decide(request, live, earlier);
+        if (outcome.Status != RewindStatus.Unchanged || earlier is null || RewindRules.EarlierRewind(request, live) is not { } rewind) return outcome;
+        var current = await calls.ReadAsync(new ExportPart { Identity = live.Identity }, ct);
+        return RewindRules.DecideReminders(request, rewind, current.Grains.SingleOrDefault() ?? new(), earlier);
+    }
+
     TransferGrain ImportOf(FoundGrain live, GrainState? earlier)
     {
         var rewind = new Rewind { Deletes = earlier is null, KeepsReminders = earlier is not null && !request.RestoresReminders };
@@ -68,6 +78,7 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
 
     async Task<ImportVerdict> ImportLargeAsync(TransferGrain first, IAsyncEnumerator<TransferCollection> rest)
     {
+        NoteOnce([first.Identity]);
         var part = 0u;
         var import = new LargeGrainImport(calls, NextPartAsync, new() { DryRun = request.IsDryRun }, ct);
         return (await import.RunAsync(PartOf(first))).Verdict;
@@ -79,10 +90,18 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
 
     async Task FlushAsync()
     {
+        if (_window.Count == 0) return;
+        NoteOnce(_window.Select(next => next.Grain.Identity));
         var verdicts = await calls.ImportAsync(_window.ConvertAll(next => next.Grain), replaces: false, writes: !request.IsDryRun, ct);
         foreach (var (next, verdict) in _window.Zip(verdicts)) Report(next.Outcome, verdict);
         _window.Clear();
         _windowBytes = 0;
+    }
+
+    /// <summary>All batches have the same note, so a rewind of any size is one entry of the audit log.</summary>
+    void NoteOnce(IEnumerable<string> identities)
+    {
+        if (calls.RewindNote.Length == 0) calls.RewindNote = RewindNote.Of((uint)calls.NewId(), request, identities, _selected);
     }
 
     void Report(RewindOutcome planned, ImportVerdict verdict) => report(verdict.Status switch

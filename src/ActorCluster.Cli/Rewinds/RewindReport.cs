@@ -22,16 +22,27 @@ sealed class RewindReport(ActorCtl ctl, RewindRequest request, bool isJson)
         var counts = _counts.ToDictionary(count => NameOf(count.Key), count => count.Value);
         var totals = counts.Where(count => count.Value > 0).Select(count => $"{count.Value} {count.Key}").DefaultIfEmpty("no grain was selected");
         ctl.Output.WriteLine(isJson
-            ? JsonText.Of(new { kind = request.Kind, point, dryRun = request.IsDryRun, counts }, indented: false)
+            ? JsonText.Of(new { kind = request.Kind, point, dryRun = request.IsDryRun, otherCluster = request.OtherCluster, counts }, indented: false)
             : $"{request.Kind}: {string.Join(", ", totals)}{(request.IsDryRun ? " (dry run; nothing was written)" : "")}");
-        if (_counts[RewindStatus.Rewound] > 0)
-            ctl.Errors.WriteLine("A rewind does not undo sent messages, or the other side of a transfer with a grain that is not rewound.");
+        if (_counts[RewindStatus.Rewound] > 0) WriteLimits();
         var leftAlone = _counts[RewindStatus.Conflict] + _counts[RewindStatus.Rejected];
         if (leftAlone == 0 || request.IsDryRun) return ActorCtl.Done;
         ctl.Errors.WriteLine($"{leftAlone} grain(s) were left alone, for the reasons above.");
         if (_counts[RewindStatus.Conflict] > 0)
             ctl.Errors.WriteLine("--dry-run shows the differences of a conflict, and actorctl grain replace or import repairs it.");
         return ActorCtl.Failed;
+    }
+
+    void WriteLimits()
+    {
+        ctl.Errors.WriteLine("A rewind does not undo sent messages, or the other side of a transfer with a grain that is not rewound.");
+        if (request.IsWorkflow)
+            ctl.Errors.WriteLine("Instances run their steps since that time again. Resend their signals, and rewind the children that they await.");
+        if (request.RestoresReminders) return;
+
+        // A filter no longer matches a grain that has its earlier state.
+        var remedy = request.Filter.Length > 0 ? "name these grains and add --reminders" : "run the command again with --reminders";
+        ctl.Errors.WriteLine($"The grains keep their current reminders. To restore the earlier ones, {remedy}.");
     }
 
     static IEnumerable<string> TextOf(RewindOutcome outcome)

@@ -15,7 +15,14 @@ sealed record RewindRequest(string Kind, DateTimeOffset At)
     /// <summary>Gets the application versions whose changes are undone. If there are none, all changes are undone.</summary>
     public IReadOnlyList<string> ChangedBy { get; init; } = [];
 
-    public bool RestoresReminders { get; init; }
+    /// <summary>Gets whether the grains are the instances of a workflow.</summary>
+    public bool IsWorkflow { get; init; }
+
+    /// <summary>Gets whether reminders are restored. Those of a workflow always are, because only its reminder continues an instance.</summary>
+    public bool RestoresReminders { get => field || IsWorkflow; init; }
+
+    /// <summary>Gets the ID of the cluster that wrote the backup, or null if that is the live one.</summary>
+    public string? OtherCluster { get; init; }
 
     /// <summary>Gets whether grains that were deleted since are restored. Nothing records who deleted them.</summary>
     public bool RestoresDeleted { get; init; }

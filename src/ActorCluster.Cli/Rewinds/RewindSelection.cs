@@ -1,3 +1,4 @@
+using ActorCluster.Calls.Queries;
 using ActorCluster.Calls.Transfer;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
@@ -36,7 +37,7 @@ sealed class RewindSelection(ActorClusterClient client, RewindRequest request, C
         await foreach (var grain in query.ReadAsync(grain => grain, long.MaxValue, ct))
         {
             _writers.UnionWith(WritersOf(grain));
-            if (request.ChangedBy.Count == 0 || WritersOf(grain).Any(request.ChangedBy.Contains)) Add(grain);
+            if (request.ChangedBy.Count == 0 || WritersOf(grain).Any(IsSelected)) Add(grain);
         }
 
         // A deleted grain has no state that a filter could match.
@@ -50,6 +51,9 @@ sealed class RewindSelection(ActorClusterClient client, RewindRequest request, C
     }
 
     public void Dispose() => _file.Dispose();
+
+    /// <summary>A rewind removes the changes that it undoes, although it may have kept the reminders of their writer.</summary>
+    bool IsSelected(string writer) => request.ChangedBy.Contains(writer) || (request.RestoresReminders && writer == ChangeNames.Rewind);
 
     IEnumerable<string> WritersOf(FoundGrain grain) =>
         grain.Changes.Where(change => (long)change.AtMs >= request.At.ToUnixTimeMilliseconds()).Select(change => change.By);

@@ -39,6 +39,8 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
         if (reply.ObserverBatch is { } batch) admission.Caller.Filter(batch);
         deed ??= QuestionRights.ExportDeed(question, reply);
         if (deed is not null) audit(new AuditEntry { By = admission.Caller.Name, From = peer.Caller?.ToString() ?? "", What = deed, Once = true });
+        if (TopicAudit.EntryOf(question, reply) is { } change)
+            audit(new AuditEntry(change) { By = admission.Caller.Name, From = peer.Caller?.ToString() ?? "" });
         // A watch may have waited for a long time, and its changes may postdate the end of the token's validity.
         return isWatch && admission.Caller.Ended.IsCancellationRequested
             ? new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.UnknownCaller, $"the token '{admission.Caller.Name}' is no longer valid") }

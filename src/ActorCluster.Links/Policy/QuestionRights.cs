@@ -42,17 +42,20 @@ public static class QuestionRights
     {
         Content.CutRequest when question.CutRequest.Step == CutStep.Begin => "start a cluster backup",
         Content.TransferRequest when question.TransferRequest is { Write.RewindsToMs: > 0 and < 1UL << 47 and var toMs, Kind.Length: <= 64 } rewind =>
-            $"rewind grains of kind '{rewind.Kind}' to {DateTimeOffset.FromUnixTimeMilliseconds((long)toMs):u}",
+            $"rewind grains of kind '{rewind.Kind}' to {AuditText.TimeOf(toMs)}{NoteOf(rewind.Write)}",
         Content.TransferRequest when question.TransferRequest is { Write: { } batch } import =>
             TransferAuditText("import", import.Kind, batch.Replaces || batch.Grains.Any(grain => grain.IfVersion > 0)),
         Content.ImportRequest when question.ImportRequest.Step is { Source: 0 } => "abandon an unfinished restore",
         Content.ImportRequest when question.ImportRequest.Step is { TakenMs: < 1UL << 47 and var takenMs } =>
-            $"restore a backup of {DateTimeOffset.FromUnixTimeMilliseconds((long)takenMs):u}",
+            $"restore a backup of {AuditText.TimeOf(takenMs)}",
         Content.ImportRequest => "start an import into the cluster",
         Content.DeadLetterRequest when question.DeadLetterRequest.HasRetry => DeadLetterAuditText("retry", question.DeadLetterRequest.Retry),
         Content.DeadLetterRequest when question.DeadLetterRequest.HasDiscard => DeadLetterAuditText("discard", question.DeadLetterRequest.Discard),
         _ => null,
     };
+
+    /// <summary>The entries of a rewind's batches are equal, so the log keeps one. That needs a text which the log does not truncate.</summary>
+    static string NoteOf(ImportBatch batch) => batch.RewindNote.Length == 0 ? "" : $" {AuditText.Shorten(batch.RewindNote, maxLength: 360)}";
 
     /// <summary>Returns null for an invalid id: the request is rejected, and its text stays out of the audit log.</summary>
     static string? DeadLetterAuditText(string verb, string id) => id.Length == 32 && id.All(char.IsAsciiHexDigit) ? $"{verb} dead letter {id}" : null;

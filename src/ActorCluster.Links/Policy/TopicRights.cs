@@ -44,6 +44,18 @@ public static class TopicRights
         }
     }
 
+    /// <summary>Returns the audit entry, without its caller, for a completed call that changes a subscription; otherwise, null.</summary>
+    /// <param name="kind">The kind of the called grain.</param>
+    /// <param name="identity">The identity of the called grain.</param>
+    /// <param name="method">The name of the message, with or without its package, in any letter case.</param>
+    /// <param name="body">The message.</param>
+    /// <param name="isProtobuf">Whether the message is protobuf instead of JSON.</param>
+    /// <param name="failure">The call's failure, or null if it succeeded.</param>
+    public static AuditEntry? AuditEntryOf(string kind, string identity, string method, ByteString body, bool isProtobuf, Failure? failure) =>
+        kind == TopicAudit.ShardKind && TopicAudit.ChangeOf(method, body, isProtobuf) is { } change
+            ? TopicAudit.EntryOf(identity, change, failure)
+            : null;
+
     /// <summary>Checks a client's request. A grain reads the signature of a call as the end of its message.</summary>
     internal static Failure? Refusal(Caller caller, LinkMessage question)
     {
@@ -60,7 +72,7 @@ public static class TopicRights
     static Failure? KeyedRefusal(Caller? caller, string method) =>
         Find(Everyday, method) is null ? caller?.Refusal(new(AccessRole.Operator, AccessScope.Cluster)) : null;
 
-    static MessageDescriptor? Find(MessageDescriptor[] types, string method)
+    internal static MessageDescriptor? Find(MessageDescriptor[] types, string method)
     {
         var name = method[(method.LastIndexOf('.') + 1)..];
         return Array.Find(types, known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase));

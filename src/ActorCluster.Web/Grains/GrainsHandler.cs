@@ -3,13 +3,14 @@ using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Web.Access;
+using ActorCluster.Web.Admin;
 using ActorCluster.Web.Input;
 using ActorCluster.Web.Keys;
 
 namespace ActorCluster.Web.Grains;
 
 /// <summary>Serves /v1/grains, /v1/grains/{kind}/{identity} and /v1/grains/{kind}/{identity}/{method}: JSON access to grains of any kind.</summary>
-sealed class GrainsHandler(IKvOperations node, Deadlines deadlines, MemoryShare bodies, TimeProvider time)
+sealed class GrainsHandler(IKvOperations node, IAdminQueries admin, Deadlines deadlines, MemoryShare bodies, TimeProvider time)
 {
     public const string Path = "/v1/grains";
 
@@ -67,6 +68,8 @@ sealed class GrainsHandler(IKvOperations node, Deadlines deadlines, MemoryShare 
 
             var key = IdempotencyKey.Of(http);
             var (reply, failure) = await grains.CallAsync(names[0], names[1], names[2], body, isProtobuf: false, key, onlyReads, deadline);
+            if (TopicRights.AuditEntryOf(names[0], names[1], names[2], body, isProtobuf: false, failure) is { } change)
+                admin.Audit(new(change) { By = caller?.Name ?? "", From = $"{http.Connection.RemoteIpAddress}:{http.Connection.RemotePort}" });
             if (failure is null) await WriteAsync(http, reply.Memory);
             else await JsonResponse.WriteAsync(http, failure);
         }

@@ -28,6 +28,8 @@ sealed class GrainsService(GrpcApi api) : Service.GrainsBase
         var key = IdempotencyKey.Of(context, request.IdempotencyKey);
         var (reply, failure) = await Operations.CallAsync(request.Kind, request.Identity, request.Method, body, isProtobuf, key, onlyReads, ct)
             .ConfigureAwait(false);
+        if (TopicRights.AuditEntryOf(request.Kind, request.Identity, request.Method, body, isProtobuf, failure) is { } change)
+            api.Admin.Audit(new(change) { By = caller?.Name ?? "", From = context.Peer });
         if (failure is not null) throw GrpcErrors.Of(failure);
         return isProtobuf ? new CallGrainReply { Protobuf = reply } : new CallGrainReply { Json = reply.ToStringUtf8() };
     });

@@ -31,7 +31,7 @@ sealed class HttpHandlers : IDisposable
         Tables = new TablesHandler(kv, deadlines, memory.Bodies);
         Queries = new GrainQueriesHandler(admin, deadlines);
         Transfer = new TransferHandler(admin, deadlines, memory.Bodies);
-        Grains = new GrainsHandler(kv, deadlines, memory.Bodies, time);
+        Grains = new GrainsHandler(kv, admin, deadlines, memory.Bodies, time);
         Workflows = new WorkflowsHandler(kv, admin, deadlines, memory.Bodies);
         DeadLetters = new DeadLettersHandler(new DeadLetterOperations(admin), deadlines);
         Admin = new AdminHandler(settings.NodeName, admin, settings.Guard is null ? null : new HttpGate(settings.Guard, settings.Origins));

@@ -54,6 +54,7 @@ public sealed class ConditionalImportTests(TransferNode node) : IClassFixture<Tr
         Assert.Equal((2, 0), (await node.Client.Shelf("audited").Total(), (await node.RunAsync(rewind)).Code));
 
         Assert.Equal(1, await node.Client.Shelf("audited").Total());
-        await UntilAsync(() => node.Client.Access.AuditAsync(), log => log.Any(entry => entry.What == $"rewind grains of kind 'shelf' to {at:u}"));
+        var what = $"rewind grains of kind 'shelf' to {BackupPoint.Format(at)} ";
+        await UntilAsync(() => node.Client.Access.AuditAsync(), log => log.Any(entry => entry.What.StartsWith(what, StringComparison.Ordinal)));
     }
 }

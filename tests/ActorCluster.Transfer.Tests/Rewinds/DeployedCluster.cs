@@ -7,18 +7,23 @@ using Spectre.Console;
 namespace ActorCluster.Transfer.Tests.Rewinds;
 
 /// <summary>A cluster with a continuous backup, to which a test deploys versions of its application.</summary>
-sealed class DeployedCluster(Action<ActorClusterOptions>? configure) : IAsyncDisposable
+sealed class DeployedCluster(Action<ActorClusterOptions>? configure, Action<GrainKinds>? more) : IAsyncDisposable
 {
-    readonly string _archive = Directory.CreateTempSubdirectory("actorcluster-").FullName;
     InProcessCluster _cluster = null!;
     string _version = "1.0";
 
     public ActorClusterClient Client { get; private set; } = null!;
 
-    public static async Task<DeployedCluster> StartAsync(int nodes = 1, Action<ActorClusterOptions>? configure = null)
+    public string Place { get; } = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+
+    /// <summary>Gets or sets what the operator types at a prompt, or null for a script.</summary>
+    public string? Typed { get; set; }
+
+    public static async Task<DeployedCluster> StartAsync(
+        int nodes = 1, Action<ActorClusterOptions>? configure = null, Action<GrainKinds>? more = null)
     {
-        var deployed = new DeployedCluster(configure);
-        deployed._cluster = await InProcessCluster.StartAsync(nodes, AddKinds, deployed.Configure);
+        var deployed = new DeployedCluster(configure, more);
+        deployed._cluster = await InProcessCluster.StartAsync(nodes, deployed.AddKinds, deployed.Configure);
         deployed.Client = await ActorClusterClient.ConnectAsync(deployed._cluster.Addresses, new() { RequestTimeout = WaitTimeout });
         return deployed;
     }
@@ -46,7 +51,7 @@ sealed class DeployedCluster(Action<ActorClusterOptions>? configure) : IAsyncDis
     /// <summary>Takes a manual backup that appears to have been taken some time ago.</summary>
     public async Task<(string Place, string Time)> StalledBackupAsync(TimeSpan age)
     {
-        var place = Path.Combine(_archive, "manual");
+        var place = Path.Combine(Place, "manual");
         var manifest = await Client.Backups.TakeAsync(new BackupFolder(place));
         manifest.TakenMs -= (ulong)age.TotalMilliseconds;
         await File.WriteAllBytesAsync(Path.Combine(place, BackupClient.ManifestName), ManifestFile.Encode(manifest));
@@ -62,22 +67,28 @@ sealed class DeployedCluster(Action<ActorClusterOptions>? configure) : IAsyncDis
         using var text = new Terminal(whenSelected) { NewLine = "\n" };
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(text) });
         string[] arguments = ["--seeds", _cluster.Addresses[0], .. command.Split(' ')];
-        return (await new ActorCtl(text, text, console, _ => null) { IsForPeople = false }.RunAsync(arguments, Soon), text.ToString());
+        using var input = new StringReader(Typed ?? "");
+        var ctl = new ActorCtl(text, text, console, _ => null) { IsForPeople = false, CanPrompt = Typed is not null, Input = input };
+        return (await ctl.RunAsync(arguments, Soon), text.ToString());
     }
 
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
         await _cluster.DisposeAsync();
-        Directory.Delete(_archive, recursive: true);
+        Directory.Delete(Place, recursive: true);
     }
 
-    static void AddKinds(GrainKinds kinds) => kinds.Add<ShelfGrain>("shelf");
+    void AddKinds(GrainKinds kinds)
+    {
+        kinds.Add<ShelfGrain>("shelf");
+        more?.Invoke(kinds);
+    }
 
     void Configure(ActorClusterOptions options)
     {
         options.ApplicationVersion = _version;
-        options.BackupTo = _archive;
+        options.BackupTo = Place;
         options.BackupInterval = TimeSpan.FromSeconds(1);
         configure?.Invoke(options);
     }

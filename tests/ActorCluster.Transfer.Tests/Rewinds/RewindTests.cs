@@ -169,6 +169,6 @@ public sealed class RewindTests
             await cluster.Client.Grains.CallAsync<CounterValue>("counter", "c", new CounterAdd { Amount = amount });
     }
 
-    static void Shows((int Code, string Output) result, int code, params string[] texts) =>
+    internal static void Shows((int Code, string Output) result, int code, params string[] texts) =>
         Assert.True(result.Code == code && texts.All(result.Output.Contains), $"exit code {result.Code}: {result.Output}");
 }
