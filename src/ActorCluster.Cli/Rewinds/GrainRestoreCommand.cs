@@ -12,9 +12,6 @@ namespace ActorCluster.Cli.Rewinds;
 /// <summary><c>actorctl grain restore</c> rewinds selected grains of the live cluster.</summary>
 sealed class GrainRestoreCommand
 {
-    /// <summary>The longest time between the backup's last known state and the requested one that a rewind accepts.</summary>
-    static readonly TimeSpan LongestGap = TimeSpan.FromMinutes(1);
-
     readonly ActorCtl _ctl;
     readonly Argument<string> _kind = new("kind") { Description = "kind of the grains" };
     readonly Argument<string[]> _identities = new("identity") { Description = "identities of the grains", Arity = ArgumentArity.ZeroOrMore };
@@ -74,6 +71,9 @@ sealed class GrainRestoreCommand
         if (point.Manifest.ClusterId != members.ClusterId) request = request with { OtherCluster = point.Manifest.ClusterId };
         if (!await OtherCluster.ConfirmAsync(_ctl, request, members.ClusterId, parsed.GetValue(_yes), ct)) return ActorCtl.Failed;
 
+        await using var pin = await point.PinAsync(TimeProvider.System, ct);
+        if (pin?.Problem is { } why) await _ctl.Errors.WriteLineAsync(Printable.Of($"Retention may delete this point meanwhile: {why}"));
+
         using var selection = new RewindSelection(client, request, ct);
         await selection.ExamineAsync(point);
         var completesRewind = request.RestoresReminders && selection.Writers.Contains(ChangeNames.Rewind);
@@ -89,7 +89,7 @@ sealed class GrainRestoreCommand
     {
         if (gap < TimeSpan.FromSeconds(1)) return;
         var loss = $"The backup lacks the last {(long)gap.TotalSeconds} s before that time. A rewound grain also loses its changes of those seconds.";
-        if (gap > LongestGap && request.ChangedBy.Count == 0)
+        if (gap > BackupPoint.LongestGap && request.ChangedBy.Count == 0)
             throw new BackupException($"{loss} To accept that, use --at {PointInTime.Format(point.Time)}");
         await _ctl.Errors.WriteLineAsync(loss);
     }

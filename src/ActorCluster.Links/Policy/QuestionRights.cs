@@ -45,9 +45,11 @@ public static class QuestionRights
             $"rewind grains of kind '{rewind.Kind}' to {AuditText.TimeOf(toMs)}{NoteOf(rewind.Write)}",
         Content.TransferRequest when question.TransferRequest is { Write: { } batch } import =>
             TransferAuditText("import", import.Kind, batch.Replaces || batch.Grains.Any(grain => grain.IfVersion > 0)),
+        Content.ImportRequest when question.ImportRequest.Releases => "release the deliveries that a restore held",
+        Content.ImportRequest when question.ImportRequest.Step is { Source: 0, TakenMs: 0 } => "start without the data of the backup",
         Content.ImportRequest when question.ImportRequest.Step is { Source: 0 } => "abandon an unfinished restore",
-        Content.ImportRequest when question.ImportRequest.Step is { TakenMs: < 1UL << 47 and var takenMs } =>
-            $"restore a backup of {AuditText.TimeOf(takenMs)}",
+        Content.ImportRequest when question.ImportRequest.Step is { TakenMs: < 1UL << 47 and var takenMs } step =>
+            $"restore a backup of {AuditText.TimeOf(takenMs)}{(step.Replaces ? ", replacing all data" : "")}",
         Content.ImportRequest => "start an import into the cluster",
         Content.DeadLetterRequest when question.DeadLetterRequest.HasRetry => DeadLetterAuditText("retry", question.DeadLetterRequest.Retry),
         Content.DeadLetterRequest when question.DeadLetterRequest.HasDiscard => DeadLetterAuditText("discard", question.DeadLetterRequest.Discard),

@@ -115,6 +115,8 @@ public sealed class BackupHostTests : IDisposable
         Assert.Equal(restores ? ["shop"] : [], (await client.Access.ListAsync()).Select(token => token.Name));
         foreach (var node in cluster.Nodes) await node.StopsWarningAsync("actorctl backup start-empty");
         Assert.False(await client.Backups.StartEmptyAsync());
+        var decision = restores ? "restore a backup" : "start without the data";
+        await UntilAsync(() => client.Access.AuditAsync(), log => log.Any(entry => entry.What.StartsWith(decision, StringComparison.Ordinal)));
     }
 
     [Theory]
