@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using ActorCluster.Access;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
@@ -25,10 +27,7 @@ sealed class EngineHost(ActorClusterOptions options, ClusterNodeSetup setup)
         _log = EngineLog.To(setup.Loggers);
         var listen = HostPort.Parse(options.Listen);
         var advertised = HostPort.Parse(options.AdvertisedAddress);
-        var bound = listen.IsAnyAddress
-            ? RemoteConfig.BindToAllInterfaces(null, listen.Port)
-            : RemoteConfig.BindTo(RemoteHost.ToListenOn(listen.Host), listen.Port);
-        var remote = bound
+        var remote = RemoteConfig.BindTo(HostToBind(listen), listen.Port)
             .WithAdvertisedHost(RemoteHost.InPid(advertised.Host))
             .WithAdvertisedPort(advertised.Port == 0 ? null : advertised.Port)
             .WithClientFilter(NodeClientAccess.Allows)
@@ -51,5 +50,13 @@ sealed class EngineHost(ActorClusterOptions options, ClusterNodeSetup setup)
         }
 
         _log?.Dispose();
+    }
+
+    /// <summary>Every wildcard but 0.0.0.0 stands for both address families. A socket on [::] accepts IPv4 too.</summary>
+    static string HostToBind(HostPort listen)
+    {
+        if (!listen.IsAnyAddress) return RemoteHost.ToListenOn(listen.Host);
+        var isIPv4 = IPAddress.TryParse(listen.Host, out var address) && address.AddressFamily == AddressFamily.InterNetwork;
+        return RemoteHost.InPid((isIPv4 || !Socket.OSSupportsIPv6 ? IPAddress.Any : IPAddress.IPv6Any).ToString());
     }
 }

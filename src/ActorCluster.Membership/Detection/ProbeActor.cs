@@ -29,7 +29,7 @@ sealed class ProbeActor(
     const uint MembershipMayRestMs = 500;
 
     readonly ProbeRelay<string> _relay = new(self);
-    readonly UdpAddressBook? _addresses = udp is null ? null : new UdpAddressBook(udp.LocalEndPoint.AddressFamily);
+    readonly UdpAddressBook? _addresses = udp is null ? null : new UdpAddressBook(udp.PeerFamily);
 
     /// <summary>
     /// The members that acknowledged their last UDP probe over UDP. Their next probe uses UDP only; other members get it over both UDP and the link.
@@ -128,7 +128,7 @@ sealed class ProbeActor(
         if (_addresses is null) return;
         foreach (var name in _addresses.Due(clock.NowMs))
         {
-            context.ReenterAfter(Dns.GetHostAddressesAsync(name, udp!.LocalEndPoint.AddressFamily), found =>
+            context.ReenterAfter(Dns.GetHostAddressesAsync(name, udp!.PeerFamily), found =>
             {
                 // A name that cannot be looked up leaves its member to the other way of probing.
                 _addresses.Learn(name, found.IsCompletedSuccessfully ? found.Result : [], RespondingAddresses());

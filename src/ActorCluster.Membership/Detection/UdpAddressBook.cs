@@ -7,6 +7,7 @@ namespace ActorCluster.Membership.Actors;
 /// <summary>
 /// Maps member addresses (host:port) to IP endpoints. The owner resolves host names periodically, because their IP addresses may change.
 /// </summary>
+/// <param name="family">The address family of the endpoints, or <see cref="AddressFamily.Unspecified"/> for both.</param>
 sealed class UdpAddressBook(AddressFamily family)
 {
     const long RefreshMs = 30_000;
@@ -19,7 +20,8 @@ sealed class UdpAddressBook(AddressFamily family)
         var colon = address.LastIndexOf(':');
         if (colon <= 0 || !ushort.TryParse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture, out var port)) return null;
         var host = address[..colon].Trim('[', ']');
-        if (IPAddress.TryParse(host, out var literal)) return literal.AddressFamily == family ? new IPEndPoint(literal, port) : null;
+        if (IPAddress.TryParse(host, out var literal))
+            return family == AddressFamily.Unspecified || literal.AddressFamily == family ? new IPEndPoint(literal, port) : null;
         if (!_names.TryGetValue(host, out var name)) _names[host] = name = new Name();
         name.Wanted = true;
         return name.Address is null ? null : new IPEndPoint(name.Address, port);

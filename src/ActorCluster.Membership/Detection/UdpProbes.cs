@@ -87,6 +87,7 @@ public sealed class UdpProbes : IDisposable
         var socket = new Socket(at.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { ReceiveTimeout = WakeMs };
         try
         {
+            if (at.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true; // as the cluster port's TCP listener is
             socket.Bind(at);
             return new UdpProbes(self, socket, nowMs, logStalledMs, deliver);
         }
@@ -98,6 +99,9 @@ public sealed class UdpProbes : IDisposable
     }
 
     public IPEndPoint LocalEndPoint => (IPEndPoint)_socket.LocalEndPoint!;
+
+    /// <summary>Gets the address family of the peers that the socket can reach, or <see cref="AddressFamily.Unspecified"/> for both.</summary>
+    internal AddressFamily PeerFamily => LocalEndPoint.Address.Equals(IPAddress.IPv6Any) ? AddressFamily.Unspecified : _socket.AddressFamily;
 
     /// <summary>Gets the number of probes from other members that this node acknowledged.</summary>
     public long Answers => Volatile.Read(ref _answers);
@@ -145,8 +149,8 @@ public sealed class UdpProbes : IDisposable
         try
         {
             var own = LocalEndPoint;
-            if (own.Address.Equals(IPAddress.Any)) own = new IPEndPoint(IPAddress.Loopback, own.Port);
-            if (own.Address.Equals(IPAddress.IPv6Any)) own = new IPEndPoint(IPAddress.IPv6Loopback, own.Port);
+            // A container can bind [::] although it has no ::1.
+            if (own.Address.Equals(IPAddress.Any) || own.Address.Equals(IPAddress.IPv6Any)) own = new IPEndPoint(IPAddress.Loopback, own.Port);
             _socket.SendTo(new byte[1], own);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
