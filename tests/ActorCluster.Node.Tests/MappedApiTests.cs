@@ -187,6 +187,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
                 api.Route("DeleteTable").RequireAuthorization(policy => policy.RequireUserName("ada"));
                 api.Route("GetKey").RequireAuthorization().WithName("ReadGuardedKey");
                 api.Route("GetMetrics").RequireAuthorization();
+                api.Route("GetReadiness").RequireAuthorization();
             });
             _app.MapGroup("/private").MapActorCluster(api => api.Route("GetLiveness").AllowAnonymous()).RequireAuthorization();
         }

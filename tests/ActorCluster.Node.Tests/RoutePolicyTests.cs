@@ -67,9 +67,28 @@ public sealed class RoutePolicyTests(MappedApiTests.Application application)
     [Fact]
     public async Task One_route_can_be_exempt_from_the_policy_of_the_whole_API()
     {
-        await _http.CallAsync("GET /private/health/live").ReturnsAsync(200);
-        await _http.CallAsync("GET /private/health").ReturnsAsync(401);
+        await _http.CallAsync("GET /private/health/live").ReturnsAsync(200, "\"n1\"");
+        await _http.CallAsync("GET /private/health/cluster").ReturnsAsync(401);
         await _http.CallAsync("GET /private/v1/kv/../../health/live").ReturnsAsync(401);
+    }
+
+    [Theory]
+    [InlineData("/health")]
+    [InlineData("/health/ready")]
+    [InlineData("/health/live")]
+    public async Task A_probe_needs_no_credentials_but_then_gets_only_the_status(string path)
+    {
+        Assert.Equal("""{"status":"Healthy"}""", await _http.GetStringAsync("/cluster" + path));
+        await _http.CallAsync($"GET /cluster{path}", null, Ada).ReturnsAsync(200, "\"n1\"");
+        await _http.CallAsync($"GET {path}").ReturnsAsync(200, "\"n1\"");
+        await _http.CallAsync($"GET /cluster/v1/kv/../..{path}").ReturnsAsync(401);
+    }
+
+    [Fact]
+    public async Task A_probe_can_have_a_policy_of_its_own()
+    {
+        await _http.CallAsync("GET /guarded/health/ready").ReturnsAsync(401);
+        await _http.CallAsync("GET /guarded/health/ready", null, Ada).ReturnsAsync(200);
     }
 
     [Fact]

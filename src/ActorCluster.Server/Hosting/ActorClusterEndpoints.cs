@@ -14,7 +14,8 @@ public static class ActorClusterEndpoints
 {
     /// <summary>
     /// Serves the HTTP API of the application's node alongside the application's own endpoints. The node then opens no HTTP port of its own, and
-    /// <see cref="ActorClusterOptions.Http"/> is only the address that it advertises.
+    /// <see cref="ActorClusterOptions.Http"/> is only the address that it advertises. The health probes need no credentials, but a caller that the
+    /// application's policy rejects gets only their status.
     /// </summary>
     /// <param name="routes">The application or one of its route groups, such as <c>app.MapGroup("/cluster")</c>.</param>
     /// <returns>A builder for conventions that apply to the whole API, such as <c>RequireAuthorization()</c>.</returns>
@@ -34,7 +35,9 @@ public static class ActorClusterEndpoints
         api.IsMapped = true;
         RaiseStreamLimit(routes);
         var group = routes.MapGroup("");
-        configure(new ActorClusterRoutes(group, api));
+        var apiRoutes = new ActorClusterRoutes(group, api);
+        configure(apiRoutes);
+        apiRoutes.OpenProbes();
         return group;
     }
 

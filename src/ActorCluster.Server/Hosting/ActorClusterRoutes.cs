@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster;
 
@@ -20,16 +21,23 @@ public sealed class ActorClusterRoutes
     internal ActorClusterRoutes(IEndpointRouteBuilder group, NodeApi api)
     {
         (_group, _api) = (group, api);
-        foreach (var path in HttpApi.Paths) Map(path, name: null);
+        foreach (var path in HttpApi.Paths) Map(path, name: null, probe: null);
     }
 
     /// <summary>Returns the endpoint of one route. Its conventions apply in addition to those of the whole API.</summary>
     /// <param name="name">The case-sensitive name of the route, which is its OpenAPI operation ID, such as <c>DeleteTable</c>.</param>
     /// <returns>A builder for conventions such as <c>RequireAuthorization("admin")</c>. Those of a GET route also apply to HEAD.</returns>
     /// <exception cref="ArgumentException">No route has this name. The message lists the valid names.</exception>
-    public IEndpointConventionBuilder Route(string name)
+    public IEndpointConventionBuilder Route(string name) => _dedicated.GetValueOrDefault(name) ?? Dedicate(name, probe: null);
+
+    /// <summary>Exempts the probes from the policy of the whole API, except for those that have conventions of their own.</summary>
+    internal void OpenProbes()
     {
-        if (_dedicated.TryGetValue(name, out var endpoint)) return endpoint;
+        foreach (var probe in AnonymousProbes.All.Where(probe => !_dedicated.ContainsKey(probe.Route))) Dedicate(probe.Route, probe).AllowAnonymous();
+    }
+
+    IEndpointConventionBuilder Dedicate(string name, AnonymousProbes.Probe? probe)
+    {
         var resource = RouteTable.Routes.FirstOrDefault(entry => entry.Route.Name == name).Resource;
         if (resource is null)
         {
@@ -38,12 +46,12 @@ public sealed class ActorClusterRoutes
         }
 
         var path = HttpApi.Paths.Single(candidate => candidate.Split('/')[1] == resource.Template.Split('/')[1]);
-        return _dedicated[name] = Map(path, name);
+        return _dedicated[name] = Map(path, name, probe);
     }
 
-    IEndpointConventionBuilder Map(string path, string? name)
+    IEndpointConventionBuilder Map(string path, string? name, AnonymousProbes.Probe? probe)
     {
-        var selector = new Selector(this, name);
+        var selector = new Selector(this, name, probe);
         var pattern = RoutePatternFactory.Parse(path, defaults: null, new RouteValueDictionary { [nameof(ActorClusterRoutes)] = selector });
         var endpoint = _group.Map(pattern, selector.HandleAsync);
         endpoint.Add(built => selector.GroupSegments = ((RouteEndpointBuilder)built).RoutePattern.PathSegments.Count - pattern.PathSegments.Count);
@@ -57,7 +65,8 @@ public sealed class ActorClusterRoutes
     /// </summary>
     /// <param name="routes">The mapping that the endpoint belongs to.</param>
     /// <param name="name">The route of a dedicated endpoint, or null for a shared endpoint.</param>
-    sealed class Selector(ActorClusterRoutes routes, string? name) : IRouteConstraint
+    /// <param name="probe">The probe, if the endpoint has been opened for one.</param>
+    sealed class Selector(ActorClusterRoutes routes, string? name, AnonymousProbes.Probe? probe) : IRouteConstraint
     {
         /// <summary>Gets or sets the number of path segments in the application's route groups.</summary>
         public int GroupSegments { get; set; }
@@ -68,14 +77,21 @@ public sealed class ActorClusterRoutes
         /// <summary>Checks the request again, because middleware can change its method or path base after the endpoint was selected.</summary>
         public Task HandleAsync(HttpContext http)
         {
-            if (Accepts(http)) return routes._api.Value.AnswerAsync(http, PrefixSegments(http));
+            if (Accepts(http)) return probe is null ? AnswerAsync(http) : AnswerProbeAsync(http, probe);
             http.Response.StatusCode = StatusCodes.Status404NotFound;
             return Task.CompletedTask;
         }
 
+        Task AnswerAsync(HttpContext http) => routes._api.Value.AnswerAsync(http, PrefixSegments(http));
+
+        async Task AnswerProbeAsync(HttpContext http, AnonymousProbes.Probe opened)
+        {
+            if (await AnonymousProbes.IsAuthorizedAsync(http).ConfigureAwait(false)) await AnswerAsync(http).ConfigureAwait(false);
+            else await http.RequestServices.GetRequiredService<AnonymousProbes>().WriteAsync(http, opened).ConfigureAwait(false);
+        }
+
         bool Accepts(HttpContext http)
         {
-            if (routes._dedicated.Count == 0) return true;
             var matched = RouteTable.Match(http, PrefixSegments(http)).Route?.Name;
             return name is null ? matched is null || !routes._dedicated.ContainsKey(matched) : matched == name;
         }

@@ -3,6 +3,7 @@ using ActorCluster.Grains;
 using ActorCluster.Hosting;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Tables.Typed;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -52,6 +53,10 @@ public static class ActorClusterServices
         services.TryAddSingleton<IGrainCaller>(provider => new NodeGrains(provider.GetRequiredService<NodeWhenJoined>()));
         services.TryAddSingleton(MakeTables);
         services.TryAddSingleton<NodeApi>();
+        services.TryAddSingleton<AnonymousProbes>();
+        services.TryAddSingleton<SharedHttpPort>();
+        services.TryAddEnumerable(
+            ServiceDescriptor.Singleton<IStartupFilter, SharedHttpPort>(static provider => provider.GetRequiredService<SharedHttpPort>()));
         services.TryAddSingleton(static provider => provider.GetRequiredService<ClusterNode>().GrpcApi);
         services.AddHostedService<BackgroundCollections>();
         services.AddHostedService<HttpService>().AddHostedService<ClusterNodeService>().AddHostedService<OlderService>();

@@ -29,7 +29,7 @@ sealed class ClusterNodeService(
         var start = StartErrors.GuardIoAsync(node.StartAsync);
         await start.WaitAsync(SlowStart, NodeApi.TimeOf(services), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!start.IsCompleted && !cancellationToken.IsCancellationRequested && services.GetService<IServer>() is EarlyWebServer server)
-            server.ListenEarly(() => node.Starting is { Length: > 0 } progress ? progress : "The application is starting");
+            _ = server.ListenEarlyAsync(() => StartingApplication.StatusOf(node));
         await start.ConfigureAwait(false);
         _ = node.Failed.ContinueWith(StopAfterFailure, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         if (!services.GetRequiredService<IOptions<ActorClusterOptions>>().Value.ExitAfterLeave) return;

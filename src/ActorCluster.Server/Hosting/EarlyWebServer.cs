@@ -20,6 +20,13 @@ sealed class EarlyWebServer(IServer kestrel, IConfiguration configuration) : ISe
 
     public IFeatureCollection Features => kestrel.Features;
 
+    /// <summary>Gets the addresses on which the server listens or, before that, those that the application has added to its URLs.</summary>
+    public IEnumerable<string> Addresses => Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+
+    /// <summary>Gets every address that the server may listen on, apart from those that the application's code passes to Kestrel.</summary>
+    public IEnumerable<string> ConfiguredAddresses => Addresses.Concat(HostingUrls())
+        .Concat(configuration.GetSection("Kestrel:Endpoints").GetChildren().Select(endpoint => endpoint["Url"]).OfType<string>());
+
     /// <summary>Wraps the registered server if it is Kestrel. Other servers, such as IIS and TestServer, are looked up by their type.</summary>
     public static void AddTo(IServiceCollection services)
     {
@@ -31,14 +38,15 @@ sealed class EarlyWebServer(IServer kestrel, IConfiguration configuration) : ISe
 
     /// <summary>Starts to listen, unless the host has started the server. An error surfaces when the host does.</summary>
     /// <param name="status">Returns what the application is waiting for.</param>
-    public void ListenEarly(Func<string> status)
+    public Task ListenEarlyAsync(Func<string> status)
     {
         lock (_gate)
         {
-            if (_isStartedByHost || _early is not null) return;
+            if (_isStartedByHost || _early is not null) return Task.CompletedTask;
             ApplyConfiguredAddresses();
             var application = new StartingApplication(status);
             _early = (application, kestrel.StartAsync(application, CancellationToken.None));
+            return _early.Value.Listening;
         }
     }
 
@@ -58,17 +66,18 @@ sealed class EarlyWebServer(IServer kestrel, IConfiguration configuration) : ISe
     void ApplyConfiguredAddresses()
     {
         if (Features.Get<IServerAddressesFeature>() is not { Addresses: { IsReadOnly: false, Count: 0 } addresses } feature) return;
-        var urls = ListOf(WebHostDefaults.ServerUrlsKey);
-        if (urls.Length == 0)
-        {
-            var http = ListOf(WebHostDefaults.HttpPortsKey).Select(port => $"http://*:{port}");
-            urls = [.. http, .. ListOf(WebHostDefaults.HttpsPortsKey).Select(port => $"https://*:{port}")];
-        }
-
+        var urls = HostingUrls();
         if (urls.Length == 0) return;
         var prefersUrls = configuration[WebHostDefaults.PreferHostingUrlsKey];
         feature.PreferHostingUrls = prefersUrls is "1" || string.Equals(prefersUrls, "true", StringComparison.OrdinalIgnoreCase);
         foreach (var url in urls) addresses.Add(url);
+    }
+
+    string[] HostingUrls()
+    {
+        if (ListOf(WebHostDefaults.ServerUrlsKey) is [_, ..] urls) return urls;
+        var http = ListOf(WebHostDefaults.HttpPortsKey).Select(port => $"http://*:{port}");
+        return [.. http, .. ListOf(WebHostDefaults.HttpsPortsKey).Select(port => $"https://*:{port}")];
     }
 
     string[] ListOf(string key) => (configuration[key] ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

@@ -26,7 +26,15 @@ sealed partial class HttpService(ClusterNode node, NodeApi api, IOptions<ActorCl
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         if ((api.IsMapped && !services.GetRequiredService<DevelopmentCluster>().HasChosenHttp) || string.IsNullOrEmpty(options.Value.Http)) return;
-        _server = new HttpServer(api.Value, HostPort.Parse(options.Value.Http), node.HttpTls, node.Memory, _time, logs);
+        var http = HostPort.Parse(options.Value.Http);
+        if (services.GetService<SharedHttpPort>() is { } shared
+            && await shared.TryShareAsync(http, () => StartingApplication.StatusOf(node)).ConfigureAwait(false))
+        {
+            LogOnlyProbes(options.Value.Http);
+            return;
+        }
+
+        _server = new HttpServer(api.Value, http, node.HttpTls, node.Memory, _time, logs);
         await StartErrors.GuardIoAsync(() => _server.StartAsync(cancellationToken)).ConfigureAwait(false);
         foreach (var address in _server.Addresses) LogServing(address);
     }
@@ -52,4 +60,10 @@ sealed partial class HttpService(ClusterNode node, NodeApi api, IOptions<ActorCl
 
     [LoggerMessage(Level = LogLevel.Information, Message = "HTTP API at {Address}")]
     partial void LogServing(Uri address);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The application's web server has the address {Address} of the setting Http, so the node serves only its health probes there. "
+            + "For the HTTP API, the dashboard and the metrics, call MapActorCluster, or give Http another port")]
+    partial void LogOnlyProbes(string address);
 }

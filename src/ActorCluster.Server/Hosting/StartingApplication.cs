@@ -21,6 +21,8 @@ sealed class StartingApplication(Func<string> status) : IHttpApplication<Startin
         void End(Exception? exception);
     }
 
+    public static string StatusOf(ClusterNode node) => node.Starting is { Length: > 0 } progress ? progress : "The application is starting";
+
     public void SwitchTo<TContext>(IHttpApplication<TContext> application) where TContext : notnull =>
         _started = features => new ApplicationRequest<TContext>(application, application.CreateContext(features));
 

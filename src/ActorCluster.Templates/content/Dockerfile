@@ -4,6 +4,7 @@
 # Run a one-node cluster. In a larger one, each node has its own Name and volume, and a Listen address that the others can reach.
 #   docker run -p 8080:8080 -v app-data:/data -e ActorCluster__Name=n1 -e ActorCluster__Expect=1 \
 #     -e ActorCluster__Listen=127.0.0.1:4050 -e ActorCluster__Seeds=127.0.0.1:4050 app
+# For Kubernetes, push the image with a fixed tag, and install ActorCluster's Helm chart with image.repository and image.tag.
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 WORKDIR /app
 COPY out .
