@@ -51,6 +51,12 @@ public sealed class TopicCommandsTests
             ],
             log.Select(entry => (entry.What, entry.Outcome)));
 
+        var feed = new KeyedTopic("feed") { Shards = 2 };
+        await (await TopicSource.OpenAsync(grains, feed, "broker", "first")).PublishAsync([(7, new KeyedEvent("ann", new CounterAdd()))]);
+        Assert.Contains("no source named 'brokr'", await RunAsync(ActorCtl.Failed, "seek", "feed", "brokr", "3"));
+        Assert.Contains("from 8 to 3", await RunAsync(ActorCtl.Done, "seek", "feed", "broker", "3", "--incarnation", "second"));
+        Assert.Equal(3ul, (await TopicSource.OpenAsync(grains, feed, "broker", "second")).NextOffset);
+
         async Task<string> RunAsync(int expectedCode, params string[] args)
         {
             using var output = new StringWriter();

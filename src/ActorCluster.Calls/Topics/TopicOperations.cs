@@ -56,6 +56,38 @@ public sealed class TopicOperations(IGrainCaller caller)
         await CallAllAsync(status, new TopicRemove { Subscription = kind }, ct).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Moves the offset of a <see cref="TopicSource"/>. A higher offset skips records, and a lower one publishes them again. If a shard is
+    /// unreachable, the source cannot be opened until this method has succeeded. All nodes need capability level 8.
+    /// </summary>
+    /// <param name="topic">The topic's name.</param>
+    /// <param name="source">The source's name.</param>
+    /// <param name="offset">The offset of the next record to publish.</param>
+    /// <param name="incarnation">The new incarnation of a source that was recreated, or null to keep the stored one.</param>
+    /// <param name="ct">Cancels the call.</param>
+    /// <returns>The previous offset.</returns>
+    /// <exception cref="ArgumentException">The topic has no such source.</exception>
+    public async Task<ulong> SeekAsync(string topic, string source, ulong offset, string? incarnation = null, CancellationToken ct = default)
+    {
+        var status = await GetStatusAsync(topic, ct).ConfigureAwait(false);
+        var get = new TopicSourceGet { Name = source, AnyIncarnation = true };
+        var stored = await Task.WhenAll(Enumerable.Range(0, (int)status.Shards)
+            .Select(shard => TopicShards.CallAsync<TopicSourceGet, TopicSourceState>(caller, topic, shard, get, ct))).ConfigureAwait(false);
+        var newest = stored.MaxBy(state => (state.Generation, state.NextOffset));
+        if (newest is null or { Generation: 0, NextOffset: 0 })
+            throw new ArgumentException($"topic '{topic}' has no source named '{source}'", nameof(source));
+        var previous = stored.Min(state => state.NextOffset);
+        var moved = new TopicSourceState { Incarnation = incarnation ?? newest.Incarnation, Generation = newest.Generation + 1 };
+        await Task.WhenAll(stored.Select((state, shard) =>
+        {
+            // An interrupted append leaves some shards ahead. Skipping records must not make those publish others again.
+            var next = offset > previous && state.Incarnation == moved.Incarnation ? Math.Max(offset, state.NextOffset) : offset;
+            var seek = new TopicSourceSeek { Name = source, State = new TopicSourceState(moved) { NextOffset = next } };
+            return TopicShards.CallAsync<TopicSourceSeek, Empty>(caller, topic, shard, seek, ct);
+        })).ConfigureAwait(false);
+        return previous;
+    }
+
     internal static string? WhyTooEarly(TopicRewind rewind, ulong trimmedMs) => rewind.TimeMs > 0 && rewind.TimeMs <= trimmedMs
         ? $"the topic retains all events only from {DateTimeOffset.FromUnixTimeMilliseconds((long)trimmedMs + 1):O} on; rewind to a later time"
         : null;

@@ -1,4 +1,6 @@
 using ActorCluster.Calls;
+using ActorCluster.Client;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster;
@@ -23,13 +25,18 @@ public sealed class TopicSource
     /// <summary>Gets the offset from which the consumer must read. It is 0 for a new source.</summary>
     public ulong NextOffset { get; private set; }
 
+    /// <summary>Gets a number that is 0 for a new source, and rises with each <see cref="TopicOperations.SeekAsync"/>.</summary>
+    public uint Generation { get; private init; }
+
     /// <summary>Reads the stored offset of a source.</summary>
     /// <param name="caller">The grain caller.</param>
     /// <param name="topic">The topic to publish to.</param>
     /// <param name="name">The source's name within the topic, of 1 to 128 characters.</param>
     /// <param name="incarnation">A value of up to 128 characters that changes when the source is recreated, such as its creation time.</param>
     /// <param name="ct">Cancels the call.</param>
-    /// <exception cref="Protocol.RequestFailedException">With the code <c>Refused</c>, the stored offset belongs to another incarnation.</exception>
+    /// <exception cref="RequestFailedException">
+    /// With the code <c>Refused</c>, the stored offset belongs to another incarnation, or an operator has moved it in only some of the shards.
+    /// </exception>
     public static async Task<TopicSource> OpenAsync(
         IGrainCaller caller, KeyedTopic topic, string name, string incarnation, CancellationToken ct = default)
     {
@@ -37,7 +44,10 @@ public sealed class TopicSource
         var reads = Enumerable.Range(0, topic.Shards)
             .Select(shard => TopicShards.CallAsync<TopicSourceGet, TopicSourceState>(caller, topic.Name, shard, get, ct));
         var stored = await Task.WhenAll(reads).ConfigureAwait(false);
-        return new TopicSource(caller, topic, get) { NextOffset = stored.Min(shard => shard.NextOffset) };
+        if (Array.TrueForAll(stored, shard => shard.Generation == stored[0].Generation))
+            return new TopicSource(caller, topic, get) { NextOffset = stored.Min(shard => shard.NextOffset), Generation = stored[0].Generation };
+        throw ClusterRequestException.From(Failures.NotExecuted(
+            ErrorCode.Refused, $"the offset of source '{name}' has moved in only some shards; if actorctl topics seek has failed, run it again"));
     }
 
     /// <summary>Publishes the next records, and advances <see cref="NextOffset"/>. After a failure, open the source again.</summary>
@@ -68,7 +78,7 @@ public sealed class TopicSource
         var sent = 0;
         foreach (var chunk in KeyedTopics.Chunks(records.Select(record => record.Event)))
         {
-            var range = new TopicSourceRange { Name = _source.Name, Incarnation = _source.Incarnation, From = from };
+            var range = new TopicSourceRange { Name = _source.Name, Incarnation = _source.Incarnation, From = from, Generation = Generation };
             range.Offsets.Add(records.Skip(sent).Take(chunk.Count).Select(record => record.Offset));
             sent += chunk.Count;
             from = range.To = sent < records.Length ? records[sent].Offset : end;

@@ -41,6 +41,7 @@ sealed class TopicCommands
             Change(
                 "remove", "deletes a subscription that no node declares any more", "Removed the subscription.",
                 (topics, topic, kind, _, ct) => topics.RemoveAsync(topic, kind, ct)),
+            new TopicSeekCommand(ctl).Root,
         };
     }
 

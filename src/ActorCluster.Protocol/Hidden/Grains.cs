@@ -59,6 +59,7 @@ namespace ActorCluster.Protocol.Grains;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicShardState;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicSourceGet;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicSourceRange;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicSourceSeek;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicSourceState;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicState;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicSubscribe;

@@ -323,6 +323,58 @@ public sealed class KeyedTopicTests : RuleTest
     });
 
     [Fact]
+    public void Moving_an_offset_stops_earlier_consumers_and_must_reach_every_shard() => Run(async () =>
+    {
+        var (feed, operations) = (new KeyedTopic("feed") { Shards = 2 }, new TopicOperations(Client));
+        var posting = new KeyedEvent("a", new Posting("test", 1));
+        var earlier = await OpenAsync();
+        await earlier.PublishAsync([(7, posting)]);
+
+        Assert.Equal(8ul, await operations.SeekAsync(feed.Name, "broker", 20));
+        await AssertRefusedAsync("has moved the offset", () => earlier.PublishAsync([(8, posting)]));
+        Assert.Equal(20ul, (await OpenAsync()).NextOffset);
+
+        var interrupted = new TopicSourceSeek { Name = "broker", State = new() { Incarnation = "first", NextOffset = 7, Generation = 2 } };
+        await Client.CallAsync<Google.Protobuf.WellKnownTypes.Empty>("topic-shard", "feed/1", interrupted);
+        await AssertRefusedAsync("only some shards", OpenAsync);
+        await operations.SeekAsync(feed.Name, "broker", 7);
+        await (await OpenAsync()).PublishAsync([(7, posting)]);
+        Assert.Equal(2ul, (await operations.GetStatusAsync(feed.Name)).Events);
+        Assert.Equal(3u, (await OpenAsync()).Generation);
+
+        Task<TopicSource> OpenAsync() => TopicSource.OpenAsync(Client, feed, "broker", "first");
+    });
+
+    [Fact]
+    public void Skipping_records_does_not_duplicate_those_of_an_interrupted_append() => Run(async () =>
+    {
+        var (feed, operations) = (new KeyedTopic("feed") { Shards = 2 }, new TopicOperations(Client));
+        var interrupted = new TopicAppend
+        {
+            Settings = new() { Shards = 2, RetentionMs = 60_000, MaxShardBytes = (uint)feed.MaxShardBytes },
+            Source = new() { Name = "broker", Incarnation = "first", To = 20 },
+        };
+        await Client.CallAsync<TopicPublished>("topic-shard", $"feed/{feed.ShardOf("a")}", interrupted);
+
+        Assert.Equal(0ul, await operations.SeekAsync(feed.Name, "broker", 15));
+        var source = await TopicSource.OpenAsync(Client, feed, "broker", "first");
+        Assert.Equal(15ul, source.NextOffset);
+        await source.PublishAsync([(19, new KeyedEvent("a", new Posting("test", 1))), (20, new KeyedEvent("a", new Posting("test", 2)))]);
+        Assert.Equal(1ul, (await operations.GetStatusAsync(feed.Name)).Events);
+    });
+
+    [Fact]
+    public void An_offset_cannot_move_until_all_nodes_are_upgraded()
+    {
+        Options = Options with { Capability = 7 };
+        Run(async () =>
+        {
+            await (await TopicSource.OpenAsync(Client, Topic, "broker", "first")).PublishAsync([(7, new KeyedEvent("a", new Posting("test", 1)))]);
+            await AssertRefusedAsync("capability level 8", () => new TopicOperations(Client).SeekAsync(Topic.Name, "broker", 3));
+        });
+    }
+
+    [Fact]
     public void Nothing_is_stored_until_all_nodes_are_upgraded()
     {
         Options = Options with { Capability = 6 };

@@ -85,7 +85,7 @@ public sealed class TopicAccessTests(TokensCluster cluster)
 
         await AssertRefusedAsync(() => new TopicOperations(writer).GetStatusAsync("keyed"));
         using var http = cluster.Http(0, "topic-keyed");
-        foreach (var request in (IMessage[])[new TopicRetry(), new TopicRewind(), new TopicRemove(), new OutboxReceipt()])
+        foreach (var request in (IMessage[])[new TopicRetry(), new TopicRewind(), new TopicRemove(), new TopicSourceSeek(), new OutboxReceipt()])
         {
             await AssertRefusedAsync(() => writer.Grains.CallAsync<Google.Protobuf.WellKnownTypes.Empty>("topic-shard", "keyed/0", request));
             using var response = await http.PostAsync($"/v1/grains/topic-shard/keyed%2F0/{request.Descriptor.Name}", new StringContent("{}"));

@@ -29,7 +29,8 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
         On<TopicRewind>(rewind => Operate(rewind.Subscription, (subscription, _) => subscription.RequestRewind(IndexOf(rewind))));
         On<TopicRemove>(remove => Operate(remove.Subscription, (subscription, _) => Remove(subscription)));
         OnRead<TopicWait>(ReadAsync);
-        OnRead<TopicSourceGet>(get => _sources.Get(get.Name, get.Incarnation));
+        OnRead<TopicSourceGet>(get => _sources.Get(get.Name, get.Incarnation, get.AnyIncarnation));
+        On<TopicSourceSeek>(Seek);
         OnRead<TopicDescribe>(_ => Describe());
     }
 
@@ -152,6 +153,14 @@ sealed class TopicShardGrain : ReplicatedGrain<TopicShardState>
         {
             if (SubscriptionOf(kind) is { } subscription) operation(subscription, budget);
         });
+    }
+
+    void Seek(TopicSourceSeek seek)
+    {
+        if (Turn.Required.Caller?.Kind == TopicGrain.KindName) throw new GrainRefusedException("an event cannot move an offset");
+        if (Scope.Level() < Capabilities.SourceSeeks)
+            throw new GrainRefusedException($"moving an offset requires all members to have capability level {Capabilities.SourceSeeks}");
+        _sources.Seek(seek);
     }
 
     /// <summary>Runs a change, and then delivers and trims what it allows.</summary>

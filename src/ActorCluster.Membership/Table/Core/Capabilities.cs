@@ -94,6 +94,9 @@ public static class Capabilities
     /// <summary>The level from which a handler that runs again gets the first replies to its calls.</summary>
     public const uint NestedCalls = 8;
 
+    /// <summary>The level from which an operator can move the offset of a topic's source.</summary>
+    public const uint SourceSeeks = 8;
+
     /// <summary>The level from which the coordinator recognizes a duplicate request to change a partition.</summary>
     public const uint IdempotentOrders = 8;
 
