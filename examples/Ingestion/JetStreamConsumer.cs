@@ -1,11 +1,7 @@
 using ActorCluster;
-using ActorCluster.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using NATS.Client.Core;
-using NATS.Client.JetStream;
-using NATS.Client.JetStream.Models;
 using NATS.Net;
 
 namespace Ingestion;
@@ -14,15 +10,9 @@ namespace Ingestion;
 /// Copies a JetStream stream into the topic, exactly once. The topic stores the stream's sequence number, so nothing is acknowledged to the broker.
 /// Every node runs this service, and the shards ignore what another node has already published.
 /// </summary>
-sealed partial class JetStreamConsumer(IGrainCaller grains, IConfiguration configuration, ILogger<JetStreamConsumer> logger) : BackgroundService
+sealed partial class JetStreamConsumer(IGrainCaller grains, IngestionWarning warning, IConfiguration configuration, ILogger<JetStreamConsumer> logger)
+    : BackgroundService
 {
-    public const string Stream = "READINGS";
-
-    /// <summary>The subject of a message is this prefix followed by the meter's name.</summary>
-    public const string SubjectPrefix = "readings.";
-
-    static readonly NatsJSFetchOpts Fetch = new() { MaxMsgs = 500, Expires = TimeSpan.FromSeconds(1) };
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await using var nats = new NatsClient(configuration["Nats"] ?? throw new InvalidOperationException("The setting Nats is missing."));
@@ -30,47 +20,28 @@ sealed partial class JetStreamConsumer(IGrainCaller grains, IConfiguration confi
         {
             try
             {
-                await ConsumeAsync(nats.CreateJetStreamContext(), stoppingToken);
+                var reader = await JetStreamReader.OpenAsync(nats.CreateJetStreamContext(), grains, stoppingToken);
+                await reader.RunAsync(onProgress: () => warning.Problem = null, stoppingToken);
             }
-            catch (Exception e) when (e is RequestFailedException or NatsException or InvalidDataException)
+            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {
-                // A recreated stream and lost messages fail on every attempt, so nothing is ingested until an operator intervenes.
-                LogInterrupted(e);
-                await Task.Delay(TimeSpan.FromSeconds(1), stoppingToken);
-            }
-        }
-    }
-
-    async Task ConsumeAsync(INatsJSContext jetStream, CancellationToken ct)
-    {
-        var stream = await jetStream.GetStreamAsync(Stream, cancellationToken: ct);
-        var source = await TopicSource.OpenAsync(grains, MeterMessage.Topic, Stream, $"{stream.Info.Created.ToUnixTimeSeconds()}", ct);
-        var expected = Math.Max(source.NextOffset, 1);
-        var config = new ConsumerConfig
-        {
-            DeliverPolicy = ConsumerConfigDeliverPolicy.ByStartSequence,
-            OptStartSeq = expected,
-            AckPolicy = ConsumerConfigAckPolicy.None,
-        };
-        var consumer = await stream.CreateOrUpdateConsumerAsync(config, ct);
-        while (true)
-        {
-            var records = new List<(ulong, KeyedEvent)>();
-            await foreach (var message in consumer.FetchAsync<string>(Fetch, cancellationToken: ct))
-            {
-                // This stream has no gaps, so one means that a connection lost a message, or that the broker no longer retains it.
-                var sequence = message.Metadata?.Sequence.Stream;
-                if (sequence != expected) throw new InvalidDataException($"The broker sent message {sequence}; expected {expected}.");
-                records.Add((expected++, new KeyedEvent(message.Subject[SubjectPrefix.Length..], new MeterMessage(message.Data ?? ""))));
+                // An exception that escaped would stop the node, and the same message would stop every other node too.
+                if (warning.Problem != e.Message) LogInterrupted(e);
+                warning.Problem = e.Message;
             }
 
-            // While the stream is idle, only the broker knows whether its last message was lost, or whether this consumer still exists.
-            if (records.Count == 0) await consumer.RefreshAsync(ct);
-            if (records.Count == 0 && consumer.Info.Delivered.StreamSeq >= expected) return;
-            await source.PublishAsync(records, ct);
+            await Task.Delay(TimeSpan.FromSeconds(1), stoppingToken);
         }
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Ingestion was interrupted, and is retried from the stored offset")]
     partial void LogInterrupted(Exception error);
+}
+
+/// <summary>Shows in the node's health, metrics and <c>actorctl status</c> why nothing is ingested.</summary>
+sealed class IngestionWarning : INodeWarning
+{
+    public string Name => "ingestion_stopped";
+
+    public string? Problem { get; set; }
 }

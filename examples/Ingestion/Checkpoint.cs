@@ -1,0 +1,44 @@
+using ActorCluster;
+using ActorCluster.Grains;
+
+namespace Ingestion;
+
+/// <summary>Identifies a message. A broker that has lost its unsynced tail reuses sequence numbers, but with later timestamps.</summary>
+public sealed record MessageStamp(ulong Sequence, DateTimeOffset Time);
+
+/// <summary>Remembers the newest message that any consumer has read. Consumers report their messages before they publish them.</summary>
+public interface ICheckpoint : IGrain
+{
+    /// <summary>Returns where ingestion begins, which is the sequence number that the first caller has passed.</summary>
+    Task<ulong> Begin(ulong firstRetained);
+
+    /// <summary>Reports consecutive messages, and returns how many of them precede the first that reuses a sequence number.</summary>
+    Task<int> Advance(IReadOnlyList<MessageStamp> messages);
+
+    [ReadOnly]
+    Task<CheckpointState> Get();
+}
+
+public sealed record CheckpointState
+{
+    public ulong? First { get; set; }
+
+    public MessageStamp? Newest { get; set; }
+}
+
+public sealed class CheckpointGrain : Grain<CheckpointState>, ICheckpoint
+{
+    public Task<ulong> Begin(ulong firstRetained) => Task.FromResult(State.First ??= firstRetained);
+
+    public Task<int> Advance(IReadOnlyList<MessageStamp> messages)
+    {
+        var valid = messages.TakeWhile(message => !IsReused(message)).ToList();
+        if (valid is [.., var last] && last.Sequence > (State.Newest?.Sequence ?? 0)) State.Newest = last;
+        return Task.FromResult(valid.Count);
+    }
+
+    public Task<CheckpointState> Get() => Task.FromResult(State);
+
+    bool IsReused(MessageStamp message) => State.Newest is { } newest
+        && (message.Sequence == newest.Sequence ? message.Time != newest.Time : message.Sequence < newest.Sequence && message.Time > newest.Time);
+}
