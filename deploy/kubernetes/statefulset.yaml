@@ -34,7 +34,9 @@ metadata:
 spec:
   serviceName: actorcluster-nodes
   replicas: 3
-  podManagementPolicy: Parallel   # a new cluster forms only when all expected nodes are running
+  # A new cluster forms only when all expected nodes are running. With this policy, an update does not wait for a lower pod that is down, so
+  # apply one only while all pods are ready.
+  podManagementPolicy: Parallel
   selector: { matchLabels: { app: actorcluster } }
   template:
     metadata: { labels: { app: actorcluster } }
@@ -58,7 +60,7 @@ spec:
           env:
             # The standalone node and an application that hosts a node read the same variables.
             - { name: ActorCluster__Name, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: ActorCluster__Listen, value: "0.0.0.0:4050" }
+            - { name: ActorCluster__Listen, value: "[::]:4050" }   # IPv6 and IPv4
             # Clients receive the advertised name. It includes the namespace, so it resolves from any namespace and in any cluster domain.
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: ActorCluster__Advertise, value: "$(ActorCluster__Name).actorcluster-nodes.$(POD_NAMESPACE).svc:4050" }

@@ -6,12 +6,12 @@ replicationFactor: 3
 # The image of deploy/Dockerfile, or of an application that hosts a node. It needs no shell, and must have a numeric user other than root.
 image:
   repository: actorcluster
-  tag: ""   # by default, the chart's appVersion
+  tag: ""   # by default, the chart's appVersion. A tag is also the nodes' ApplicationVersion, unless settings has one.
   pullPolicy: IfNotPresent
   pullSecrets: []   # names of Secrets
 
 http:
-  port: 8080
+  port: 8080       # the port of the probes and the Service; an application's web server must listen on it
   pathPrefix: ""   # /cluster for app.MapGroup("/cluster").MapActorCluster()
 
 # A node uses three quarters of this for its heap. The rest is for RocksDB and the runtime.
@@ -19,7 +19,7 @@ memoryGiB: 2
 cpuRequest: 250m
 
 storage:
-  size: 10Gi
+  size: 10Gi      # to raise it later, see "Grow the volumes" in deploy/README.md
   className: ""   # use a class with volumeBindingMode: WaitForFirstConsumer, so that volumes follow their pods into the zones
 
 zones:

@@ -86,7 +86,7 @@ class Container:
     def localize(self, text):
         for path, folder in self.mounts.items():
             text = re.sub(rf"(^|=){re.escape(path)}(?=/|$)", rf"\g<1>{folder}", text)
-        text = re.sub(r"0\.0\.0\.0", lambda _: address_of(self.pod["metadata"]["name"]), text)
+        text = re.sub(r"0\.0\.0\.0|\[::\]", lambda _: address_of(self.pod["metadata"]["name"]), text)
         text = re.sub(rf"([\w-]+)\.([\w-]+)\.{self.namespace}\.svc", lambda name: self.resolve(name[1], name[2]), text)
         return re.sub(r"^dns:([\w-]+):(\d+)$", lambda seed: self.resolve_all(seed[1], seed[2]), text)
 

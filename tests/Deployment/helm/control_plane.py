@@ -48,7 +48,7 @@ class ControlPlane:
         self.launch("kube-scheduler", *common)
         self.call("POST", "/apis/storage.k8s.io/v1/storageclasses", {
             "metadata": {"name": "local", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
-            "provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer"})
+            "provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": True})
         # Zone a has most of the machines, so that pods that are not spread would crowd it.
         for number, zone in enumerate("aaaabc"):
             self.add_machine(f"machine-{number}", zone)
@@ -98,7 +98,7 @@ class ControlPlane:
             "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name, ZONE: zone}},
             "status": {"capacity": capacity, "allocatable": capacity}})
         here = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [name]}]}
-        for number in range(5):
+        for number in range(8):
             self.add_volume(f"{name}-{number}", "local", "ReadWriteOnce", nodeAffinity={"required": {"nodeSelectorTerms": [here]}})
 
     def add_volume(self, name, storage_class, access, **more):

@@ -11,7 +11,9 @@ from pathlib import Path
 from application import check_application, check_kustomization
 from control_plane import ControlPlane
 from pod_runner import PodRunner
+from rollout import check_rollout
 from standalone import check_standalone
+from template import check_template
 from values import check_manifest, check_values
 
 
@@ -46,5 +48,7 @@ with kubernetes(work / "unlabeled", labels_pods=False) as (plane, runner):
     check_kustomization(plane, "deploy/kubernetes")
 with kubernetes(work / "labeled", labels_pods=True) as (plane, runner):
     check_application(plane)
+    check_template(plane)
+    check_rollout(plane, runner)
     check_kustomization(plane, "examples/Shop/kubernetes")
 assert not failures, failures

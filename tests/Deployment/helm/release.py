@@ -13,8 +13,8 @@ class Release:
         self.credentials = []
         plane.call("POST", "/api/v1/namespaces", {"metadata": {"name": namespace, "labels": {"pod-security.kubernetes.io/enforce": policy}}})
 
-    def install_command(self, *values):
-        return ["helm", "install", self.name, CHART, "-n", self.namespace, "--set", ",".join(values)]
+    def install_command(self, *values, chart=CHART):
+        return ["helm", "install", self.name, chart, "-n", self.namespace, "--set", ",".join(values)]
 
     def upgrade_command(self, *values):
         return ["helm", "upgrade", self.name, CHART, "-n", self.namespace, "--reuse-values", "--set", ",".join(values)]
@@ -39,6 +39,11 @@ class Release:
 
     def stateful_set(self):
         return self.plane.call("GET", f"/apis/apps/v1/namespaces/{self.namespace}/statefulsets/{self.name}")
+
+    def pods(self):
+        """Returns the uid of each pod that is not being deleted, by name."""
+        pods = [pod["metadata"] for pod in self.plane.call("GET", f"/api/v1/namespaces/{self.namespace}/pods")["items"]]
+        return {pod["name"]: pod["uid"] for pod in pods if "deletionTimestamp" not in pod}
 
     def wait_until_ready(self, replicas):
         def is_ready():

@@ -10,6 +10,8 @@ ACCEPTED = {
     "replicas=7,replicationFactor=5,settings.MaxActivations=2000000": 'ActorCluster__MaxActivations, value: "2000000"',
     "zones.source=none,storage.className=fast,image.pullSecrets={registry}": 'storageClassName: "fast"',
     "image.repository=shop,image.tag=1.0.0,scaleDown.image=tools:1.0.0,http.pathPrefix=/cluster": "/cluster/health/live",
+    "image.tag=2.0@sha256:" + "0" * 64: 'ActorCluster__ApplicationVersion, value: "2.0"',
+    "image.tag=2.0,settings.applicationVersion=mine": 'ActorCluster__applicationVersion, value: "mine"',
     "backup.url=s3://bucket/shop,backup.credentialsSecretName=aws": 'secretRef: { name: "aws" }',
     "backup.url=s3://bucket/shop,serviceAccount.annotations.role=backups": '{"role":"backups"}',
     "serviceAccount.name=mine,zones.kubectlImage=kubectl:1.34.3": 'serviceAccountName: "mine"',
@@ -46,6 +48,7 @@ def check_values():
         run("helm", "lint", "--strict", CHART, "--kube-version=1.35.0", "--set", values)
         rendered = run(*TEMPLATE, values)
         assert expected.replace("{version}", version) in rendered, f"{values} does not render {expected}"
+        assert rendered.lower().count("__applicationversion") == ("image.tag" in values), f"{values} has a wrong ApplicationVersion"
         run("kubectl", "create", "--dry-run=server", "--validate=strict", "-f", "-", stdin=rendered)
     for values, message in REJECTED.items():
         rejected(message, *TEMPLATE, values)

@@ -1,7 +1,7 @@
 {{/* The standalone node and an application that hosts a node read the same variables. None depends on replicas, so scaling restarts no pod. */}}
 {{- define "actorcluster.environment" -}}
 - { name: ActorCluster__Name, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-- { name: ActorCluster__Listen, value: "0.0.0.0:4050" }
+- { name: ActorCluster__Listen, value: "[::]:4050" }
 - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 - { name: ActorCluster__Advertise, value: "$(ActorCluster__Name).{{ .Release.Name }}-nodes.$(POD_NAMESPACE).svc:4050" }
 - { name: ActorCluster__Http, value: "0.0.0.0:{{ .Values.http.port }}" }
@@ -35,6 +35,10 @@
 - { name: ActorCluster__BackupTo, value: "/backups/{{ .Values.backup.folder | default .Release.Name }}" }
 {{- else if .Values.backup.url }}
 - { name: ActorCluster__BackupTo, value: {{ quote .Values.backup.url }} }
+{{- end }}
+{{- $settings := keys .Values.settings | join " " | lower | splitList " " }}
+{{- if and .Values.image.tag (not (has "applicationversion" $settings)) }}
+- { name: ActorCluster__ApplicationVersion, value: {{ splitList "@" .Values.image.tag | first | quote }} }
 {{- end }}
 {{- range $name, $value := .Values.settings }}
 {{- /* toJson keeps a large number from being printed with an exponent. */}}

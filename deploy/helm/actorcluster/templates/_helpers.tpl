@@ -8,8 +8,18 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
+{{/* An upgrade that keeps this checksum restarts no pod. */}}
+{{- define "actorcluster.podChecksum" -}}
+{{ list .Chart.Version .Chart.AppVersion (omit .Values "replicas" "scaleDown" "storage") | toJson | sha256sum }}
+{{- end }}
+
 {{- define "actorcluster.serviceAccount" -}}
 {{ .Values.serviceAccount.name | default .Release.Name }}
+{{- end }}
+
+{{/* The API server stores 1024Gi as 1Ti. */}}
+{{- define "actorcluster.gibibytes" -}}
+{{ mul (regexFind "^[0-9]+" .) (get (dict "Gi" 1 "Ti" 1024 "Pi" 1048576) (regexFind "[A-Za-z]*$" .)) }}
 {{- end }}
 
 {{- define "actorcluster.memberName" -}}

@@ -78,4 +78,9 @@
   {{- if ne $hasTls (not (empty $values.tls.secretName)) }}
     {{- fail "TLS cannot be turned on or off node by node. Run helm uninstall, which keeps the volumes, and install again with the same replicas." }}
   {{- end }}
+  {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
+  {{- if ne (include "actorcluster.gibibytes" $size) (include "actorcluster.gibibytes" $values.storage.size) }}
+    {{- $advice := "To grow the volumes, follow the section \"Grow the volumes\" of deploy/README.md." }}
+    {{- fail (printf "storage.size is %s, but the StatefulSet has %s, which cannot change. %s" $values.storage.size $size $advice) }}
+  {{- end }}
 {{- end }}

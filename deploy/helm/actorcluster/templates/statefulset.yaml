@@ -7,6 +7,7 @@ kind: StatefulSet
 metadata:
   name: {{ quote .Release.Name }}
   labels: {{- include "actorcluster.labels" . | nindent 4 }}
+  annotations: { checksum/pods: {{ include "actorcluster.podChecksum" . | quote }} }
 spec:
   serviceName: {{ .Release.Name }}-nodes
   replicas: {{ .Values.replicas }}
