@@ -335,7 +335,7 @@ public sealed class KeyedTopicTests : RuleTest
         Assert.Equal(20ul, (await OpenAsync()).NextOffset);
 
         var interrupted = new TopicSourceSeek { Name = "broker", State = new() { Incarnation = "first", NextOffset = 7, Generation = 2 } };
-        await Client.CallAsync<Google.Protobuf.WellKnownTypes.Empty>("topic-shard", "feed/1", interrupted);
+        await Cluster.Client().CallAsync<Google.Protobuf.WellKnownTypes.Empty>("topic-shard", "feed/1", interrupted);
         await AssertRefusedAsync("only some shards", OpenAsync);
         await operations.SeekAsync(feed.Name, "broker", 7);
         await (await OpenAsync()).PublishAsync([(7, posting)]);
@@ -354,7 +354,7 @@ public sealed class KeyedTopicTests : RuleTest
             Settings = new() { Shards = 2, RetentionMs = 60_000, MaxShardBytes = (uint)feed.MaxShardBytes },
             Source = new() { Name = "broker", Incarnation = "first", To = 20 },
         };
-        await Client.CallAsync<TopicPublished>("topic-shard", $"feed/{feed.ShardOf("a")}", interrupted);
+        await Cluster.Client().CallAsync<TopicPublished>("topic-shard", $"feed/{feed.ShardOf("a")}", interrupted);
 
         Assert.Equal(0ul, await operations.SeekAsync(feed.Name, "broker", 15));
         var source = await TopicSource.OpenAsync(Client, feed, "broker", "first");
