@@ -56,6 +56,9 @@ public sealed class TopicCommandsTests
         Assert.Contains("no source named 'brokr'", await RunAsync(ActorCtl.Failed, "seek", "feed", "brokr", "3"));
         Assert.Contains("from 8 to 3", await RunAsync(ActorCtl.Done, "seek", "feed", "broker", "3", "--incarnation", "second"));
         Assert.Equal(3ul, (await TopicSource.OpenAsync(grains, feed, "broker", "second")).NextOffset);
+        await UntilAsync(
+            () => client.Access.AuditAsync(),
+            entries => entries.Any(entry => entry.What == "move source 'broker' of topic 'feed' to offset 3, as generation 1"));
 
         async Task<string> RunAsync(int expectedCode, params string[] args)
         {

@@ -8,14 +8,14 @@ using static System.FormattableString;
 
 namespace ActorCluster.Links.Access;
 
-/// <summary>Describes an operator's change to a subscription of a keyed topic, which arrives as a call to a shard. Deterministic.</summary>
+/// <summary>Describes an operator's change to a keyed topic, which arrives as a call to a shard. Deterministic.</summary>
 static class TopicAudit
 {
     public const string ShardKind = "topic-shard";
 
     const int MaxNameLength = 128;
 
-    static readonly MessageDescriptor[] Changes = [TopicRewind.Descriptor, TopicRetry.Descriptor, TopicRemove.Descriptor];
+    static readonly MessageDescriptor[] Changes = [TopicRewind.Descriptor, TopicRetry.Descriptor, TopicRemove.Descriptor, TopicSourceSeek.Descriptor];
     static readonly JsonParser Json = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
 
     /// <summary>Returns the entry for a client's request, without its caller, or null if the request is not audited.</summary>
@@ -50,7 +50,8 @@ static class TopicAudit
             Outcome = failure is null ? "" : $"{failure.Code}{(change is TopicRetry ? "" : " in a shard")}",
 
             // A change of all shards begins with shard 0. Its entry is always recorded, and absorbs those of the others.
-            Once = change is not TopicRetry && !shard.EndsWith("/0", StringComparison.Ordinal),
+            // The shards get a seek concurrently, and its generation distinguishes it from the next.
+            Once = change is TopicSourceSeek || (change is not TopicRetry && !shard.EndsWith("/0", StringComparison.Ordinal)),
         };
     }
 
@@ -61,6 +62,8 @@ static class TopicAudit
         TopicRetry { HasSkippedPosition: true } skip =>
             Invariant($"skip event {skip.SkippedPosition} of key {Quote(skip.Key)} in {topic} for kind {Quote(skip.Subscription)}"),
         TopicRetry retry => $"retry key {Quote(retry.Key)} in {topic} for kind {Quote(retry.Subscription)}",
+        TopicSourceSeek seek =>
+            Invariant($"move source {Quote(seek.Name)} of {topic} to offset {seek.State?.NextOffset}, as generation {seek.State?.Generation}"),
         _ => $"remove the subscription of kind {Quote(((TopicRemove)change).Subscription)} from {topic}",
     };
 
