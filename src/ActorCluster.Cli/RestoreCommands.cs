@@ -40,15 +40,16 @@ sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string
         {
             await output.ShowAsync("was restored", progress => plan.RunAsync(progress, ct));
         }
-        catch (Exception) when (plan.Target.FirstStep is not null)
+        catch (Exception e) when (plan.Target.FirstStep is not null && e is not RequestFailedException { Error: ErrorCode.Conflict })
         {
+            // After a conflict, the cluster belongs to another restore, which this advice would overwrite.
             await ctl.Errors.WriteLineAsync("The restore is incomplete, and the cluster rejects calls until it is resumed.");
             await ctl.Errors.WriteLineAsync($"To resume, run it again with --at {PointInTime.Format(plan.Point.Time)}");
             throw;
         }
 
         foreach (var name in plan.ExistingTokens) await ctl.Errors.WriteLineAsync($"The cluster keeps its own token '{Printable.Of(name)}'.");
-        if (options.Hold) await ctl.Errors.WriteLineAsync("Deliveries are held. To start them, run: actorctl backup release");
+        if (plan.Target.Holds) await ctl.Errors.WriteLineAsync("Deliveries are held. To start them, run: actorctl backup release");
         return ActorCtl.Done;
     }
 

@@ -30,10 +30,10 @@ public sealed class BackupClient
 
     /// <summary>Takes a backup, and reads it back to verify it.</summary>
     /// <exception cref="BackupException">The location holds a backup already or has not stored this one, or a node was lost meanwhile.</exception>
-    /// <exception cref="NotExecutedException">A partition has no leader.</exception>
+    /// <exception cref="NotExecutedException">A partition has no leader, or a restore is unfinished or required.</exception>
     public async Task<BackupManifest> TakeAsync(IBackupPlace place, IProgress<BackupProgress>? progress = null, CancellationToken ct = default)
     {
-        if (await place.ExistsAsync(ManifestName, ct) || await Archive.FindAsync(place, ct) is not null)
+        if (await place.ExistsAsync(ManifestName, ct) || await place.ExistsAsync(Archive.OwnerName, ct))
             throw new BackupException($"{place} already contains a backup");
         var members = await _admin.MembersAsync(ct);
         var cut = await BackupCheckpoint.TakeAsync(_caller, _links, static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) | 1, ct);
@@ -111,7 +111,7 @@ public sealed class BackupClient
         return await plan.RunAsync(progress, ct);
     }
 
-    /// <summary>Starts the reminders, timers, messages, events and workflows that a restore with <see cref="RestoreOptions.Hold"/> has held.</summary>
+    /// <summary>Starts the reminders, timers, messages, events and workflows that <see cref="RestoreOptions.Hold"/> has held.</summary>
     /// <returns>False if the cluster has never been restored.</returns>
     /// <exception cref="BackupException">A restore is unfinished.</exception>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
@@ -142,7 +142,7 @@ public sealed class BackupClient
         // The status comes first, because it must not cover a point that is written after this one was chosen.
         var members = await _admin.MembersAsync(ct);
         var point = await BackupPoint.OpenAsync(place, options.At, ct);
-        var target = RestoreTarget.Of(members, await RestoreState.ReadAsync(_caller, members, ct), point.Manifest, options.Replace, _caller);
+        var target = RestoreTarget.Of(members, await RestoreState.ReadAsync(_caller, members, ct), point.Manifest, options, _caller);
         var isOwnArchive = members.ClusterId == point.Manifest.ClusterId && members.Backup?.Place == place.ToString();
         var lacking = options.At - await point.CurrentUntilAsync(isOwnArchive ? members.Backup!.RestorableMs : 0, ct);
         var plan = new RestorePlan(point, target, options, _caller, _leaders.RootOf, _access) { Lacking = lacking ?? TimeSpan.Zero };

@@ -47,7 +47,8 @@ sealed class RestorePlan(
         if (Lacking > BackupPoint.LongestGap)
             throw new BackupException($"the backup may lack the last {(long)Lacking.TotalSeconds} s before that time; "
                 + $"to accept that, restore its point at {BackupPoint.Format(point.Time)}");
-        if (options.Tokens && point.Tokens is null) throw new BackupException("the backup has no tokens; only a continuous one with BackupTokens has");
+        if (options.Tokens && point.Tokens is null)
+            throw new BackupException("the backup has no tokens; only a continuous one with BackupTokens has");
         _pin = await point.PinAsync(caller.Time, ct);
         await point.ForEachPieceAsync((part, piece) =>
         {
@@ -73,7 +74,7 @@ sealed class RestorePlan(
             if (!await access.TryRestoreAsync(token, ct)) ExistingTokens.Add(token.Name);
 
         // Every grain has its state now, so messages and reminders may run.
-        await import.SendLastAsync(Restore.Deliveries(options.Hold), ct);
+        await import.SendLastAsync(Restore.Deliveries(Target.Holds), ct);
         return point.Manifest;
     }
 

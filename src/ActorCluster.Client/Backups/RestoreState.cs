@@ -61,7 +61,7 @@ sealed record RestoreState(bool HasData, RestoreStep Latest, bool IsFinished, IR
     {
         if (!IsFinished) throw new BackupException("a restore is unfinished; resume it first");
         if (Latest.Run == 0) return false;
-        var step = new RestoreStep(Latest) { Number = Latest.Number + 1 };
+        var step = new RestoreStep(Latest) { Number = Latest.Number + 1, Holds = false };
         step.Done.Clear();
         var release = new ImportRequest { Piece = Restore.Deliveries(areHeld: false), LastHash = ulong.MaxValue, Step = step, Releases = true };
         await PieceImport.SendAsync(caller, release, ct);
@@ -69,6 +69,6 @@ sealed record RestoreState(bool HasData, RestoreStep Latest, bool IsFinished, IR
     }
 
     Task RestoreNothingAsync(PartitionCaller caller, CancellationToken ct) =>
-        new PieceImport(caller, new RestoreStep { Run = NextRun(caller), TakenMs = Latest.TakenMs })
-            .SendLastAsync(Restore.Deliveries(areHeld: false), ct);
+        new PieceImport(caller, new RestoreStep { Run = NextRun(caller), TakenMs = Latest.TakenMs, Holds = Latest.Holds })
+            .SendLastAsync(Restore.Deliveries(Latest.Holds), ct);
 }

@@ -12,7 +12,7 @@ namespace ActorCluster.Client.Backups;
 /// <param name="FirstStep">The first step to import, or null if the cluster is too old to track steps.</param>
 sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State, RestoreStep? FirstStep)
 {
-    /// <summary>The capability level from which a restore can replace all data, and a message keeps its turn's ID.</summary>
+    /// <summary>The capability level from which a restore can replace all data or hold deliveries, and a message keeps its turn's ID.</summary>
     const uint ExactLevel = 8;
 
     /// <summary>Increment this whenever a backup is divided into other steps, so that such a tool does not resume an older tool's restore.</summary>
@@ -34,28 +34,34 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
     /// <summary>Gets whether the restore first deletes all data.</summary>
     public bool Replaces => FirstStep is { Replaces: true };
 
+    /// <summary>Gets whether deliveries wait after the restore, because it or an earlier one has held them.</summary>
+    public bool Holds => FirstStep is { Holds: true };
+
     /// <summary>Gets whether all the cluster's data stems from an interrupted restore, so that the cluster has none of its own to lose.</summary>
     public bool HasOnlyLeftovers => State is { IsFinished: false, Latest: { BeganEmpty: true } or { Replaces: true } };
 
     /// <exception cref="BackupException">The cluster is too old for the restore, or the result would mix two points.</exception>
-    public static RestoreTarget Of(Protocol.Admin.Members members, RestoreState? state, BackupManifest manifest, bool replace, PartitionCaller caller)
+    public static RestoreTarget Of(
+        Protocol.Admin.Members members, RestoreState? state, BackupManifest manifest, RestoreOptions options, PartitionCaller caller)
     {
-        var level = Math.Max(manifest.Capability, replace ? ExactLevel : 0);
+        var replace = options.Replace;
+        var level = Math.Max(manifest.Capability, replace || options.Hold ? ExactLevel : 0);
         if (members.Capability < level)
             throw new BackupException($"the restore needs capability level {level}, "
                 + $"and the cluster has level {members.Capability}; upgrade all its nodes first");
         var target = new RestoreTarget(members, state, FirstStep: null);
         if (state is null) return target;
         var latest = state.Latest;
+        var holds = options.Hold || latest.Holds;
         if (!state.IsFinished && latest.Source == SourceOf(manifest, latest.Replaces) && (latest.Replaces || !replace))
-            return target with { FirstStep = WithoutProgress(latest) };
+            return target with { FirstStep = WithoutProgress(latest, holds) };
 
         replace |= target.HasOnlyLeftovers;
         if (state is { IsFinished: false, HasData: true } && !replace)
             throw new BackupException($"the restore to {BackupPoint.Format(latest.TakenMs)} was interrupted, and this one would mix with it; "
                 + "resume it, or add --replace to delete all data first");
         var first = new RestoreStep { Source = SourceOf(manifest, replace), Run = state.NextRun(caller), Number = 1, TakenMs = manifest.TakenMs };
-        first.Replaces = replace;
+        (first.Replaces, first.Holds) = (replace, holds);
         return target with { FirstStep = first };
     }
 
@@ -70,11 +76,12 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
     }
 
     /// <summary>A restore that replaces has further steps, so no tool may take it for one that does not.</summary>
-    static ulong SourceOf(BackupManifest manifest, bool replaces) => StableHash.Of(manifest.ToByteArray()) + (replaces ? ~StepsVersion : StepsVersion);
+    static ulong SourceOf(BackupManifest manifest, bool replaces) =>
+        StableHash.Of(manifest.ToByteArray()) + (replaces ? ~StepsVersion : StepsVersion);
 
-    static RestoreStep WithoutProgress(RestoreStep step)
+    static RestoreStep WithoutProgress(RestoreStep step, bool holds)
     {
-        var first = step.Clone();
+        var first = new RestoreStep(step) { Holds = holds };
         first.Done.Clear();
         return first;
     }

@@ -62,7 +62,7 @@ sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, Gr
     /// <summary>Returns the name of a writer for a log entry, or nothing while some members would not store it.</summary>
     public ByteString Stamp(string writer) => Capability >= Capabilities.GrainChanges ? ByteString.CopyFromUtf8(writer) : ByteString.Empty;
 
-    /// <summary>Returns whether a restore holds the deliveries of a grain. It holds all partitions, so any replica can stand in for its own.</summary>
+    /// <summary>Returns whether a restore holds the deliveries of a grain. It holds all partitions, so any replica can answer that.</summary>
     public bool AreEffectsHeld(string identity) =>
         ((state.Map is { } map ? state.Replica(map.Find(identity).Group) : null) ?? state.Replicas.FirstOrDefault())
             ?.Part<GrainStatePart>().AreEffectsHeld == true;

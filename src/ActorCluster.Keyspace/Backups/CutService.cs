@@ -79,7 +79,8 @@ public sealed class CutService : IDisposable
                 return new CutReply();
         }
 
-        var admission = Admit(request.Partition);
+        // A backup of a cluster that is half restored, or that waits for its restore, would look complete.
+        var admission = Admit(request.Partition, isForRestore: request.Step != CutStep.Begin);
         if (admission.IsRejected) return new CutReply { Failure = admission.Failure };
         var (replica, deadline) = (admission.Replica, _dispatcher.Deadline(_options.AttemptTimeout));
         if (request.Step == CutStep.Inspect) return await InspectAsync(new HashRange(request.FirstHash, request.LastHash), replica, deadline);
@@ -92,6 +93,7 @@ public sealed class CutService : IDisposable
 
         var (state, why) = await replica.BeginCutAsync(request.Id, deadline);
         if (state is null) return new CutReply { Failure = why };
+        if (replica.IsRestoring) return new CutReply { Failure = RestoreSteps.Unfinished() };
         if (_state.HashesOf(replica) != new HashRange(request.FirstHash, request.LastHash)) return new CutReply { Failure = HasOtherHashes(replica) };
         Forget(key);
         _taken[key] = new CheckpointReader(state, _time.GetTimestamp());
@@ -169,10 +171,10 @@ public sealed class CutService : IDisposable
         _state.HashesOf(replica) is { } own && own.Contains(range.First) && own.Contains(range.Last);
 
     /// <summary>Admits a request on the leader. A cluster that does not support backups is reported before the partition is looked up.</summary>
-    AdmissionResult Admit(uint partition, uint level = 0, bool needsMemory = false) =>
+    AdmissionResult Admit(uint partition, uint level = 0, bool needsMemory = false, bool isForRestore = true) =>
         (_state.Fence ?? _dispatcher.CheckLevel(Capabilities.Tables, "backups")) is { } unsupported
             ? new AdmissionResult(unsupported)
-            : _dispatcher.Admit(RequestTarget.OfId(partition) with { IsForRestore = true }, level: level, needsMemory: needsMemory);
+            : _dispatcher.Admit(RequestTarget.OfId(partition) with { IsForRestore = isForRestore }, level: level, needsMemory: needsMemory);
 
     static Failure HasOtherHashes(PartitionReplica replica) =>
         Failures.NotExecuted(ErrorCode.WrongPartition, $"partition {replica.Partition.Id} has been split or merged since the request was routed");

@@ -38,7 +38,7 @@ sealed class BackupMonitor : IDisposable
         _meter = new Meter(NodeWarnings.MeterName, null, [new("node", node)]);
         _meter.CreateObservableGauge(
             "actorcluster.backup.age", () => Status().AgeMs / 1000.0, "s", "Age of the newest verified point of the continuous backup");
-        _damaged = _meter.CreateCounter<long>("actorcluster.backup.damaged", "{file}", "Missing or corrupt files that the continuous backup has found");
+        _damaged = _meter.CreateCounter<long>("actorcluster.backup.damaged", "{file}", "Missing or corrupt files that the continuous backup found");
     }
 
     public NodeCondition[] Conditions =>

@@ -103,7 +103,7 @@ sealed partial class BackupRounds : IAsyncDisposable
         });
     }
 
-    /// <summary>The nodes warn at once, because the new copy may take long.</summary>
+    /// <summary>The nodes warn immediately, because the new copy may take long.</summary>
     void ReportDamage(string problem)
     {
         LogDamaged(_options.Name, problem);

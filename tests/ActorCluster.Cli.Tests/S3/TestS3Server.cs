@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Xml.Linq;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -74,6 +75,7 @@ sealed class TestS3Server : IAsyncDisposable
         else if (Denies(request)) await FailAsync(http, 403, "AccessDenied");
         else if (isChunked || request.Headers.Keys.Any(IsChecksum)) await FailAsync(http, 400, "InvalidArgument");
         else if (request.Query.ContainsKey("uploads") || request.Query.ContainsKey("uploadId")) await ServeMultipartAsync(http, key, body.ToArray());
+        else if (request.Query.ContainsKey("list-type")) await ListAsync(http);
         else if (Conflicts(request)) await FailAsync(http, 409, "ConditionalRequestConflict");
         else if (isRejected) await FailAsync(http, 412, "PreconditionFailed");
         else if (HttpMethods.IsPut(request.Method)) _objects[key] = body.ToArray();
@@ -81,6 +83,14 @@ sealed class TestS3Server : IAsyncDisposable
         else await FailAsync(http, 404, "NoSuchKey");
 
         static bool IsChecksum(string header) => header.StartsWith("x-amz-checksum-", StringComparison.OrdinalIgnoreCase);
+    }
+
+    Task ListAsync(HttpContext http)
+    {
+        var root = $"/{Bucket}/";
+        var keys = _objects.Keys.Where(key => key.StartsWith(root + http.Request.Query["prefix"], StringComparison.Ordinal));
+        var contents = keys.Order(StringComparer.Ordinal).Select(key => new XElement("Contents", new XElement("Key", key[root.Length..])));
+        return http.Response.WriteAsync(new XElement("ListBucketResult", contents).ToString());
     }
 
     static async Task ServeRangeAsync(HttpContext http, byte[] content)

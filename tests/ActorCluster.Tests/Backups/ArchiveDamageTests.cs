@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorCluster.Client.Backups;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Backup;
@@ -12,7 +13,9 @@ public sealed class ArchiveDamageTests
     const int Keys = 12;
 
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.TryParse(Environment.GetEnvironmentVariable("ARCHIVE_DAMAGE_SEEDS"), out var count) ? count : 2)];
+    [
+        .. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("ARCHIVE_DAMAGE_SEEDS") ?? "2", CultureInfo.InvariantCulture)),
+    ];
 
     [Theory]
     [MemberData(nameof(Seeds))]

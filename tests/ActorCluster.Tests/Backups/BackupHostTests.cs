@@ -106,6 +106,7 @@ public sealed class BackupHostTests : IDisposable
         await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
         var rejected = await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Kv.AddAsync("account", 17));
         Assert.Equal(ErrorCode.Restoring, rejected.Error);
+        await Assert.ThrowsAnyAsync<RequestFailedException>(() => client.Backups.TakeAsync(new MemoryPlace()));
         foreach (var node in cluster.Nodes) await node.WarnsAsync("actorctl backup start-empty");
 
         if (restores) await client.Backups.RestoreWithOptionsAsync(new BackupFolder(Target), new() { Tokens = true });

@@ -1,8 +1,10 @@
+using System.Text;
 using ActorCluster.Calls;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Testing.Backups;
 using Note = ActorCluster.Tests.Backups.ArchiveTests.Note;
 
@@ -31,6 +33,70 @@ public sealed class ExactRestoreTests
     }
 
     [Fact]
+    public async Task A_half_restored_cluster_is_not_backed_up()
+    {
+        await using var node = await ArchivedNode.StartAsync();
+        await CreditAsync(node, accounts: 20);
+        await node.PointAsync();
+        Assert.False(await node.TryRestoreAsync(node.Place, Replace, reports: 4));
+
+        var rejected = await Assert.ThrowsAsync<NotExecutedException>(() => node.Client.Backups.TakeAsync(new MemoryPlace()));
+
+        Assert.Equal(ErrorCode.Restoring, rejected.Error);
+    }
+
+    [Fact]
+    public async Task Only_a_release_ends_a_hold()
+    {
+        await using var node = await ArchivedNode.StartAsync();
+        var backups = node.Client.Backups;
+        await CreditAsync(node, accounts: 20);
+        await node.PointAsync();
+        Assert.False(await node.TryRestoreAsync(node.Place, Replace with { Hold = true }, reports: 4));
+
+        await backups.RestoreAsync(node.Place);
+        Assert.True(await IsHeldAsync());
+        Assert.False(await node.TryRestoreAsync(node.Place, Replace, reports: 4));
+        await backups.AbandonRestoreAsync();
+        Assert.True(await IsHeldAsync());
+        await backups.RestoreWithOptionsAsync(node.Place, Replace);
+        Assert.True(await IsHeldAsync());
+        await backups.ReleaseAsync();
+        await backups.RestoreWithOptionsAsync(node.Place, Replace);
+        Assert.False(await IsHeldAsync());
+
+        // A manual backup contains what each partition has stored about the hold.
+        async Task<bool> IsHeldAsync()
+        {
+            var (copy, isHeld) = (new MemoryPlace(), false);
+            await backups.TakeAsync(copy);
+            await (await BackupPoint.OpenAsync(copy, at: null, default)).ForEachPieceAsync((_, piece) =>
+            {
+                isHeld |= piece.Parts.Any(part => part.Part == Restore.GrainsPart && GrainStates.Parser.ParseFrom(part.State).EffectsHeld);
+                return Task.CompletedTask;
+            }, progress: null, default);
+            return isHeld;
+        }
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("{ \"form")]
+    public async Task The_points_of_an_archive_restore_without_the_file_of_its_owner(string? content)
+    {
+        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await node.Client.Kv.AddAsync("count");
+        await node.PointAsync();
+        await node.Client.Kv.AddAsync("count");
+        await node.Place.DeleteAsync(Archive.OwnerName, default);
+        if (content is not null) await node.Place.TryCreateAsync(Archive.OwnerName, Encoding.UTF8.GetBytes(content), default);
+
+        await node.Client.Backups.RestoreWithOptionsAsync(node.Place, Replace);
+
+        Assert.Equal(1, await node.Client.Kv.AddAsync("count", 0));
+    }
+
+    [Fact]
     public async Task Another_point_is_not_mixed_with_an_interrupted_restore_over_data()
     {
         await using var node = await ArchivedNode.StartAsync();
@@ -51,7 +117,8 @@ public sealed class ExactRestoreTests
     [InlineData(StatePlace.Disk)]
     public async Task A_restore_that_replaces_leaves_nothing_else_although_it_is_interrupted_and_partitions_split(StatePlace storage)
     {
-        await using var node = await ArchivedNode.StartAsync(partitions: 1, options => options.KeysOn = options.GrainsOn = options.TablesOn = storage);
+        await using var node = await ArchivedNode.StartAsync(
+            partitions: 1, options => options.KeysOn = options.GrainsOn = options.TablesOn = storage);
         var client = node.Client;
         await client.Tables.CreateAsync<Note>("dropped", note => note.Name);
         await client.Tables.CreateAsync<Note>("unwritten", note => note.Name);

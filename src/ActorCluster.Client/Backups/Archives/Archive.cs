@@ -14,14 +14,20 @@ sealed class Archive(IArchivePlace place)
     /// <summary>The format version. It continues the versions of manual backups.</summary>
     public const uint Format = 3;
 
+    public const string UnknownOwner = "(unknown)";
+
     const int Digits = 12;
-    const string UnknownOwner = "(unknown)";
 
     public IArchivePlace Place => place;
 
     /// <summary>Returns the archive at a location, or null if it has none.</summary>
-    public static async Task<Archive?> FindAsync(IBackupPlace place, CancellationToken ct) =>
-        place is IArchivePlace files && await place.ExistsAsync(OwnerName, ct) ? new Archive(files) : null;
+    public static async Task<Archive?> FindAsync(IBackupPlace place, CancellationToken ct)
+    {
+        if (place is not IArchivePlace files) return null;
+        var archive = new Archive(files);
+        if (await place.ExistsAsync(OwnerName, ct)) return archive;
+        return await place.ExistsAsync(BackupClient.ManifestName, ct) || await archive.RangeAsync(ct) is null ? null : archive;
+    }
 
     public static string NameOf(string prefix, ulong number) => prefix + number.ToString(CultureInfo.InvariantCulture).PadLeft(Digits, '0');
 
@@ -32,8 +38,20 @@ sealed class Archive(IArchivePlace place)
             ? number
             : null;
 
-    /// <exception cref="BackupException">The file is corrupt or has an unknown format.</exception>
-    public Task<BackupManifest> ReadOwnerAsync(CancellationToken ct) => ManifestFile.ReadAsync(place, OwnerName, [Format], ct);
+    /// <summary>Reads the owner, which is unknown if its file is missing or corrupt. No point depends on that file.</summary>
+    /// <exception cref="BackupException">The file has an unknown format.</exception>
+    public async Task<BackupManifest> ReadOwnerAsync(CancellationToken ct)
+    {
+        var unknown = new BackupManifest { Format = Format, ClusterId = UnknownOwner };
+        try
+        {
+            return await place.ExistsAsync(OwnerName, ct) ? await ManifestFile.ReadAsync(place, OwnerName, [Format], ct) : unknown;
+        }
+        catch (BackupException e) when (e.InnerException is InvalidProtocolBufferException or InvalidJsonException)
+        {
+            return unknown;
+        }
+    }
 
     /// <summary>Returns the cluster whose archive or manual backup the location holds, or null if it holds neither.</summary>
     public async Task<string?> FindOwnerAsync(CancellationToken ct)
@@ -66,7 +84,7 @@ sealed class Archive(IArchivePlace place)
         }
 
         if (await place.ExistsAsync(BackupClient.ManifestName, ct)) return $"{place} contains a manual backup; {advice}";
-        if (ownerId == UnknownOwner) return $"{place} contains a backup, but {OwnerName} is missing or corrupt; {advice}";
+        if (ownerId == UnknownOwner) return $"{place} contains a backup, but {OwnerName} is missing or corrupt; keep it for restores, and {advice}";
         return ownerId == clusterId ? null : $"{place} belongs to cluster {ownerId}, not to this cluster {clusterId}; {advice}";
     }
 

@@ -16,9 +16,11 @@ sealed record ArchiveReport(IReadOnlyList<string> Problems, IReadOnlyList<PointR
     /// <summary>Verifies all points, and reads each layer once. The progress counts points instead of partitions.</summary>
     public static async Task<ArchiveReport> VerifyAsync(Archive archive, IProgress<BackupProgress>? progress, CancellationToken ct)
     {
-        await archive.ReadOwnerAsync(ct);
+        var owner = await archive.ReadOwnerAsync(ct);
         var (first, last) = await archive.RequireRangeAsync(ct);
-        return await VerifyAsync(archive, first, last, progress, ct);
+        var report = await VerifyAsync(archive, first, last, progress, ct);
+        if (owner.ClusterId != Archive.UnknownOwner) return report;
+        return report with { Problems = [$"{Archive.OwnerName} is missing or corrupt, so no cluster can add points", .. report.Problems] };
     }
 
     /// <summary>Verifies only the point that a restore to a time would use.</summary>

@@ -1,5 +1,3 @@
-using ActorCluster.Protocol.Backup;
-
 namespace ActorCluster.Client.Backups;
 
 /// <summary>The period that a backup covers, and the times of some of its points. Their data is not verified.</summary>

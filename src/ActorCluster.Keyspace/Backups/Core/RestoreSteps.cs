@@ -23,7 +23,7 @@ static class RestoreSteps
 
     /// <summary>Returns why a new cluster serves no call. Callers retry while it has yet to look for the archive of a lost one.</summary>
     public static Failure Required(string lostCluster) => lostCluster.Length == 0
-        ? Failures.NotExecuted(ErrorCode.NotAMember, "this new cluster has not yet been able to check whether BackupTo holds another cluster's backup")
+        ? Failures.NotExecuted(ErrorCode.NotAMember, "this new cluster has yet to check whether BackupTo holds another cluster's backup")
         : Failures.NotExecuted(
             ErrorCode.Restoring,
             $"this new cluster has found the backup of cluster {lostCluster}; run 'actorctl backup restore' or 'actorctl backup start-empty'");

@@ -9,7 +9,6 @@ using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Storage.Offline;
-using Google.Protobuf;
 
 namespace ActorCluster.Keyspace;
 
