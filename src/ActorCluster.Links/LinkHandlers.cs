@@ -62,7 +62,7 @@ public sealed class LinkHandlers
         if (!from.IsNode && QuestionRights.Deed(question) is { } action)
             AnonymousAudit?.Invoke(new AuditEntry { From = from.Caller?.ToString() ?? "", What = action, Once = true });
         CallerBinding.Apply(question, Clients?.BindsCallers() == true ? Principals.Node : Principals.None);
-        return !from.IsNode && question.GrainRequest?.Kind == TopicAudit.ShardKind ? AuditAsync(from, question, answer) : answer(from, question);
+        return !from.IsNode && TopicAudit.Covers(question) ? AuditAsync(from, question, answer) : answer(from, question);
     }
 
     async ValueTask<LinkMessage> AuditAsync(LinkPeer from, LinkMessage question, AnswerQuestion answer)

@@ -235,7 +235,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             return;
         }
 
-        // A timer could resume a workflow in a restored copy that an operator only inspects.
+        // A timer could call external systems from a restored copy that an operator only inspects.
         if (Services.AreEffectsHeld(Grain.Identity))
         {
             timer.Postpone();

@@ -18,6 +18,9 @@ static class TopicAudit
     static readonly MessageDescriptor[] Changes = [TopicRewind.Descriptor, TopicRetry.Descriptor, TopicRemove.Descriptor, TopicSourceSeek.Descriptor];
     static readonly JsonParser Json = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
 
+    /// <summary>Returns whether a request may need an entry.</summary>
+    public static bool Covers(LinkMessage question) => question.GrainRequest?.Kind == ShardKind;
+
     /// <summary>Returns the entry for a client's request, without its caller, or null if the request is not audited.</summary>
     public static AuditEntry? EntryOf(LinkMessage question, LinkMessage reply) =>
         question.GrainRequest is { Kind: ShardKind, Call: { } call, Identity: var shard }

@@ -31,7 +31,7 @@ static class DeliveryConditions
             ? Text($"calls fail and messages wait until the restore of a backup has ended, in {held.Count} partitions that this node leads")
             : null),
         new("deliveries_held", _ => summary().HeldPartitions.Count > 0 && isRestoring?.Invoke() == false
-            ? "a restore holds all reminders, timers, messages, events and workflows until 'actorctl backup release'"
+            ? "a restore holds all reminders, timers, messages and events until 'actorctl backup release'"
             : null),
     ];
 
