@@ -47,6 +47,21 @@ public enum WorkflowEntryType
 
     /// <summary>The instance has ended. The value is its result.</summary>
     Ended,
+
+    /// <summary>The instance, or one of its failed operations, was retried.</summary>
+    Retried,
+
+    /// <summary>The run has ended while the operation was open. The entry has an error if the operation had not started.</summary>
+    Abandoned,
+
+    /// <summary>A step waits for a limit.</summary>
+    PermitRequested,
+
+    /// <summary>A limit has admitted a step.</summary>
+    PermitGranted,
+
+    /// <summary>An operator has removed a buffered signal.</summary>
+    SignalRemoved,
 }
 
 /// <summary>The kinds of operations.</summary>
@@ -69,6 +84,12 @@ public enum WorkflowOperationKind
 
     /// <summary>The operation runs a child workflow.</summary>
     Child,
+
+    /// <summary>The operation waits for a condition.</summary>
+    Condition,
+
+    /// <summary>The operation is the handler of an update.</summary>
+    Update,
 }
 
 /// <summary>One entry of a workflow's history.</summary>
