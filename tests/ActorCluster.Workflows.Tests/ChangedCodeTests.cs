@@ -147,6 +147,14 @@ public sealed class ChangedCodeTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_restart_rejects_a_name_that_several_operations_have()
+    {
+        await ResultOfAsync(async (flow, _) => await Note(flow, "ship") + await Note(flow, "bill") + await Note(flow, "ship"));
+
+        await AssertRefusedAsync("has 2 operations with that name; choose one by its number: 1, 3", () => Run.RestartAsync("ship"));
+    }
+
+    [Fact]
     public async Task A_restart_forgets_a_cancellation_and_the_retention()
     {
         await StartAsync(async (flow, _) =>

@@ -93,6 +93,7 @@ public sealed class LimitTests : WorkflowTest
     {
         Options.MaxHistoryEntries = entries;
         Options.MaxHistoryBytes = bytes;
+        Options.ReplaysAfterEveryOperation = false;
         await StartAsync(async (flow, _) =>
         {
             Effects.Add("execution");
@@ -132,6 +133,27 @@ public sealed class LimitTests : WorkflowTest
             running--;
             return await NoteAsync("");
         }
+    }
+
+    [Theory]
+    [InlineData(20, 1_000)]
+    [InlineData(1_000, 4)]
+    public async Task A_busy_workflow_does_not_delay_another_one(int steps, int runners)
+    {
+        Options.MaxSteps = steps;
+        Options.MaxRunners = runners;
+        Code = async (flow, input) =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => flow.Step("work", _ => SleepAsync(60))));
+            return input;
+        };
+        ChildCode = (flow, _) => Note(flow, "quick");
+        for (var id = 0; id < 10; id++) await Test.Workflow<Scripted>($"{id}").StartAsync("");
+
+        await Test.Workflow<ScriptedChild>("a").StartAsync("");
+        Advance(1);
+
+        Assert.Equal(["quick"], Effects);
     }
 
     [Fact]

@@ -39,6 +39,75 @@ public sealed class SignalTests : WorkflowTest
     }
 
     [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_wait_that_has_lost_a_race_does_not_swallow_a_signal_that_arrives_during_a_step(int racers)
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            for (var month = 0; month < 3; month++)
+            {
+                var stop = flow.WaitForSignal<Denied>();
+                if (await Task.WhenAny([stop, .. Enumerable.Range(1, racers - 1).Select(days => flow.Delay(days * Day))]) == stop) return "stopped";
+                await flow.Step("bill", async _ =>
+                {
+                    await NoteAsync("billed");
+                    await SleepAsync(60);
+                });
+            }
+
+            return "never stopped";
+        });
+        Test.Advance(Day + TimeSpan.FromSeconds(30));
+
+        await Run.SignalAsync(new Denied());
+
+        Assert.Equal(("stopped", 1), (await Run.GetResultAsync(), Effects.Count));
+    }
+
+    [Fact]
+    public async Task A_wait_that_the_code_only_polls_gets_its_signal()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            var stop = flow.WaitForSignal<Denied>();
+            while (!stop.IsCompleted) await flow.Delay(Day);
+            return "stopped";
+        });
+
+        await Run.SignalAsync(new Denied());
+
+        Assert.Equal("stopped", await Run.GetResultAsync());
+    }
+
+    [Fact]
+    public async Task A_signal_after_the_retention_is_rejected_instead_of_reaching_the_next_instance()
+    {
+        await ResultOfAsync(async (flow, _) => await flow.WaitForSignal<Denied>(Day) is null ? "finished" : "stopped");
+        Test.Advance(8 * Day);
+
+        await AssertRefusedAsync("its retention has expired", () => Run.SignalAsync(new Denied()));
+
+        Assert.Empty(await Test.ListWorkflows("main").ToListAsync());
+        await Run.StartAsync("");
+        Assert.Equal("finished", await Run.GetResultAsync());
+        Test.Advance(38 * Day);
+        Assert.Equal(0, await Test.ListGrains("workflow-main").CountAsync());
+    }
+
+    [Fact]
+    public async Task A_signal_whose_instance_never_starts_expires()
+    {
+        await Run.SignalAsync(new Denied());
+        Test.Advance(29 * Day);
+        Assert.Equal(1, (await Run.GetInfoAsync()).BufferedSignals);
+
+        Test.Advance(2 * Day);
+
+        Assert.Equal(0, await Test.ListGrains("workflow-main").CountAsync());
+    }
+
+    [Theory]
     [InlineData(-1)] // As a timeout, this is Timeout.InfiniteTimeSpan.
     [InlineData(60_000)]
     public async Task Delays_and_waits_end_at_a_given_time(int milliseconds)

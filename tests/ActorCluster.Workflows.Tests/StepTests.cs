@@ -167,6 +167,19 @@ public sealed class StepTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_step_that_the_code_does_not_await_before_it_returns_is_shown_in_the_history()
+    {
+        await ResultOfAsync((flow, input) =>
+        {
+            _ = Note(flow, "mail");
+            return Task.FromResult(input);
+        });
+
+        var trace = Assert.Single((await Run.GetHistoryAsync()).Entries, entry => entry.Name == "mail");
+        Assert.Contains("has not started", trace.Error?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Semaphores_yields_and_GUIDs_replay()
     {
         var result = await ResultOfAsync(async (flow, _) =>

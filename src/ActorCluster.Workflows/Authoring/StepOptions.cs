@@ -1,6 +1,6 @@
 namespace ActorCluster.Workflows;
 
-/// <summary>The retry policy and the timeout of a step. They can change between deployments.</summary>
+/// <summary>The retry policy, the timeouts and the limits of a step. They can change between deployments.</summary>
 public sealed record StepOptions
 {
     internal static readonly StepOptions Default = new();
@@ -26,10 +26,45 @@ public sealed record StepOptions
     /// <summary>Gets the time after which an attempt is canceled and fails with a <see cref="TimeoutException"/>. By default, it has none.</summary>
     public TimeSpan? Timeout { get; init => field = value is { } time ? Checked(time, nameof(Timeout)) : null; }
 
+    /// <summary>
+    /// Gets the time without a <see cref="StepContext.Heartbeat"/> after which an attempt is canceled and fails with a
+    /// <see cref="TimeoutException"/>. A step that has one also keeps running when its instance moves to another node.
+    /// </summary>
+    public TimeSpan? HeartbeatTimeout { get; init => field = value is { } time ? Checked(time, nameof(HeartbeatTimeout)) : null; }
+
+    /// <summary>Gets up to four limits that must admit each attempt. An instance that waits for them uses no memory.</summary>
+    public IReadOnlyList<WorkflowLimit> Limits
+    {
+        get;
+        init
+        {
+            Rules = RulesOf(value);
+            field = [.. value];
+        }
+    } = [];
+
+    /// <summary>
+    /// Gets whether no later code needs what the step changes in the workflow's variables. Otherwise, a replay of such a step pauses the instance.
+    /// </summary>
+    public bool DiscardsChanges { get; init; }
+
+    internal IReadOnlyList<LimitRule> Rules { get; private init; } = [];
+
     internal long DelayMsAfter(int attempt)
     {
         var doubled = RetryDelay.TotalMilliseconds * Math.Pow(2, Math.Min(attempt - 1, 40));
         return (long)Math.Max(RetryDelay.TotalMilliseconds, Math.Min(doubled, MaxRetryDelay.TotalMilliseconds));
+    }
+
+    /// <summary>All steps take their permits in one order, so they cannot deadlock. A rate comes last, because its permit must be used at once.</summary>
+    static LimitRule[] RulesOf(IReadOnlyList<WorkflowLimit> limits)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limits.Count, WorkflowLimits.LimitsPerStep, nameof(Limits));
+        if (limits.FirstOrDefault(limit => limit is { Concurrency: null, Rate: null }) is { } empty)
+            throw new ArgumentException($"The limit '{empty.Name}' has neither a Concurrency nor a Rate.", nameof(limits));
+        if (limits.DistinctBy(limit => (limit.Name, limit.Key)).Count() < limits.Count)
+            throw new ArgumentException("Two limits have the same name and key. One limit can have both a Concurrency and a Rate.", nameof(limits));
+        return [.. limits.Select(limit => limit.ToRule()).OrderBy(rule => rule.Concurrency == 0).ThenBy(LimitGrain.IdentityOf, StringComparer.Ordinal)];
     }
 
     static TimeSpan Checked(TimeSpan value, string name) => value >= TimeSpan.Zero && value <= Longest

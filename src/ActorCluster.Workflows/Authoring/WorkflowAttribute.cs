@@ -10,4 +10,10 @@ public sealed class WorkflowAttribute(string name) : Attribute
 
     /// <summary>Gets or sets the version, from 1. An instance keeps its version, and classes for several versions can run side by side.</summary>
     public int Version { get; set; } = 1;
+
+    /// <summary>
+    /// Gets or sets whether a cancellation also cancels every later operation, unless that has <see cref="CancellationToken.None"/>. Otherwise, it
+    /// cancels only those that are open, and a fan-out continues. An instance keeps the value that the class had when it was canceled.
+    /// </summary>
+    public bool StaysCanceled { get; set; }
 }

@@ -4,10 +4,10 @@ namespace ActorCluster.Workflows;
 
 /// <summary>Provides the durable operations of a workflow. Only the workflow's own code can use it, and not the code of a step or a call.</summary>
 /// <remarks>
-/// Canceling the instance cancels the operations that are open, and later ones run normally. An operation's <c>cancellation</c> argument can also
-/// cancel it. <see cref="CancellationToken.None"/> means that nothing does.
+/// Canceling the instance cancels the operations that are open, and with <see cref="WorkflowAttribute.StaysCanceled"/> all later ones too. An
+/// operation's <c>cancellation</c> argument can also cancel it. <see cref="CancellationToken.None"/> means that nothing does.
 /// </remarks>
-public sealed class WorkflowContext
+public sealed partial class WorkflowContext
 {
     readonly Execution _execution;
     int _guids;
@@ -46,14 +46,14 @@ public sealed class WorkflowContext
     /// <exception cref="WorkflowOperationException">The last attempt has failed, or the result cannot be stored.</exception>
     public Task<T> Step<T>(string name, Func<StepContext, Task<T>> step, StepOptions? options = null, CancellationToken? cancellation = null)
     {
-        var body = new OperationBody(async (attempt, _) => await step(attempt), typeof(T), options ?? StepOptions.Default);
+        var body = new OperationBody(step, async (attempt, _) => await step(attempt), typeof(T), options ?? StepOptions.Default);
         return _execution.Begin(new Operation(OperationKind.Step, name) { Body = body }, Payload.Read<T>, cancellation);
     }
 
     /// <inheritdoc cref="Step{T}"/>
     public Task Step(string name, Func<StepContext, Task> step, StepOptions? options = null, CancellationToken? cancellation = null)
     {
-        var body = new OperationBody((attempt, _) => WithoutResultAsync(step(attempt)), Result: null, options ?? StepOptions.Default);
+        var body = new OperationBody(step, (attempt, _) => WithoutResultAsync(step(attempt)), Result: null, options ?? StepOptions.Default);
         return _execution.Begin(new Operation(OperationKind.Step, name) { Body = body }, Ignore, cancellation);
     }
 
@@ -67,14 +67,14 @@ public sealed class WorkflowContext
     /// <exception cref="WorkflowOperationException">A grain or the block has thrown, and nothing has taken effect.</exception>
     public Task<T> Call<T>(string name, Func<IGrainCaller, Task<T>> call, CancellationToken? cancellation = null)
     {
-        var body = new OperationBody(async (_, grains) => await call(grains), typeof(T), Attempt.CallRetries);
+        var body = new OperationBody(call, async (_, grains) => await call(grains), typeof(T), Attempt.CallRetries);
         return _execution.Begin(new Operation(OperationKind.Call, name) { Body = body }, Payload.Read<T>, cancellation);
     }
 
     /// <inheritdoc cref="Call{T}"/>
     public Task Call(string name, Func<IGrainCaller, Task> call, CancellationToken? cancellation = null)
     {
-        var body = new OperationBody((_, grains) => WithoutResultAsync(call(grains)), Result: null, Attempt.CallRetries);
+        var body = new OperationBody(call, (_, grains) => WithoutResultAsync(call(grains)), Result: null, Attempt.CallRetries);
         return _execution.Begin(new Operation(OperationKind.Call, name) { Body = body }, Ignore, cancellation);
     }
 
@@ -86,7 +86,10 @@ public sealed class WorkflowContext
     public Task Delay(DateTimeOffset until, CancellationToken? cancellation = null) =>
         _execution.Begin(new Operation(OperationKind.Delay, "delay") { Until = until }, Ignore, cancellation);
 
-    /// <summary>Consumes the oldest buffered signal of a type, or waits for one. Of several open waits, the newest gets it.</summary>
+    /// <summary>
+    /// Consumes the oldest buffered signal of a type, or waits for one. Of several open waits, the newest gets it. A wait that has
+    /// lost a race gets none until the code awaits it again.
+    /// </summary>
     /// <typeparam name="T">The type of the signal, or a base type in the same assembly.</typeparam>
     public Task<T> WaitForSignal<T>(CancellationToken? cancellation = null) where T : class =>
         WaitForSignal<T>(Timeout.InfiniteTimeSpan, cancellation)!;
@@ -94,12 +97,40 @@ public sealed class WorkflowContext
     /// <inheritdoc cref="WaitForSignal{T}(CancellationToken?)"/>
     /// <returns>The signal, or null after the timeout.</returns>
     public Task<T?> WaitForSignal<T>(TimeSpan timeout, CancellationToken? cancellation = null) where T : class =>
-        BeginWait<T>(timeout, until: null, cancellation);
+        BeginWait<T>(key: "", timeout, until: null, cancellation);
 
     /// <inheritdoc cref="WaitForSignal{T}(CancellationToken?)"/>
     /// <returns>The signal, or null if none has arrived before that time.</returns>
     public Task<T?> WaitForSignal<T>(DateTimeOffset until, CancellationToken? cancellation = null) where T : class =>
-        BeginWait<T>(Timeout.InfiniteTimeSpan, until, cancellation);
+        BeginWait<T>(key: "", Timeout.InfiniteTimeSpan, until, cancellation);
+
+    /// <summary>Consumes the oldest signal of a type that was sent with a key, or waits for one, so that each branch gets its own callback.</summary>
+    /// <typeparam name="T">The type of the signal, or a base type in the same assembly.</typeparam>
+    /// <param name="key">The key, with up to 200 characters. Letter case matters.</param>
+    /// <param name="timeout">How long to wait. By default, the wait does not end.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <returns>The signal, or null after the timeout.</returns>
+    public Task<T?> WaitForKeyedSignal<T>(string key, TimeSpan? timeout = null, CancellationToken? cancellation = null) where T : class =>
+        BeginWait<T>(WorkflowLimits.CheckedName(key, nameof(key)), timeout ?? Timeout.InfiniteTimeSpan, until: null, cancellation);
+
+    /// <summary>Waits until a condition on the workflow's variables holds, which an update or a parallel branch can bring about.</summary>
+    /// <param name="condition">The condition. It is evaluated whenever the code has run, and must change nothing.</param>
+    /// <param name="timeout">How long to wait. By default, the wait does not end.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <returns>Whether the condition holds, which is false only after the timeout.</returns>
+    public async Task<bool> WaitUntil(Func<bool> condition, TimeSpan? timeout = null, CancellationToken? cancellation = null)
+    {
+        DateTimeOffset? until = timeout is { } time && time != Timeout.InfiniteTimeSpan && time < DateTimeOffset.MaxValue - Now ? Now + time : null;
+
+        // Other code can run between the condition and the commit of its outcome.
+        while (!condition())
+        {
+            var wait = new Operation(OperationKind.Condition, "condition") { Condition = condition, Until = until };
+            if (!await _execution.Begin(wait, outcome => outcome.Value.Length > 0, cancellation)) return condition();
+        }
+
+        return true;
+    }
 
     /// <summary>Selects a child workflow, as in <c>await flow.Child&lt;Shipping&gt;().RunAsync(order)</c>.</summary>
     public IChildWorkflow<TWorkflow> Child<TWorkflow>() where TWorkflow : Workflow => new ChildWorkflow<TWorkflow>(_execution);
@@ -128,10 +159,11 @@ public sealed class WorkflowContext
         return null;
     }
 
-    Task<T?> BeginWait<T>(TimeSpan timeout, DateTimeOffset? until, CancellationToken? cancellation) where T : class
+    Task<T?> BeginWait<T>(string key, TimeSpan timeout, DateTimeOffset? until, CancellationToken? cancellation) where T : class
     {
         var accepted = SignalTypes.AcceptedAs(typeof(T));
-        var wait = new Operation(OperationKind.Signal, SignalTypes.NameOf(typeof(T))) { Timeout = timeout, Until = until, Signals = accepted };
+        var name = SignalTypes.NameOf(typeof(T));
+        var wait = new Operation(OperationKind.Signal, name) { Key = key, Timeout = timeout, Until = until, Signals = accepted };
         return _execution.Begin(wait, Read, cancellation);
 
         T? Read(Entry outcome) => outcome.Value.Length == 0 ? null : (T?)Payload.Of(accepted[outcome.Name]).Read(outcome.Value);

@@ -132,6 +132,15 @@ public sealed record WorkflowEntry
     /// <summary>Gets the ID of a child that is scheduled, or null.</summary>
     public string? ChildId => _entry.Child?.Id;
 
-    /// <summary>Gets whether a restart has discarded the entry.</summary>
+    /// <summary>Gets a short text of the values that a scheduled operation uses, or null. It has only values that the history shows anyway.</summary>
+    public string? Item => _entry.Item.Length > 0 ? _entry.Item : null;
+
+    /// <summary>Gets the key of a signal or the ID of an update, or null.</summary>
+    public string? Key => _entry.Key.Length > 0 ? _entry.Key : null;
+
+    /// <summary>Gets the name of the limit that an entry about a permit concerns, with a slash and its key if it has one, or null.</summary>
+    public string? Limit => _entry.Limit is { } rule ? LimitGrain.IdentityOf(rule) : null;
+
+    /// <summary>Gets whether a restart or a retry has discarded the entry.</summary>
     public bool IsDiscarded => _entry.IsDiscarded;
 }

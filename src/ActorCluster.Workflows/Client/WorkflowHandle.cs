@@ -21,6 +21,43 @@ sealed class WorkflowHandle<TWorkflow>(IGrainCaller grains, string name, string 
 
     public Task SignalAsync(object signal, CancellationToken ct = default) => SendAsync(SignalTypes.Write(signal), ct);
 
+    public Task SignalKeyAsync(string key, object signal, CancellationToken ct = default) =>
+        SendAsync(new SignalWithKey { Signal = SignalTypes.Write(signal), Key = WorkflowLimits.CheckedName(key, nameof(key)) }, ct);
+
+    public Task RemoveSignalAsync(long number, CancellationToken ct = default) => SendAsync(new RemoveSignal { Number = number }, ct);
+
+    public async Task<TResult> QueryAsync<TResult>(IWorkflowQuery<TResult> query, CancellationToken ct = default)
+    {
+        var reply = await CallAsync<QueryWorkflow, QueryResult>(new QueryWorkflow { Query = SignalTypes.Write(query, "query") }, ct);
+        return (TResult)Payload.Of(typeof(TResult)).Read(reply.Value)!;
+    }
+
+    public async Task<TResult> UpdateAsync<TResult>(IWorkflowUpdate<TResult> update, string? id = null, CancellationToken ct = default)
+    {
+        var updateId = WorkflowLimits.CheckedName(id ?? Guid.CreateVersion7().ToString("N"), nameof(id));
+        await SendAsync(new UpdateWorkflow { Id = updateId, Update = SignalTypes.Write(update, "update") }, ct);
+        while (true)
+        {
+            var state = await PollAsync<ReadUpdate, UpdateState>(new ReadUpdate { Id = updateId, Wait = true }, ct);
+            if (state.Status == UpdateStatus.Completed) return (TResult)Payload.Of(typeof(TResult)).Read(state.Value)!;
+            if (!state.IsInProgress) throw new WorkflowUpdateException(updateId, state);
+        }
+    }
+
+    public Task RetryAsync(CancellationToken ct = default) => SendAsync(new RetryWorkflow(), ct);
+
+    public async Task<WorkflowInspection> InspectAsync(CancellationToken ct = default)
+    {
+        var found = await CallAsync<InspectWorkflow, Inspection>(new InspectWorkflow(), ct);
+        for (var page = found; page.HasMoreSignals && found.Signals[^1].Number < found.State.LastSignal;)
+        {
+            page = await CallAsync<InspectWorkflow, Inspection>(new InspectWorkflow { AfterSignal = found.Signals[^1].Number }, ct);
+            found.Signals.Add(page.Signals);
+        }
+
+        return new WorkflowInspection(new WorkflowInfo(name, id, found.State), found);
+    }
+
     public Task CancelAsync(CancellationToken ct = default) => SendAsync(new CancelWorkflow(), ct);
 
     public Task TerminateAsync(string reason = "", CancellationToken ct = default) => SendAsync(new TerminateWorkflow { Reason = reason }, ct);
@@ -31,7 +68,8 @@ sealed class WorkflowHandle<TWorkflow>(IGrainCaller grains, string name, string 
 
     public Task RestartAsync(int operation, CancellationToken ct = default) => SendAsync(new RestartWorkflow { Operation = operation }, ct);
 
-    public async Task<WorkflowInfo> GetInfoAsync(CancellationToken ct = default) => new(name, id, (await DescribeAsync(wait: false, ct)).State);
+    public async Task<WorkflowInfo> GetInfoAsync(CancellationToken ct = default) =>
+        new(name, id, (await CallAsync<DescribeWorkflow, Description>(new DescribeWorkflow(), ct)).State);
 
     /// <summary>It ends where the first page's state does, so a busy instance cannot keep it reading.</summary>
     public async Task<WorkflowHistory> GetHistoryAsync(CancellationToken ct = default)
@@ -40,24 +78,30 @@ sealed class WorkflowHandle<TWorkflow>(IGrainCaller grains, string name, string 
         while (history.Entries.Count < history.State.Entries)
         {
             var page = await ReadAsync(history.Entries.Count);
-            var isReplaced = page.State.RunId != history.State.RunId || !page.State.Restarts.Equals(history.State.Restarts);
+            var isReplaced = page.State.RunId != history.State.RunId || !page.State.Restarts.Equals(history.State.Restarts)
+                || !page.State.Retries.Equals(history.State.Retries);
             if (isReplaced || page.Entries.Count == 0) history = await ReadAsync(after: 0);
             else history.Entries.Add(page.Entries.Where(entry => entry.Position <= history.State.Entries));
         }
 
         return new WorkflowHistory(history);
 
-        Task<History> ReadAsync(int after) => grains.CallAsync(WorkflowMethods.Of<ReadHistory, History>(), _kind, id, new() { After = after }, ct);
+        Task<History> ReadAsync(int after) => CallAsync<ReadHistory, History>(new ReadHistory { After = after }, ct);
     }
 
-    Task IWorkflowHandle<TWorkflow>.Start(string input, CancellationToken ct) =>
-        grains.CallAsync(WorkflowMethods.Start(WorkflowType.Of(typeof(TWorkflow)).Version), _kind, id, new StartWorkflow { Input = input }, ct);
+    Task IWorkflowHandle<TWorkflow>.Start(string input, StartOptions? options, CancellationToken ct)
+    {
+        var version = WorkflowType.Of(typeof(TWorkflow)).Version;
+        if (options is null) return grains.CallAsync(WorkflowMethods.Start(version), _kind, id, new StartWorkflow { Input = input }, ct);
+        var start = new StartWithOptions { Input = input, BusinessKey = options.BusinessKey ?? "", ReusesId = options.ReusesId };
+        return grains.CallAsync(WorkflowMethods.StartWithOptions(version), _kind, id, start, ct);
+    }
 
     async Task<TResult> IWorkflowHandle<TWorkflow>.AwaitResult<TResult>(CancellationToken ct)
     {
         for (var poll = 1; ; poll++)
         {
-            var found = await PollAsync(ct);
+            var found = await PollAsync<DescribeWorkflow, Description>(new DescribeWorkflow { Wait = true }, ct);
             var status = found.State.Status;
             if (status == Status.Completed) return Payload.Read<TResult>(found.End);
             if (status == Status.Running || (status == Status.NotStarted && poll < PollsForStart)) continue;
@@ -65,13 +109,15 @@ sealed class WorkflowHandle<TWorkflow>(IGrainCaller grains, string name, string 
         }
     }
 
-    async Task<Description> PollAsync(CancellationToken ct)
+    async Task<TReply> PollAsync<TRequest, TReply>(TRequest request, CancellationToken ct)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TReply : class, IMessage<TReply>, new()
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return await DescribeAsync(wait: true, ct);
+                return await CallAsync<TRequest, TReply>(request, ct);
             }
             catch (RequestFailedException e) when (e.IsTransient && attempt < FailedPolls)
             {
@@ -80,9 +126,11 @@ sealed class WorkflowHandle<TWorkflow>(IGrainCaller grains, string name, string 
         }
     }
 
-    Task<Description> DescribeAsync(bool wait, CancellationToken ct) =>
-        grains.CallAsync(WorkflowMethods.Of<DescribeWorkflow, Description>(), _kind, id, new DescribeWorkflow { Wait = wait }, ct);
+    Task<TReply> CallAsync<TRequest, TReply>(TRequest request, CancellationToken ct)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TReply : class, IMessage<TReply>, new() =>
+        grains.CallAsync(WorkflowMethods.Of<TRequest, TReply>(), _kind, id, request, ct);
 
     Task<Empty> SendAsync<TRequest>(TRequest request, CancellationToken ct) where TRequest : class, IMessage<TRequest>, new() =>
-        grains.CallAsync(WorkflowMethods.Of<TRequest, Empty>(), _kind, id, request, ct);
+        CallAsync<TRequest, Empty>(request, ct);
 }

@@ -15,7 +15,13 @@ public static class WorkflowHandles
     /// <exception cref="Protocol.RequestFailedException">The ID exists with another input (<c>Refused</c>), or the call has failed.</exception>
     public static Task StartAsync<TInput, TResult>(
         this IWorkflowHandle<Workflow<TInput, TResult>> handle, TInput input, CancellationToken ct = default) =>
-        handle.Start(Payload.Write(input, "input"), ct);
+        handle.Start(Payload.Write(input, "input"), options: null, ct);
+
+    /// <summary>Starts the instance with a business key, or in place of one that has ended.</summary>
+    /// <inheritdoc cref="StartAsync" path="/exception"/>
+    public static Task StartWithAsync<TInput, TResult>(
+        this IWorkflowHandle<Workflow<TInput, TResult>> handle, TInput input, StartOptions options, CancellationToken ct = default) =>
+        handle.Start(Payload.Write(input, "input"), options, ct);
 
     /// <summary>Waits until the instance has completed, for any length of time, and returns its result.</summary>
     /// <exception cref="WorkflowResultException">It has ended otherwise, is paused, or has not started within about 10 seconds.</exception>
@@ -30,11 +36,10 @@ public static class WorkflowHandles
     /// <param name="status">The status to select, or null for all.</param>
     /// <param name="version">The version to select, or null for all.</param>
     public static IAsyncEnumerable<WorkflowInfo> ListWorkflows(
-        this IGrainCaller grains, string name, WorkflowStatus? status = null, int? version = null)
-    {
-        var query = grains.Query<InstanceState>(WorkflowType.KindOf(name));
-        if ((Status?)status is { } selected) query = query.Where(state => state.Status == selected);
-        if (status is not null && version is { } number) query = query.Where(state => state.Version == number);
-        return query.Select(found => new WorkflowInfo(name, found.Identity, found.State)).Where(info => version is null || info.Version == version);
-    }
+        this IGrainCaller grains, string name, WorkflowStatus? status = null, int? version = null) =>
+        FindWorkflows(grains, name, new WorkflowFilter { Status = status, Version = version });
+
+    /// <summary>Lists the instances of a workflow that match a filter, without activating them.</summary>
+    public static IAsyncEnumerable<WorkflowInfo> FindWorkflows(this IGrainCaller grains, string name, WorkflowFilter filter) =>
+        filter.Select(grains, name);
 }

@@ -63,4 +63,13 @@ public sealed record WorkflowInfo
 
     /// <summary>Gets the number of signals that no wait has consumed.</summary>
     public int BufferedSignals => _state.Signals;
+
+    /// <summary>Gets the JSON of the last value that the code has passed to <see cref="WorkflowContext.SetStatus"/>, or null.</summary>
+    public string? CustomStatus => _state.CustomStatus.Length > 0 ? _state.CustomStatus : null;
+
+    /// <summary>Gets the key by which lists can find the instance, or null.</summary>
+    public string? BusinessKey => _state.BusinessKey.Length > 0 ? _state.BusinessKey : null;
+
+    /// <summary>Reads <see cref="CustomStatus"/>, or returns the default value if there is none.</summary>
+    public T? GetCustomStatus<T>() => CustomStatus is { } json ? (T?)Payload.Of(typeof(T)).Read(json) : default;
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -10,14 +11,24 @@ sealed record HostedWorkflow(WorkflowType Type, Func<IServiceProvider, Workflow>
 {
     public string Start { get; } = WorkflowMethods.Start(Type.Version).Name;
 
+    public string StartWithOptions { get; } = WorkflowMethods.StartWithOptions(Type.Version).Name;
+
     public string Wake { get; } = WorkflowMethods.Wake(Type.Version).Name;
 
     public ILogger Logger { get; init; } = NullLogger.Instance;
+
+    /// <summary>Gets the services of its constructor that are not singletons.</summary>
+    public Lazy<IReadOnlyList<(Type Service, bool IsScoped)>> PerScope { get; init; } = new([]);
+
+    public bool HasScopedState() => PerScope.Value.Count > 0;
 }
 
 /// <summary>What the instances on one node share. This class is thread-safe.</summary>
 sealed class WorkflowHost
 {
+    /// <summary>Each query holds a whole history.</summary>
+    const int MaxQueries = 16;
+
     readonly SortedDictionary<string, HostedWorkflow[]> _versions = new(StringComparer.Ordinal);
 
     /// <exception cref="ArgumentException">An option is invalid, or two classes have the same name and version.</exception>
@@ -39,10 +50,21 @@ sealed class WorkflowHost
         Memory = new RunnerMemory(Options.MaxRunnerBytes);
         Steps = new Slots(Options.MaxSteps);
         Calls = new CallSlots(Options.MaxCallsPerName);
+        Stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
         Telemetry = new WorkflowTelemetry(loggers.CreateLogger(WorkflowTelemetry.Name));
     }
 
+    public static IServiceProvider NoServices { get; } = new ServiceCollection().BuildServiceProvider();
+
     public WorkflowOptions Options { get; }
+
+    public bool IsInTest { get; init; }
+
+    public bool ReplaysAfterEveryOperation => Options.ReplaysAfterEveryOperation ?? IsInTest;
+
+    public CancellationToken Stopping { get; }
+
+    public Slots Queries { get; } = new(MaxQueries);
 
     public IServiceProvider Services { get; }
 

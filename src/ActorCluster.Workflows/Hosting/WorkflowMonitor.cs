@@ -22,7 +22,13 @@ sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains) : Backgroun
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         await using var scope = host.Services.CreateAsyncScope();
-        foreach (var workflow in host.Names.SelectMany(host.VersionsOf)) workflow.Create(scope.ServiceProvider);
+        foreach (var workflow in host.Names.SelectMany(host.VersionsOf))
+        {
+            workflow.Create(scope.ServiceProvider);
+            foreach (var (service, _) in workflow.PerScope.Value.Where(injected => injected.IsScoped))
+                host.Telemetry.SharesService(workflow.Type.Class, service);
+        }
+
         await base.StartAsync(cancellationToken);
     }
 

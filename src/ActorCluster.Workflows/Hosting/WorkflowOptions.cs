@@ -6,8 +6,25 @@ public sealed class WorkflowOptions
     /// <summary>The share of a history's limits at which a warning is raised.</summary>
     internal const double LongHistory = 0.2;
 
+    internal static readonly TimeSpan DefaultBlockingTime = TimeSpan.FromSeconds(5);
+
     /// <summary>Gets or sets how long an instance and its ID are kept after it has ended. The default is 7 days.</summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromDays(7);
+
+    /// <summary>
+    /// Gets or sets how long signals wait for their instance to start. For the same time after its retention, the ID of an instance that has waited
+    /// for signals rejects them, so that a late one cannot reach the next instance. The default is 30 days.
+    /// </summary>
+    public TimeSpan SignalRetention { get; set; } = TimeSpan.FromDays(30);
+
+    /// <summary>Gets or sets how long workflow code can run or block between two awaits, before its instance pauses. The default is 5 seconds.</summary>
+    public TimeSpan MaxBlockingTime { get; set; } = DefaultBlockingTime;
+
+    /// <summary>
+    /// Gets or sets whether the code is replayed after every operation, which exposes code that works only without a replay. By default, that is
+    /// done for workflows that are registered without a service container, as in tests.
+    /// </summary>
+    public bool? ReplaysAfterEveryOperation { get; set; }
 
     /// <summary>Gets or sets how many instances can have their code in memory. Further ones wait. The default is 2,000.</summary>
     public int MaxRunners { get; set; } = 2_000;
@@ -40,6 +57,10 @@ public sealed class WorkflowOptions
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(Retention, TimeSpan.FromSeconds(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Retention, TimeSpan.FromDays(36_500));
+        ArgumentOutOfRangeException.ThrowIfLessThan(SignalRetention, TimeSpan.FromSeconds(1));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(SignalRetention, TimeSpan.FromDays(36_500));
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxBlockingTime, TimeSpan.FromMilliseconds(100));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxBlockingTime, TimeSpan.FromDays(1));
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxRunners);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxRunnerBytes);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxSteps);

@@ -9,7 +9,7 @@ namespace ActorCluster.Workflows;
 /// <summary>Extension methods that register the workflows that a node runs.</summary>
 public static class WorkflowServices
 {
-    /// <summary>Hosts all workflow classes of some assemblies. Each gets its services from a scope that lasts while its code is in memory.</summary>
+    /// <summary>Hosts all workflow classes of some assemblies. Their steps get scoped services from <see cref="StepContext.Services"/>.</summary>
     /// <param name="services">The application's services, which must include a node.</param>
     /// <param name="assemblies">The assemblies to scan. If none is given, the calling assembly is scanned.</param>
     /// <exception cref="ArgumentException">An assembly has no workflows, or a class has no valid <see cref="WorkflowAttribute"/>.</exception>
@@ -38,7 +38,13 @@ public static class WorkflowServices
         if (!known.Any()) AddHost(services);
         if (known.All(other => other.Type.Name != type.Name))
             services.AddGrain<WorkflowGrain<TWorkflow>>(WorkflowType.KindOf(type.Name), WorkflowGrain.KindOptions);
-        return services.AddTransient<TWorkflow>().AddSingleton(new HostedWorkflow(type, scope => scope.GetRequiredService<TWorkflow>()));
+
+        // The application can register more services before it builds its container.
+        var code = new HostedWorkflow(type, scope => scope.GetRequiredService<TWorkflow>())
+        {
+            PerScope = new(() => ScopedServices.Of(type.Class, services)),
+        };
+        return services.AddTransient<TWorkflow>().AddSingleton(code);
     }
 
     /// <summary>Hosts workflows without a service container, in a <c>GrainTest</c> or a <c>GrainSimulation</c>.</summary>
@@ -48,10 +54,15 @@ public static class WorkflowServices
         AddWorkflows(kinds, new WorkflowOptions(), workflows);
 
     /// <summary>Hosts workflows with their own limits, without a service container.</summary>
-    public static GrainKinds AddWorkflows(this GrainKinds kinds, WorkflowOptions options, params Func<Workflow>[] workflows)
+    public static GrainKinds AddWorkflows(this GrainKinds kinds, WorkflowOptions options, params Func<Workflow>[] workflows) =>
+        AddWorkflows(kinds, options, WorkflowHost.NoServices, workflows);
+
+    /// <summary>Hosts workflows in a test, and gives their steps the <see cref="StepContext.Services"/> of a container.</summary>
+    public static GrainKinds AddWorkflows(this GrainKinds kinds, WorkflowOptions options, IServiceProvider services, params Func<Workflow>[] workflows)
     {
         var classes = workflows.Select(create => new HostedWorkflow(WorkflowType.Of(create().GetType()), _ => create()));
-        var host = new WorkflowHost(classes, Options.Create(options), new ServiceCollection().BuildServiceProvider());
+        var host = new WorkflowHost(classes, Options.Create(options), services) { IsInTest = true };
+        if (!kinds.Contains(LimitGrain.KindName)) kinds.Add(LimitGrain.KindName, () => new LimitGrain());
         foreach (var name in host.Names) kinds.Add(WorkflowType.KindOf(name), () => new WorkflowGrain(host, name), WorkflowGrain.KindOptions);
         return kinds;
     }
@@ -61,6 +72,7 @@ public static class WorkflowServices
     static void AddHost(IServiceCollection services)
     {
         services.AddOptions<WorkflowOptions>();
+        services.AddGrain<LimitGrain>(LimitGrain.KindName);
         services.AddSingleton<WorkflowHost>();
         services.AddSingleton<WorkflowMonitor>();
         services.AddHostedService(provider => provider.GetRequiredService<WorkflowMonitor>());

@@ -22,12 +22,16 @@ sealed partial class WorkflowTelemetry(ILogger logger)
     static readonly Counter<long> Deferred =
         Meter.CreateCounter<long>("actorcluster.workflows.deferred", description: "Instances that were unloaded for lack of memory, by `workflow`");
 
+    static readonly Counter<long> Unconsumed = Meter.CreateCounter<long>(
+        "actorcluster.workflows.signals.unconsumed", description: "Signals that were left when their instance ended or did not start, by `workflow`");
+
     static readonly Histogram<double> AttemptDuration = Meter.CreateHistogram<double>(
         "actorcluster.workflows.attempt.duration", "s", "Attempts of steps and calls, by `workflow` and `outcome`", advice: DurationBuckets.Advice);
 
     public static bool IsReported(Entry entry) =>
         entry.Type is EntryType.Started or EntryType.Ended or EntryType.WorkflowPaused or EntryType.Resumed or EntryType.Restarted
-        or EntryType.SignalRejected or EntryType.AttemptFailed;
+        or EntryType.SignalRejected or EntryType.AttemptFailed or EntryType.Retried or EntryType.SignalRemoved
+        || entry is { Type: EntryType.Abandoned, Error: not null };
 
     /// <summary>Keeps a user's text from forging lines or terminal commands in a log.</summary>
     public static string Printable(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
@@ -58,9 +62,10 @@ sealed partial class WorkflowTelemetry(ILogger logger)
         var tag = new KeyValuePair<string, object?>("workflow", workflow);
         if (entry.Type == EntryType.Started) Started.Add(1, tag);
         if (entry.Type == EntryType.Ended) Ended.Add(1, tag, new("status", entry.Status.ToString().ToLowerInvariant()));
+        if (entry.UnconsumedSignals > 0) ReportUnconsumed(workflow, id, entry.UnconsumedSignals);
         var level = entry switch
         {
-            { Type: EntryType.WorkflowPaused or EntryType.SignalRejected } or { Status: Status.Failed } => LogLevel.Warning,
+            { Type: EntryType.WorkflowPaused or EntryType.SignalRejected or EntryType.Abandoned } or { Status: Status.Failed } => LogLevel.Warning,
             { Type: EntryType.Started } or { Status: Status.Completed } => LogLevel.Debug,
             _ => LogLevel.Information,
         };
@@ -70,6 +75,20 @@ sealed partial class WorkflowTelemetry(ILogger logger)
         LogEntry(level, workflow, Printable(id), what, Printable(entry.Error?.Message ?? ""));
     }
 
+    public void ReportUnconsumed(string workflow, string id, int signals)
+    {
+        Unconsumed.Add(signals, new KeyValuePair<string, object?>("workflow", workflow));
+        LogUnconsumed(workflow, Printable(id), signals);
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The constructor of {Workflow} takes {Service}, which is scoped, so parallel steps would share it. Take it from step.Services")]
+    public partial void SharesService(Type workflow, Type service);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "A step of the workflow {Workflow} cannot reach its instance, and is canceled")]
+    public partial void ReportFailed(string workflow, Exception error);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Canceling a step or disposing the services of the workflow {Workflow} failed")]
     public partial void CleanupFailed(string workflow, Exception error);
 
@@ -78,4 +97,7 @@ sealed partial class WorkflowTelemetry(ILogger logger)
 
     [LoggerMessage(Message = "Workflow {Workflow}/{WorkflowId}: {Event}. {Reason}")]
     partial void LogEntry(LogLevel level, string workflow, string workflowId, string @event, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Workflow {Workflow}/{WorkflowId} will not consume {Signals} signals that it has accepted")]
+    partial void LogUnconsumed(string workflow, string workflowId, int signals);
 }

@@ -2,7 +2,7 @@ namespace ActorCluster.Workflows;
 
 /// <summary>
 /// Decides the next entries of a journal whose code has seen all earlier ones. It does not change the execution, so a failed commit can be retried.
-/// Invariant: a signal or a cancellation is the first entry of its commit that resumes the code, so it reaches operations that are still open.
+/// Invariant: a signal, an update or a cancellation is the first entry of its commit that resumes the code, so it reaches the code that was waiting.
 /// </summary>
 sealed class Decision
 {
@@ -11,47 +11,74 @@ sealed class Decision
     readonly List<Entry> _entries = [];
     int _bytes;
 
-    public Decision(Execution execution, SignalInbox inbox, bool isCancelPending, long nowMs)
+    public Decision(Execution execution, WorkflowGrain grain)
     {
         _execution = execution;
-        _nowMs = nowMs;
-        Add(Open.Where(operation => operation.Scheduled is null).Select(Schedule));
-        if (IsFull) return;
-        if (isCancelPending && Open.Any(operation => !operation.IsShielded))
+        _nowMs = grain.NowMs;
+        if (execution.Ending is not null)
         {
-            Add([new Entry { Type = EntryType.CancelRequested }]);
+            Add(Open.Where(operation => operation.Handler is not null).Select(update => OutcomeOf(update) ?? Unfinished(update)));
             return;
         }
 
-        AddSignalOrTimers(inbox);
+        Add(Open.Where(operation => operation.Scheduled is null).Select(Schedule));
+        if (IsFull) return;
+        if (grain.State.IsCancelPending && Open.Any(operation => !operation.IsShielded))
+        {
+            Add([new Entry { Type = EntryType.CancelRequested, StaysCanceled = execution.Type.StaysCanceled }]);
+            return;
+        }
+
+        AddRequestOrTimers(grain);
         Add(Open.Select(NextOf).OfType<Entry>());
+        AddPermitRequests(Math.Min(grain.Host.Options.MaxStepsPerInstance, WorkflowLimits.StepsWithPermits));
     }
 
     public IReadOnlyList<Entry> Entries => _entries;
 
+    /// <summary>Gets the number up to which no signal waits for the runner after this commit.</summary>
+    public long OfferedSignal { get; private set; }
+
     /// <summary>Gets whether the runner has more to do after this commit, without any further event.</summary>
-    public bool IsBusy => IsFull || _entries.Exists(entry => entry.Type != EntryType.Scheduled) || Open.Any(NeedsRunner);
+    public bool IsBusy => IsFull || HasSeenUpdate || _entries.Exists(NeedsRunner) || Open.Any(NeedsRunner);
 
     /// <summary>Gets when the next delay, wait or pause between attempts ends, or null.</summary>
     public long? NextDueMs => Open.Select(operation => operation.Retry?.DueMs ?? operation.DeadlineMs(_nowMs)).Where(due => due > _nowMs).Min();
+
+    bool HasSeenUpdate { get; set; }
 
     IEnumerable<Operation> Open => _execution.Open;
 
     bool IsFull => _entries.Count >= WorkflowLimits.BatchEntries || _bytes >= WorkflowLimits.BatchBytes;
 
-    /// <summary>Returns what an attempt's result or a cancellation adds to an operation, or null.</summary>
-    public static Entry? NextOf(Operation operation)
+    /// <summary>Returns what an attempt's result, the code or a cancellation adds to an operation, or null.</summary>
+    static Entry? NextOf(Operation operation)
     {
-        var result = operation.Attempt?.Result;
+        if (operation.NeedsRetry) return operation.NewEntry(EntryType.Retried);
+        if (operation.Handler is not null) return OutcomeOf(operation);
+        var result = operation.IsSatisfied ? new Entry(operation.NewEntry(EntryType.OperationCompleted)) { Value = "true" } : operation.Attempt?.Result;
         if (!operation.IsCanceled) return result?.Clone();
         if (operation.Kind == OperationKind.Child) return CancelChild(operation);
 
         // Compensation must not overlap with the step that it undoes. A call needs no wait, because it cannot commit after this entry.
         if (operation is { Kind: OperationKind.Step, Attempt: not null } && result is null) return null;
-        var canceled = operation.NewEntry(EntryType.OperationCanceled);
-        canceled.Value = result?.Value ?? "";
-        return canceled;
+        return new Entry(operation.NewEntry(EntryType.OperationCanceled)) { Value = result?.Value ?? "", Changed = { result?.Changed ?? [] } };
     }
+
+    static Entry? OutcomeOf(Operation update)
+    {
+        if (update.Handler is not { IsCompleted: true } handler) return null;
+        try
+        {
+            return new Entry(update.NewEntry(EntryType.OperationCompleted)) { Value = handler.GetAwaiter().GetResult() };
+        }
+        catch (Exception e)
+        {
+            return new Entry(update.NewEntry(EntryType.OperationFailed)) { Error = WorkflowError.Of(e) };
+        }
+    }
+
+    static Entry Unfinished(Operation update) => new(update.NewEntry(EntryType.OperationFailed)) { Error = UpdateStore.Unfinished };
 
     static Entry? CancelChild(Operation operation) => operation is { IsCancelSent: false, Scheduled: { } scheduled }
         ? new Entry(operation.NewEntry(EntryType.CancelSent)) { Child = scheduled.Child.Clone() }
@@ -76,6 +103,8 @@ sealed class Decision
         return entry;
     }
 
+    static bool NeedsRunner(Entry entry) => entry.Type is not (EntryType.Scheduled or EntryType.PermitRequested);
+
     bool NeedsRunner(Operation operation) => operation.IsActive(_nowMs) || operation is { IsCanceled: true, IsCancelSent: false };
 
     Entry Schedule(Operation operation) => new(operation.NewEntry(EntryType.Scheduled))
@@ -84,26 +113,57 @@ sealed class Decision
         IsShielded = operation.IsShielded,
         Child = operation.Child?.Clone(),
         Value = operation.Input,
+        Item = _execution.Items.Describe(operation),
+        ItemHash = operation.ItemHash,
+        CodeHash = operation.ItemHash == 0 ? 0 : operation.CodeHash,
     };
 
     /// <summary>Their times decide, so that a late runner gives the same result as a prompt one.</summary>
-    void AddSignalOrTimers(SignalInbox inbox)
+    void AddRequestOrTimers(WorkflowGrain grain)
     {
-        var waiting = Open.Where(operation => !operation.IsCanceled && operation.Body is null).ToList();
-        if (waiting.Count == 0) return;
-        var oldest = inbox.FindOldest(waiting);
-        var untilMs = oldest is null ? _nowMs : Math.Min(_nowMs, oldest.Signal.TimeMs - 1);
+        var waiting = Open.Where(operation => operation is { IsCanceled: false, IsSatisfied: false, Body: null }).ToList();
+        var listening = waiting.FindAll(wait => !wait.HasLostRace);
+        var signal = grain.Inbox.FindOldest(listening);
+        var update = grain.Updates.Oldest;
+        if (update?.Number < signal?.Number) signal = null;
+        OfferedSignal = (signal?.Number ?? update?.Number) - 1 ?? grain.State.LastSignal;
+
+        var untilMs = Math.Min(_nowMs, (signal?.Signal.TimeMs ?? update?.Request.Update.TimeMs) - 1 ?? _nowMs);
         var due = waiting.FindAll(operation => operation.DeadlineMs(_nowMs) <= untilMs);
         Add(due.OrderBy(operation => operation.DeadlineMs(_nowMs)).Select(operation => operation.NewEntry(EntryType.OperationCompleted)));
-        if (oldest is null || due.Count > 0) return;
+        if (due.Count > 0) return;
+        if (signal is not null) AddSignal(signal, listening, grain.Inbox);
+        else if (update is not null) AddUpdate(update, grain.Updates);
+    }
 
-        // An older wait may have lost a Task.WhenAny, in which case no code would see the signal.
-        foreach (var wait in Enumerable.Reverse(waiting))
+    /// <summary>An older wait may have lost a race inside another method, where nothing shows that, so the newest one gets the signal.</summary>
+    void AddSignal(SignalInbox.Buffered oldest, List<Operation> listening, SignalInbox inbox)
+    {
+        foreach (var wait in Enumerable.Reverse(listening).Where(wait => wait.Key == oldest.Signal.Key))
         {
             if (wait.Signals?.GetValueOrDefault(oldest.Name) is not { } type || !SignalTypes.Is(oldest.Signal, type)) continue;
             inbox.Remove(oldest);
             Add([Deliver(oldest.Signal, oldest.Name, wait, type)]);
             return;
+        }
+    }
+
+    /// <summary>Without a current verdict, the runner validates the update after this turn.</summary>
+    void AddUpdate(UpdateStore.Pending update, UpdateStore updates)
+    {
+        HasSeenUpdate = true;
+        if (_execution.Verdict is not { } verdict || verdict.Id != update.Request.Id || verdict.Position != _execution.Position) return;
+        updates.Remove(update, verdict.Rejection);
+        if (verdict.Accepted is { } accepted) Add([accepted.Clone()]);
+    }
+
+    void AddPermitRequests(int maxSteps)
+    {
+        var steps = Open.Count(operation => operation.Permits > 0 || operation.AwaitsPermit);
+        foreach (var step in Open.Where(operation => operation is { Attempt: null, IsCanceled: false, AwaitsPermit: false }))
+        {
+            if (step.NextLimit is not { } limit || !step.IsDue(_nowMs) || (step.Permits == 0 && ++steps > maxSteps)) continue;
+            Add([new Entry(step.NewEntry(EntryType.PermitRequested)) { Limit = limit.Clone() }]);
         }
     }
 

@@ -8,45 +8,57 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>Validates and executes the requests to an instance. None of them runs workflow code, so they work whatever that code does.</summary>
+/// <summary>Validates and executes the requests that change an instance. None of them runs workflow code, so they work whatever it does.</summary>
 sealed class InstanceRequests(WorkflowGrain grain)
 {
     const int HashBytes = 16;
+    const int ListedNumbers = 20;
 
     InstanceState State => grain.State;
 
-    public Empty Start(StartWorkflow start, WorkflowType type, bool isSerialized)
+    /// <summary>Checks the name and the value of a signal, a query or an update.</summary>
+    public static SignalWorkflow Checked(SignalWorkflow? request, string what)
     {
-        var input = Valid("input", () => WorkflowLimits.CheckedValue(start.Input, "input"));
-        if (!isSerialized) input = Valid("input", () => type.Input.Normalize(input, "input"));
-        var hash = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(input)), 0, HashBytes);
-        if (hash == State.InputHash) return new Empty();
-        if (State.Status != Status.NotStarted) throw Rejection("already exists with another input; choose another ID");
-
-        State.InputHash = hash;
-        State.StartedMs = grain.NowMs;
-        if (start.Ticket is { } ticket) State.Parent = new Parent(CallingInstance()) { Ticket = ticket };
-        var traceParent = State.Parent is null ? Activity.Current?.Id : start.TraceParent;
-        var started = new Entry { Type = EntryType.Started, Value = input, TraceParent = traceParent ?? "" };
-        foreach (var (key, value) in RequestContext.Entries) started.Context.Add(new Pair { Key = key, Value = value });
-        grain.Lifecycle.BeginRun(started, type.Version);
-        return new Empty();
+        if (request is null) throw Rejections.Invalid(what, "it is missing");
+        Rejections.Valid("name", () => WorkflowLimits.CheckedName(request.Name));
+        Rejections.Valid("value", () => WorkflowLimits.CheckedValue(SignalTypes.JsonOf(request), what));
+        var isNull = !request.IsSerialized && Rejections.Valid("value", () => JsonElement.Parse(request.Value)).ValueKind == JsonValueKind.Null;
+        return isNull ? throw Rejections.Invalid("value", $"the {what} cannot be null") : request;
     }
 
-    public void Signal(SignalWorkflow signal)
+    public Empty Start(StartWorkflow start, WorkflowType type, bool isSerialized) => Start(start, new StartWithOptions(), type, isSerialized);
+
+    public Empty Start(StartWithOptions start, WorkflowType type, bool isSerialized)
     {
-        Valid("name", () => WorkflowLimits.CheckedName(signal.Name));
-        Valid("value", () => WorkflowLimits.CheckedValue(SignalTypes.JsonOf(signal), "signal"));
-        if (!signal.IsSerialized && Valid("value", () => JsonElement.Parse(signal.Value)).ValueKind == JsonValueKind.Null)
-            throw new GrainRefusedException("invalid value: a signal cannot be null");
-        if (State.HasEnded) throw Rejection($"has ended as {State.Status}, so it cannot receive a signal");
-        grain.Inbox.Add(new SignalWorkflow(signal) { TimeMs = grain.NowMs });
-        grain.Wake();
+        if (start.BusinessKey.Length > 0) Rejections.Valid("business key", () => WorkflowLimits.CheckedName(start.BusinessKey, "key"));
+        return Start(new StartWorkflow { Input = start.Input }, start, type, isSerialized);
+    }
+
+    public void Signal(SignalWorkflow signal) => Buffer(Checked(signal, "signal"), key: "");
+
+    public void Signal(SignalWithKey keyed) =>
+        Buffer(Checked(keyed.Signal, "signal"), Rejections.Valid("key", () => WorkflowLimits.CheckedName(keyed.Key, "key")));
+
+    public void RemoveSignal(RemoveSignal remove)
+    {
+        var found = grain.Inbox.All().FirstOrDefault(signal => signal.Number == remove.Number)
+            ?? throw grain.NotFound($"has no buffered signal with the number {remove.Number}");
+        grain.Inbox.Remove(found);
+        if (State is { Status: Status.NotStarted, Signals: 0 }) grain.DeleteState();
+        if (State.Status == Status.NotStarted) return;
+        grain.Journal.Append(new Entry { Type = EntryType.SignalRemoved, Kind = OperationKind.Signal, Name = found.Name, Key = found.Signal.Key });
+    }
+
+    public void Update(UpdateWorkflow request)
+    {
+        Rejections.Valid("id", () => WorkflowLimits.CheckedName(request.Id, "ID"));
+        Checked(request.Update, "update");
+        grain.Updates.Submit(request);
     }
 
     public void Cancel()
     {
-        if (State.Status == Status.NotStarted) throw NotFound();
+        if (State.Status == Status.NotStarted) throw grain.NotFound();
         if (State.HasEnded || State.IsCancelRequested) return;
         State.IsCancelRequested = true;
         grain.Wake();
@@ -54,93 +66,81 @@ sealed class InstanceRequests(WorkflowGrain grain)
 
     public void Terminate(TerminateWorkflow terminate)
     {
-        if (State is { Status: Status.NotStarted, Signals: 0 }) throw NotFound();
+        if (State is { Status: Status.NotStarted, Signals: 0 }) throw grain.NotFound();
         if (State.HasEnded) return;
         var error = WorkflowError.Of(terminate.Reason.Length > 0 ? terminate.Reason : "It was terminated.");
         if (error.Message.Length < terminate.Reason.Length)
-            throw new GrainRefusedException($"invalid reason: the limit is {WorkflowError.MaxMessageLength} characters");
+            throw Rejections.Invalid("reason", $"the limit is {WorkflowError.MaxMessageLength} characters");
         grain.Lifecycle.End(new Entry { Type = EntryType.Ended, Status = Status.Terminated, Error = error });
         grain.NotifyRunner();
     }
 
     public void Resume()
     {
-        if (State.Status == Status.NotStarted) throw NotFound();
-        if (State.HasEnded) throw Rejection($"has ended as {State.Status}; restart it from a step instead");
+        if (State.Status == Status.NotStarted) throw grain.NotFound();
+        if (State.HasEnded) throw grain.Conflict($"has ended as {State.Status}; restart it from a step instead");
         if (State.Status == Status.Paused) grain.Lifecycle.Resume();
         else grain.Wake();
     }
 
+    public void Retry()
+    {
+        if (State.Status == Status.NotStarted) throw grain.NotFound();
+        if (State.Status != Status.Failed) throw grain.Conflict($"has the status {State.Status}; only a failed instance can be retried");
+        if (State.Retries.Count == WorkflowLimits.Restarts) throw grain.Conflict($"has reached the limit of {WorkflowLimits.Restarts} retries");
+        grain.Lifecycle.Retry();
+    }
+
     public void Restart(RestartWorkflow restart)
     {
-        if (State.Status == Status.NotStarted) throw NotFound();
-        if (State.Status == Status.Running) throw Rejection("is running; terminate it before you restart it");
-        if (State.Restarts.Count == WorkflowLimits.Restarts) throw Rejection($"has reached the limit of {WorkflowLimits.Restarts} restarts");
+        if (State.Status == Status.NotStarted) throw grain.NotFound();
+        if (State.Status == Status.Running) throw grain.Conflict("is running; terminate it before you restart it");
+        if (State.Restarts.Count == WorkflowLimits.Restarts) throw grain.Conflict($"has reached the limit of {WorkflowLimits.Restarts} restarts");
         var isByName = restart.Operation == 0;
-        if (isByName == (restart.Step.Length == 0)) throw new GrainRefusedException("specify either a step or an operation");
-        for (var position = State.Entries; position > 0; position--)
+        if (isByName == (restart.Step.Length == 0)) throw Rejections.Invalid("restart", "specify either a step or an operation");
+        var selected = grain.Journal.All()
+            .Where(entry => entry.Type == EntryType.Scheduled && !State.Discards(entry))
+            .Where(entry => isByName ? entry.Name == restart.Step : entry.Operation == restart.Operation)
+            .ToList();
+        if (selected.Count == 0) throw grain.Conflict($"has no operation with that {(isByName ? "name" : "number")}; see its history");
+        if (selected.Count > 1)
         {
-            var entry = grain.Journal.At(position);
-            var isSelected = isByName ? entry.Name == restart.Step : entry.Operation == restart.Operation;
-            if (entry.Type != EntryType.Scheduled || !isSelected || State.Discards(entry)) continue;
-            grain.Lifecycle.Restart(entry);
-            return;
+            var numbers = string.Join(", ", selected.Take(ListedNumbers).Select(entry => entry.Operation));
+            throw grain.Conflict(
+                $"has {selected.Count} operations with that name; choose one by its number: {numbers}. To run only the failed ones again, retry it");
         }
 
-        throw Rejection($"has no operation with that {(isByName ? "name" : "number")}; see its history");
+        grain.Lifecycle.Restart(selected[0]);
     }
 
-    public void Settle(SettleOperation settle)
+    Empty Start(StartWorkflow start, StartWithOptions options, WorkflowType type, bool isSerialized)
     {
-        CallingInstance();
-        if (grain.Journal.TrySettle(settle.Ticket, settle.Outcome)) grain.Wake();
-        else if (settle.Outcome.Kind == OperationKind.Call) throw Rejection("no longer waits for this call"); // This aborts its transaction.
-        else ForgetIfExpired();
+        var input = Rejections.Valid("input", () => WorkflowLimits.CheckedValue(start.Input, "input"));
+        if (!isSerialized) input = Rejections.Valid("input", () => type.Input.Normalize(input, "input"));
+        var request = options.BusinessKey.Length == 0 ? input : $"{options.BusinessKey}\n{input}";
+        var hash = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(request)), 0, HashBytes);
+        if (options.ReusesId && State.HasEnded) grain.Lifecycle.Reset();
+        if (hash == State.InputHash) return new Empty();
+        if (State.Status != Status.NotStarted) throw grain.Conflict("already exists with another input or business key; choose another ID");
+
+        State.InputHash = hash;
+        State.StartedMs = grain.NowMs;
+        State.BusinessKey = options.BusinessKey;
+        State.HasExpired = false;
+        if (start.Ticket is { } ticket) State.Parent = new Parent(InternalRequests.CallingInstance()) { Ticket = ticket };
+        var traceParent = State.Parent is null ? Activity.Current?.Id : start.TraceParent;
+        var started = new Entry { Type = EntryType.Started, Value = input, TraceParent = traceParent ?? "" };
+        foreach (var (key, value) in RequestContext.Entries) started.Context.Add(new Pair { Key = key, Value = value });
+        grain.Lifecycle.BeginRun(started, type.Version);
+        return new Empty();
     }
 
-    public void Stop(StopOperations range)
+    void Buffer(SignalWorkflow signal, string key)
     {
-        CallingInstance();
-        grain.Journal.Stop(range);
-        ForgetIfExpired();
+        if (State.HasEnded) throw grain.Conflict($"has ended as {State.Status}, so it cannot receive a signal");
+        if (State.HasExpired) throw grain.NotFound("has ended, and its retention has expired; start it again before you signal it");
+        grain.Inbox.Add(new SignalWorkflow(signal) { TimeMs = grain.NowMs, Key = key });
+        if (State.Status == Status.NotStarted) grain.ScheduleForgetting();
+        else grain.Wake();
     }
-
-    public IMessage ReadHistory(ReadHistory read)
-    {
-        if (read.After < 0) throw new GrainRefusedException($"invalid after: {read.After}; expected at least 0");
-        var entries = grain.Journal.PageAfter(read.After);
-        foreach (var entry in entries)
-        {
-            entry.IsDiscarded = State.Discards(entry);
-            entry.Context.Clear();
-        }
-
-        return new History { Workflow = grain.Name, Id = grain.Identity, State = State.WithoutJournal(), Entries = { entries } };
-    }
-
-    static Parent CallingInstance() => Turn.Current?.Caller is { } caller && WorkflowType.NameOf(caller.Kind) is { } workflow
-        ? new Parent { Workflow = workflow, Id = caller.Identity }
-        : throw new GrainRefusedException("only a workflow can send this request");
-
-    static T Valid<T>(string field, Func<T> read)
-    {
-        try
-        {
-            return read();
-        }
-        catch (Exception e)
-        {
-            throw new GrainRefusedException($"invalid {field}: {WorkflowError.Of(e.Message).Message}");
-        }
-    }
-
-    /// <summary>A late message would otherwise store an empty instance.</summary>
-    void ForgetIfExpired()
-    {
-        if (State is { Status: Status.NotStarted, Signals: 0 }) grain.DeleteState();
-    }
-
-    GrainRefusedException NotFound() => Rejection("has not started, or its retention has expired");
-
-    GrainRefusedException Rejection(string problem) => new($"workflow {grain.Name}/{grain.Identity} {problem}");
 }

@@ -15,6 +15,9 @@ sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<
 
     public Entry At(int position) => entries.After(position - 1, count: 1).First();
 
+    /// <summary>Returns copies of all entries.</summary>
+    public IEnumerable<Entry> All() => entries.After(0, State.Entries);
+
     public Ticket TicketOf(int position) => new() { RunId = State.RunId, Position = position };
 
     /// <summary>Returns copies of the next entries.</summary>
@@ -40,6 +43,10 @@ sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<
         if (entry.Type == EntryType.CancelSent) Stop(entry.Child, terminates: false);
         if (entry.Type == EntryType.CancelRequested) State.CancelPosition = entry.Position;
         if (entry.Type == EntryType.Patched) State.Patches.Add(entry.Name);
+        if (entry.Type == EntryType.PermitRequested) grain.Permits.Request(entry);
+        if (entry is { Type: EntryType.Scheduled, Kind: OperationKind.Signal }) State.UsesSignals = true;
+        if (entry is { IsOutcome: true, Kind: OperationKind.Update }) grain.Updates.Record(entry);
+        if (entry.IsOutcome || entry.Type == EntryType.AttemptFailed) grain.Permits.Release(entry.Operation);
         if (entry.IsOutcome || entry.Type == EntryType.AttemptFailed) State.Recoveries = 0;
         State.Bytes += entry.CalculateSize();
         entries.Add(entry);
@@ -48,6 +55,14 @@ sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<
 
     /// <summary>Keeps a call's transaction from committing, because the runner records another outcome.</summary>
     public void Close(Entry scheduled) => pending.Remove(TicketOf(scheduled.Position).Key);
+
+    /// <summary>Lets a failed call or child have another outcome. The child retries its own failed operations.</summary>
+    public void Reopen(Entry scheduled)
+    {
+        var ticket = TicketOf(scheduled.Position);
+        pending[ticket.Key] = new Entry(scheduled) { Value = "" };
+        if (scheduled.Child is { } child) grain.SendTo(child.Workflow, child.Id, new RetryWorkflow { Ticket = ticket });
+    }
 
     /// <summary>Records the outcome of a pending operation, and returns whether it was still needed.</summary>
     public bool TrySettle(Ticket ticket, Entry outcome)
@@ -87,7 +102,8 @@ sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<
     /// <summary>Removes everything that belongs to the current run.</summary>
     public void Clear()
     {
-        StopFrom(position: 1, terminates: false, discards: true);
+        grain.Permits.ReleaseAll();
+        grain.Checkpoints.Clear();
         entries.Clear();
         State.Entries = 0;
         State.Bytes = 0;
@@ -97,7 +113,12 @@ sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<
         State.CancelPosition = 0;
         State.Patches.Clear();
         State.Restarts.Clear();
+        State.Retries.Clear();
+        State.UnrecordedUntil = 0;
     }
+
+    /// <summary>Forgets the operations of an instance that has ended, whose children were stopped then.</summary>
+    public void ClearPending() => pending.Clear();
 
     void Open(Entry scheduled)
     {

@@ -22,6 +22,7 @@ sealed class Lifecycle(WorkflowGrain grain)
     public void ContinueAsNew(string input)
     {
         var started = new Entry { Type = EntryType.Started, Value = input, Context = { Journal.At(1).Context } };
+        Journal.StopFrom(position: 1, terminates: false, discards: true);
         Journal.Clear();
         BeginRun(started, grain.Versions[^1].Type.Version);
     }
@@ -50,19 +51,64 @@ sealed class Lifecycle(WorkflowGrain grain)
         Run(new Entry { Type = EntryType.Restarted, Kind = scheduled.Kind, Name = scheduled.Name });
     }
 
+    /// <summary>Discards all failures at first. The runner then finds out whether the rest of the history replays without them.</summary>
+    public void Retry()
+    {
+        State.Retries.Add(new Retry { From = FailureAfter(position: 0), To = State.Entries });
+        Run(new Entry { Type = EntryType.Retried });
+    }
+
+    /// <summary>Keeps the oldest failure of a retry, because the code has reacted to one of them. After the last, the instance fails again.</summary>
+    public void NarrowRetry(string fault)
+    {
+        var retry = State.Retries[^1];
+        State.Retries.RemoveAt(State.Retries.Count - 1);
+        if (retry.From < State.EndPosition)
+        {
+            State.Retries.Add(new Retry { From = FailureAfter(retry.From), To = retry.To });
+            State.Generation++;
+            return;
+        }
+
+        var reason = WorkflowError.Of(
+            $"The retry has run nothing, because the code has reacted to each failure, or fails by itself. Restart it from a step. {fault}");
+        var error = new Error(Journal.At(State.EndPosition).Error) { Message = reason.Message };
+        End(new Entry { Type = EntryType.Ended, Status = Status.Failed, Error = error });
+    }
+
     public void End(Entry end)
     {
         Journal.StopFrom(position: 1, terminates: end.Status == Status.Terminated, discards: false);
+        grain.Updates.RejectPending();
+        end.UnconsumedSignals = State.Signals;
         Change(end.Status, end);
         State.EndPosition = end.Position;
         grain.ScheduleExpiry();
-        if (State.Parent is not { } parent) return;
+        if (State.Parent is { } parent) Report(parent, end);
+    }
 
+    public void Report(Parent parent, Entry end)
+    {
         var outcome = end.Status == Status.Completed
             ? new Entry { Type = EntryType.OperationCompleted, Value = end.Value }
             : new Entry { Type = EntryType.OperationFailed, Error = end.Error ?? WorkflowError.Of("It was canceled.") };
         grain.SendTo(parent.Workflow, parent.Id, new SettleOperation { Ticket = parent.Ticket, Outcome = outcome });
     }
+
+    /// <summary>Removes an instance that has ended, except for what distinguishes the next one from it.</summary>
+    public void Reset()
+    {
+        var kept = new InstanceState { RunId = State.RunId, Generation = State.Generation + 1 };
+        Journal.Clear();
+        grain.Inbox.Clear();
+        grain.Updates.Clear();
+        foreach (var field in InstanceState.Descriptor.Fields.InFieldNumberOrder()) field.Accessor.Clear(State);
+        State.MergeFrom(kept);
+    }
+
+    /// <summary>Returns the position of the next failure before the end, or that of the end.</summary>
+    int FailureAfter(int position) => Journal.All().Take(State.EndPosition).Skip(position)
+        .FirstOrDefault(entry => entry.IsRetriable && !State.Discards(entry))?.Position ?? State.EndPosition;
 
     /// <summary>The reminder is always replaced, because it may name another version or the expiry.</summary>
     void Run(Entry cause)
@@ -75,6 +121,8 @@ sealed class Lifecycle(WorkflowGrain grain)
     void Change(Status status, Entry cause)
     {
         if (State.Status == Status.Paused || status == Status.Paused) grain.AfterCommit(grain.Host.Changed.Set);
+        if (status != Status.Running) grain.Permits.ReleaseAll();
+        if (status != Status.Running && State.Retries is [.., var retry]) retry.IsVerified = true;
         Journal.Append(cause);
         State.Status = status;
         State.StatusMs = grain.NowMs;

@@ -4,7 +4,8 @@ namespace ActorCluster.Workflows;
 /// <param name="State">A copy of the instance's state.</param>
 /// <param name="Entries">The next entries for the code.</param>
 /// <param name="NowMs">The time of the turn.</param>
-sealed record Progress(InstanceState State, IReadOnlyList<Entry> Entries, long NowMs);
+/// <param name="Update">The oldest update that the code has to validate, or null.</param>
+sealed record Progress(InstanceState State, IReadOnlyList<Entry> Entries, long NowMs, UpdateWorkflow? Update);
 
 /// <summary>The turns in which a runner reads and extends the journal. The runner awaits each of them, so they can read its execution.</summary>
 sealed class RunnerTurns(WorkflowGrain grain)
@@ -21,7 +22,8 @@ sealed class RunnerTurns(WorkflowGrain grain)
     {
         if (grain.IsInterrupted)
         {
-            State.RunnerEpoch = grain.Epoch.ToString();
+            if (!State.RunnerEpoch.EndsWith(WorkflowGrain.RecordsStepsFirst)) State.UnrecordedUntil = State.Entries;
+            grain.TakeOver();
             if (++State.Recoveries <= Options.MaxRecoveries) grain.Journal.Append(new Entry { Type = EntryType.Recovered });
             else grain.Lifecycle.Pause($"The instance has lost its node {State.Recoveries} times without progress, in the {LastOperation()}");
         }
@@ -30,13 +32,20 @@ sealed class RunnerTurns(WorkflowGrain grain)
     }
 
     /// <summary>Returns the first entry if this activation has just started the instance, or null.</summary>
-    public Progress? OpenIfNew() => State.Entries == 1 && State.RunnerEpoch == grain.Epoch.ToString() ? Open() : null;
+    public Progress? OpenIfNew() => State.Entries == 1 && State.RunnerEpoch == grain.RunnerEpoch ? Open() : null;
 
     /// <summary>Returns the entries that an execution has not seen. If there are none, it appends what has happened since.</summary>
     public Progress Advance(Execution execution)
     {
         if (execution.Generation != State.Generation) return ProgressOf([]);
         if (execution.Fault is null && execution.Position < State.Entries) return ProgressOf(grain.Journal.PageAfter(execution.Position));
+        if (State.Retries is [.., { IsVerified: false } retry])
+        {
+            retry.IsVerified = execution.Fault is null;
+            if (execution.Fault is { } mismatch) grain.Lifecycle.NarrowRetry(mismatch);
+            if (execution.Generation != State.Generation) return ProgressOf([]);
+        }
+
         if ((execution.Fault ?? CheckSize(execution)) is { } fault)
         {
             grain.Lifecycle.Pause(fault);
@@ -45,27 +54,51 @@ sealed class RunnerTurns(WorkflowGrain grain)
 
         List<Entry> entries = [.. execution.NewPatches.Select(name => new Entry { Type = EntryType.Patched, Name = name })];
         entries.ForEach(grain.Journal.Append);
-        if (execution.Ending is not { } ending) return ProgressOf([.. entries, .. Continue(execution)]);
+        State.CustomStatus = execution.CustomStatus ?? State.CustomStatus;
+        State.BusinessKey = execution.BusinessKey ?? State.BusinessKey;
 
+        // The callers of updates get their outcomes before the run ends.
+        if (execution.Ending is not { } ending || execution.Open.Any(operation => operation.Kind == OperationKind.Update))
+            return ProgressOf([.. entries, .. Continue(execution)]);
+
+        foreach (var abandoned in Abandon(execution)) grain.Journal.Append(abandoned);
         State.Processed = execution.Position;
         if (ending.Type == EntryType.Started) grain.Lifecycle.ContinueAsNew(ending.Value);
         else grain.Lifecycle.End(ending.Clone());
         return ProgressOf([]);
     }
 
+    /// <summary>Returns the entries of the work that the end of a run cancels, and first of that which would otherwise leave no trace.</summary>
+    static IEnumerable<Entry> Abandon(Execution execution) => execution.Open
+        .Where(operation => operation is { Kind: OperationKind.Step or OperationKind.Call or OperationKind.Child, IsCanceled: false })
+        .OrderBy(operation => operation.Scheduled is not null)
+        .Take(WorkflowLimits.BatchEntries)
+        .Select(operation => new Entry(operation.NewEntry(EntryType.Abandoned))
+        {
+            Error = operation.Scheduled is null ? WorkflowError.Of("It has not started, because the code has ended without awaiting it.") : null,
+        });
+
+    /// <summary>Updates what the instance keeps about an operation outside its entries.</summary>
+    void Track(Entry entry, Entry scheduled)
+    {
+        if (entry is { Type: EntryType.Retried, IsSettledElsewhere: true }) grain.Journal.Reopen(scheduled);
+        if (entry is { IsOutcome: true, Kind: OperationKind.Call }) grain.Journal.Close(scheduled);
+
+        // A retry continues a failed step from its checkpoint.
+        if (entry.Type is EntryType.OperationCompleted or EntryType.OperationCanceled) grain.Checkpoints.Remove(scheduled.Position);
+    }
+
     IReadOnlyList<Entry> Continue(Execution execution)
     {
-        var decision = new Decision(execution, grain.Inbox, State.IsCancelPending, grain.NowMs);
+        var decision = new Decision(execution, grain);
         foreach (var entry in decision.Entries) grain.Journal.Append(entry);
-        foreach (var outcome in decision.Entries.Where(entry => entry is { IsOutcome: true, Kind: OperationKind.Call }))
-        {
-            var earlier = execution.Open.First(operation => operation.Number == outcome.Operation).Scheduled;
-            grain.Journal.Close(earlier ?? decision.Entries.First(entry => entry.Operation == outcome.Operation));
-        }
+        foreach (var entry in decision.Entries.Where(entry => entry.IsOutcome || entry.Type == EntryType.Retried))
+            Track(entry, execution.ScheduledOf(entry.Operation) ?? decision.Entries.First(first => first.Operation == entry.Operation));
+        State.OfferedSignal = Math.Max(State.OfferedSignal, decision.OfferedSignal);
 
         // A turn that has found nothing new must change nothing, so that it needs no commit.
         var wasBusy = State.RunnerEpoch.Length > 0;
-        if (decision.Entries.Count > 0 || wasBusy != decision.IsBusy) State.Processed = execution.Position;
+        if ((decision.Entries.Count > 0 || wasBusy != decision.IsBusy) && execution.Ending is null) State.Processed = execution.Position;
         var latestMs = (grain.Now + LongestSleep).ToUnixTimeMilliseconds();
         var nextDueMs = decision.NextDueMs;
         var due = DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(nextDueMs ?? latestMs, latestMs));
@@ -103,5 +136,5 @@ sealed class RunnerTurns(WorkflowGrain grain)
         return newestFirst.FirstOrDefault(entry => entry.Kind != OperationKind.None)?.Describe() ?? "start";
     }
 
-    Progress ProgressOf(IReadOnlyList<Entry> entries) => new(State.Clone(), entries, grain.NowMs);
+    Progress ProgressOf(IReadOnlyList<Entry> entries) => new(State.Clone(), entries, grain.NowMs, grain.Updates.Oldest?.Request);
 }

@@ -6,15 +6,20 @@ namespace ActorCluster.Workflows;
 
 /// <summary>
 /// One instance of a workflow. Its turns only read and write the journal, and the workflow's code runs outside them, in its <see cref="Runner"/>.
-/// Invariant: an instance that has started always has one reminder, which wakes it, or deletes it after it has ended.
+/// Invariant: a stored instance always has one reminder, which wakes it, or deletes it if it has ended or has not started.
 /// </summary>
 [GrainIndex(nameof(InstanceState.Status), nameof(InstanceState.Version), nameof(InstanceState.HasLongHistory))]
+[GrainIndex(nameof(InstanceState.BusinessKey))]
+[GrainIndex(nameof(InstanceState.StartedMs))]
 class WorkflowGrain : ReplicatedGrain<InstanceState>
 {
     public static readonly GrainKindOptions KindOptions = new() { Idle = TimeSpan.FromSeconds(20) };
 
     /// <summary>The time after which another node takes over if this one is lost while it has work in progress.</summary>
     public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(5);
+
+    /// <summary>Ends a runner's epoch, to distinguish it from one of release 0.4.0, which started steps before it recorded them.</summary>
+    public const char RecordsStepsFirst = '+';
 
     const string ReminderName = "wake";
 
@@ -25,7 +30,8 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(500);
 
     readonly Runner _runner;
-    readonly DurableDictionary<string, SignalWorkflow> _signals;
+    volatile bool _hasTakenOver;
+    int _attempts;
 
     public WorkflowGrain(WorkflowHost host, string name)
     {
@@ -33,24 +39,46 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
         Name = name;
         Journal = new Journal(this, new EntryStore(this, GetList<Entry>("journal")), GetDictionary<string, Entry>("pending"));
         Lifecycle = new Lifecycle(this);
-        _signals = GetDictionary<string, SignalWorkflow>("signals");
+        Inbox = new SignalInbox(this, GetDictionary<string, SignalWorkflow>("signals"));
+        Updates = new UpdateStore(
+            this, GetDictionary<long, UpdateWorkflow>("requests"), GetDictionary<string, UpdateState>("updates"), GetQueue<string>("finished"));
+        Permits = new Permits(this, GetDictionary<string, Entry>("permits"));
+        Checkpoints = new Checkpoints(this, GetDictionary<long, Checkpoint>("checkpoints"));
         _runner = new Runner(this);
 
         var requests = new InstanceRequests(this);
+        var messages = new InternalRequests(this);
+        var reads = new InstanceReads(this);
         On<StartWorkflow>(start => requests.Start(start, Versions[^1].Type, isSerialized: false));
+        On<StartWithOptions>(start => requests.Start(start, Versions[^1].Type, isSerialized: false));
         On<SignalWorkflow>(requests.Signal);
+        On<SignalWithKey>(requests.Signal);
+        On<RemoveSignal>(requests.RemoveSignal);
+        On<UpdateWorkflow>(requests.Update);
         On<CancelWorkflow>(_ => requests.Cancel());
         On<TerminateWorkflow>(requests.Terminate);
         On<ResumeWorkflow>(_ => requests.Resume());
         On<RestartWorkflow>(requests.Restart);
-        On<SettleOperation>(requests.Settle);
-        On<StopOperations>(requests.Stop);
+        On<RetryWorkflow>(retry =>
+        {
+            if (retry.Ticket is { } ticket) messages.RetryChild(ticket);
+            else requests.Retry();
+        });
+        On<SettleOperation>(messages.Settle);
+        On<StopOperations>(messages.Stop);
+        On<GrantPermit>(messages.Grant);
+        On<ReportAttempt>(messages.Report);
         On<ExpireWorkflow>(_ => Expire());
-        OnRead<DescribeWorkflow>(DescribeAsync);
-        OnRead<ReadHistory>(requests.ReadHistory);
+        On<ForgetWorkflow>(_ => Forget());
+        OnRead<DescribeWorkflow>(reads.DescribeAsync);
+        OnRead<ReadHistory>(reads.ReadHistory);
+        OnRead<ReadUpdate>(reads.ReadUpdateAsync);
+        OnRead<QueryWorkflow>(reads.QueryAsync);
+        OnRead<InspectWorkflow>(reads.Inspect);
         foreach (var version in Versions)
         {
             OnMethod<StartWorkflow, Empty>(version.Start, start => requests.Start(start, version.Type, isSerialized: true));
+            OnMethod<StartWithOptions, Empty>(version.StartWithOptions, start => requests.Start(start, version.Type, isSerialized: true));
             OnMethod<Empty, Empty>(version.Wake, _ => OnWake());
         }
     }
@@ -67,7 +95,17 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
 
     public new IGrainCaller Grains => base.Grains;
 
-    public SignalInbox Inbox => new(State, _signals);
+    public SignalInbox Inbox { get; }
+
+    public UpdateStore Updates { get; }
+
+    public Permits Permits { get; }
+
+    public Checkpoints Checkpoints { get; }
+
+    public AttemptClaims Claims { get; } = new();
+
+    public string RunnerEpoch => field ??= $"{Epoch}{RecordsStepsFirst}";
 
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
@@ -78,7 +116,20 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     public HostedWorkflow? Code => Versions.FirstOrDefault(version => version.Type.Version == State.Version);
 
     /// <summary>Gets whether an earlier activation ended while it had work in progress.</summary>
-    public bool IsInterrupted => State.RunnerEpoch.Length > 0 && State.RunnerEpoch != Epoch.ToString();
+    public bool IsInterrupted => State.RunnerEpoch.Length > 0 && State.RunnerEpoch != RunnerEpoch;
+
+    /// <summary>Gets whether this activation has taken over such work. Any thread may read it.</summary>
+    public bool HasTakenOver => _hasTakenOver;
+
+    public void TakeOver()
+    {
+        State.RunnerEpoch = RunnerEpoch;
+        _hasTakenOver = true;
+    }
+
+    public string NewAttemptOwner() => $"{RunnerEpoch}{Interlocked.Increment(ref _attempts)}";
+
+    public bool IsOwnerHere(string owner) => owner.StartsWith(RunnerEpoch, StringComparison.Ordinal);
 
     /// <summary>Has the runner check the instance after this turn, on a node that has its version.</summary>
     public void Wake()
@@ -97,7 +148,7 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     /// <summary>Records that this activation has work in progress, which the reminder recovers if it is lost.</summary>
     public void MarkBusy()
     {
-        if (State.RunnerEpoch.Length == 0) State.RunnerEpoch = Epoch.ToString();
+        if (State.RunnerEpoch.Length == 0) State.RunnerEpoch = RunnerEpoch;
         WakeBy(Now + (_runner.IsQueued ? QueuedHeartbeat : Heartbeat));
     }
 
@@ -124,7 +175,21 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
         });
     }
 
+    public void ScheduleForgetting() => Remind(ReminderName, Host.Options.SignalRetention, new ForgetWorkflow());
+
     public new void DeleteState() => base.DeleteState();
+
+    public new void DeactivateOnIdle() => base.DeactivateOnIdle();
+
+    /// <summary>Lets a read wait briefly for what the runner does, and returns whether the condition holds.</summary>
+    public Task<bool> WaitForRunnerAsync(Func<bool> condition)
+    {
+        // The reminder would keep the caller waiting for seconds after every change of leader.
+        if (IsInterrupted && Code is not null) StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, Wake);
+        return WaitUntilAsync(condition);
+    }
+
+    public void SendToLimit(string identity, IMessage request) => Send(LimitGrain.KindName, identity, request);
 
     /// <summary>Sends a request to an instance, atomically with this turn.</summary>
     public void SendTo(string workflow, string id, IMessage request) => Send(WorkflowType.KindOf(workflow), id, request);
@@ -161,20 +226,23 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     void Expire()
     {
         if (!State.HasEnded || Reminders.Count > 0) throw new GrainRefusedException("the workflow's retention has not expired");
-        DeleteState();
-    }
-
-    async Task<IMessage> DescribeAsync(DescribeWorkflow describe)
-    {
-        if (describe.Wait && !State.HasEnded)
+        if (!State.UsesSignals)
         {
-            // The reminder would keep the caller waiting for seconds after every change of leader.
-            if (IsInterrupted && Code is not null) StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, Wake);
-            await WaitUntilAsync(() => State.HasEnded || State.Status == Status.Paused);
-            if (State.HasEnded) DeactivateOnIdle();
+            DeleteState();
+            return;
         }
 
-        return new Description { State = State.WithoutJournal(), End = State.HasEnded ? Journal.At(State.EndPosition) : null };
+        Lifecycle.Reset();
+        Journal.ClearPending();
+        State.HasExpired = true;
+        ScheduleForgetting();
+    }
+
+    void Forget()
+    {
+        if (State.Status != Status.NotStarted || Reminders.Count > 0) throw new GrainRefusedException("the workflow's retention has not expired");
+        if (State.Signals is > 0 and var signals) Host.Telemetry.ReportUnconsumed(Name, Identity, signals);
+        DeleteState();
     }
 }
 

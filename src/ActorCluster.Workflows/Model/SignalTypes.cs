@@ -7,6 +7,7 @@ namespace ActorCluster.Workflows;
 static class SignalTypes
 {
     static readonly ConcurrentDictionary<Type, SortedDictionary<string, Type>> Known = new();
+    static readonly ConcurrentDictionary<Type, string[]> Awaited = new();
     static readonly ConcurrentDictionary<Type, SignalIdentity> Identities = new();
 
     public static string NameOf(Type type)
@@ -16,10 +17,10 @@ static class SignalTypes
     }
 
     /// <exception cref="ArgumentException">The signal is too large.</exception>
-    public static SignalWorkflow Write(object signal)
+    public static SignalWorkflow Write(object signal, string what = "signal")
     {
         var type = signal.GetType();
-        var value = Payload.Of(type).WriteValue(signal, "signal") + IdentityOf(type).Discriminator;
+        var value = Payload.Of(type).WriteValue(signal, what) + IdentityOf(type).Discriminator;
         return new SignalWorkflow { Name = NameOf(type), Value = value, IsSerialized = true };
     }
 
@@ -33,13 +34,30 @@ static class SignalTypes
     /// <exception cref="InvalidOperationException">Two of them have the same name.</exception>
     public static IReadOnlyDictionary<string, Type> AcceptedAs(Type awaited) => Known.GetOrAdd(awaited, Find);
 
+    /// <summary>Returns the names of the signals that the code of a workflow's own class waits for.</summary>
+    public static IReadOnlyList<string> AwaitedBy(Type workflow) => Awaited.GetOrAdd(workflow, static workflow =>
+    [
+        .. workflow.GetMethods().Where(method => method.Name == nameof(Workflow<,>.RunAsync))
+            .SelectMany(UsedMembers.Of)
+            .OfType<MethodInfo>()
+            .Where(used => used.DeclaringType == typeof(WorkflowContext))
+            .Where(used => used.Name is nameof(WorkflowContext.WaitForSignal) or nameof(WorkflowContext.WaitForKeyedSignal))
+            .SelectMany(wait => ClassesOf(wait.GetGenericArguments()[0]))
+            .Select(NameOf),
+    ]);
+
+    static IEnumerable<Type> ClassesOf(Type awaited)
+    {
+        var derived = awaited.IsSealed ? [] : awaited.Assembly.GetTypes().Where(awaited.IsAssignableFrom);
+        return derived.Union([awaited]).Where(type => type is { IsAbstract: false, ContainsGenericParameters: false });
+    }
+
     static SignalIdentity IdentityOf(Type type) => Identities.GetOrAdd(type, static type => new SignalIdentity(type));
 
     static SortedDictionary<string, Type> Find(Type awaited)
     {
         var accepted = new SortedDictionary<string, Type>(StringComparer.OrdinalIgnoreCase);
-        var derived = awaited.IsSealed ? [] : awaited.Assembly.GetTypes().Where(awaited.IsAssignableFrom);
-        foreach (var type in derived.Union([awaited]).Where(type => type is { IsAbstract: false, ContainsGenericParameters: false }))
+        foreach (var type in ClassesOf(awaited))
         {
             if (!accepted.TryAdd(NameOf(type), type))
                 throw new InvalidOperationException($"The signals {type} and {accepted[NameOf(type)]} have the same name. Add [WireName] to one.");

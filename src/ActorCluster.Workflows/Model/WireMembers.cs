@@ -10,7 +10,19 @@ sealed partial class Entry
     /// <summary>Gets whether another turn than the runner's can record the operation's outcome.</summary>
     public bool IsSettledElsewhere => Kind is OperationKind.Call or OperationKind.Child;
 
-    public string Describe() => Kind == OperationKind.Delay ? "delay" : $"{Kind.ToString().ToLowerInvariant()} '{Name}'";
+    /// <summary>Gets whether the code of a step or a call has run without success.</summary>
+    public bool IsFailureOfAttempt => Kind is OperationKind.Step or OperationKind.Call
+        && Type is EntryType.AttemptFailed or EntryType.OperationFailed or EntryType.OperationCanceled;
+
+    /// <summary>Gets whether it is a failure that a retry can discard. The caller of an update has already received its failure.</summary>
+    public bool IsRetriable => Type == EntryType.OperationFailed && Kind != OperationKind.Update;
+
+    public string Describe() => Kind switch
+    {
+        OperationKind.Delay or OperationKind.Condition => Name,
+        OperationKind.Signal when Key.Length > 0 => $"signal '{Name}' with the key '{Key}'",
+        _ => $"{Kind.ToString().ToLowerInvariant()} '{Name}'",
+    };
 }
 
 sealed partial class InstanceState
@@ -22,7 +34,17 @@ sealed partial class InstanceState
 
     public InstanceState WithoutJournal() => new(this) { ShortJournal = ByteString.Empty };
 
-    public bool Discards(Entry entry) => Restarts.Count > 0 && Restarts.Any(restart => restart.Discards(entry));
+    public bool Discards(Entry entry) => IsRestarted(entry) || (Retries.Count > 0 && Retries.Any(retry => retry.Discards(entry)));
+
+    /// <summary>Returns whether a discarded entry is a failure whose operation remains.</summary>
+    public bool IsRetriedFailure(Entry discarded) => discarded.IsRetriable && !IsRestarted(discarded);
+
+    bool IsRestarted(Entry entry) => Restarts.Count > 0 && Restarts.Any(restart => restart.Discards(entry));
+}
+
+sealed partial class Retry
+{
+    public bool Discards(Entry entry) => entry.Position >= From && entry.Position <= To && (entry.IsRetriable || entry.Type == EntryType.Ended);
 }
 
 sealed partial class Restart
@@ -34,6 +56,12 @@ sealed partial class Restart
         if (entry.Operation >= Operation || entry.Type is EntryType.CancelRequested or EntryType.Ended) return true;
         return entry is { Type: EntryType.OperationCanceled, IsSettledElsewhere: false };
     }
+}
+
+sealed partial class UpdateState
+{
+    /// <summary>Gets whether an outcome will follow without an operator or a deployment.</summary>
+    public bool IsInProgress => Status is UpdateStatus.Pending or UpdateStatus.Running && !IsPaused;
 }
 
 sealed partial class Ticket

@@ -18,12 +18,27 @@ static class WorkflowLimits
     public const int BufferedSignals = 10_000;
     public const int BufferedSignalBytes = 16 * 1024 * 1024;
 
-    public static string CheckedName(string name) =>
+    /// <summary>The size of a checkpoint. A page of an inspection has many of them.</summary>
+    public const int CheckpointBytes = 64 * 1024;
+
+    /// <summary>The size of a custom status, which every commit of the instance writes.</summary>
+    public const int StatusBytes = 4 * 1024;
+
+    /// <summary>The updates that wait for the code, and also those whose handlers run.</summary>
+    public const int PendingUpdates = 100;
+    public const int KeptUpdates = 1_000;
+    public const int KeptUpdateBytes = 16 * 1024 * 1024;
+
+    /// <summary>One turn must be able to release the permits of all steps that hold or await some.</summary>
+    public const int StepsWithPermits = 100;
+    public const int LimitsPerStep = 4;
+
+    public static string CheckedName(string name, string what = "name") =>
         name.Length is > 0 and <= NameLength && !name.EnumerateRunes().Any(rune => Rune.IsControl(rune) || rune == Rune.ReplacementChar)
             ? name
-            : throw new ArgumentException($"The name has {name.Length} characters; expected 1 to {NameLength} printable ones.", nameof(name));
+            : throw new ArgumentException($"The {what} has {name.Length} characters; expected 1 to {NameLength} printable ones.", what);
 
-    public static string CheckedValue(string json, string what) => Encoding.UTF8.GetByteCount(json) is > ValueBytes and var bytes
-        ? throw new ArgumentException($"The {what} has {bytes} bytes; the limit is {ValueBytes}. Store the data elsewhere, and pass its key.")
+    public static string CheckedValue(string json, string what, int limit = ValueBytes) => Encoding.UTF8.GetByteCount(json) is var bytes && bytes > limit
+        ? throw new ArgumentException($"The {what} has {bytes} bytes; the limit is {limit}. Store the data elsewhere, and pass its key.")
         : json;
 }

@@ -4,10 +4,12 @@ using static System.FormattableString;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>The methods of an instance's grain. Each version has its own two, so the runtime routes them to a node that has its class.</summary>
+/// <summary>The methods of an instance's grain. Each version has its own, so the runtime routes them to a node that has its class.</summary>
 static class WorkflowMethods
 {
     public static GrainMethod<StartWorkflow, Empty> Start(int version) => OfVersion<StartWorkflow>("Start", version);
+
+    public static GrainMethod<StartWithOptions, Empty> StartWithOptions(int version) => OfVersion<StartWithOptions>("StartWithOptions", version);
 
     public static GrainMethod<Empty, Empty> Wake(int version) => OfVersion<Empty>("Wake", version);
 

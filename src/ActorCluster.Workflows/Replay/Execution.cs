@@ -3,11 +3,11 @@ using Microsoft.Extensions.Logging;
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// Runs a workflow's code over its journal. Committed entries go in, and the open operations and the ending come out. It has no I/O and no clock,
-/// and treats a new entry like a replayed one.
+/// Runs a workflow's code over its journal. Committed entries go in, and the open operations and the ending come out. It has no I/O, and treats a
+/// new entry like a replayed one. Its only clock interrupts code that blocks.
 /// Invariant: all continuations have run before the next entry is applied, so the journal's order decides every race.
 /// </summary>
-sealed class Execution
+sealed partial class Execution
 {
     const string ForeignAwait = "the code awaits something other than an operation of its WorkflowContext; move that into a step";
 
@@ -20,22 +20,43 @@ sealed class Execution
     readonly Dictionary<string, bool> _patches = new(StringComparer.Ordinal);
     readonly List<string> _newPatches = [];
     readonly CancellationTokenSource _cancellation = new();
+    readonly Waits _waits = new();
+
+    /// <summary>The operations that the code has begun since it was last resumed.</summary>
+    readonly List<Operation> _begun = [];
+    SharedData? _shared;
     Task<string>? _main;
     int _operations;
+    bool _staysCanceled;
     string _lastOutcome = "start";
     volatile string? _fault;
 
+    /// <param name="type">The workflow's class.</param>
     /// <param name="create">Creates the workflow.</param>
     /// <param name="id">The ID of the instance.</param>
     /// <param name="state">The instance's state when the replay begins.</param>
     /// <param name="logger">The logger of the workflow's class.</param>
-    public Execution(Func<Workflow> create, string id, InstanceState state, ILogger logger)
+    public Execution(WorkflowType type, Func<Workflow> create, string id, InstanceState state, ILogger logger)
     {
+        Type = type;
+        Items = new Items(type.Build);
         _create = create;
         _state = state;
         _scheduler = new ReplayScheduler(() => Stop(ForeignAwait));
         _context = new WorkflowContext(this, id, logger);
     }
+
+    public WorkflowType Type { get; }
+
+    public Items Items { get; }
+
+    public SharedData Shared => _shared ?? throw new InvalidOperationException("The code has not started.");
+
+    /// <summary>Gets how long the code may run without reaching an await.</summary>
+    public TimeSpan MaxBlockingTime { get; init; } = WorkflowOptions.DefaultBlockingTime;
+
+    /// <summary>Gets the action that is called, on another thread, if the code cannot be interrupted.</summary>
+    public Action OnStuck { get; init; } = () => { };
 
     public string RunId => _state.RunId;
 
@@ -49,7 +70,7 @@ sealed class Execution
     public CancellationToken Cancellation => _cancellation.Token;
 
     /// <summary>Gets whether the caller is workflow code that an earlier execution has run.</summary>
-    public bool IsReplaying => _scheduler.IsCurrent && Position <= _state.Processed;
+    public bool IsReplaying => _scheduler.IsCurrent && Position <= _state.Processed && !_isReading;
 
     /// <summary>Gets the operations without an outcome, in the order in which they began.</summary>
     public IEnumerable<Operation> Open => _open.Values;
@@ -65,16 +86,26 @@ sealed class Execution
 
     public bool HasStopped => Ending is not null || Fault is not null;
 
+    /// <summary>Returns the first entry of an open operation, or null while the journal does not know it.</summary>
+    public Entry? ScheduledOf(int operation) => _open[operation].Scheduled;
+
     public void Apply(Entry entry)
     {
         Position = entry.Position;
-        if (Fault is not null || _state.Discards(entry)) return;
-        if (entry.Type == EntryType.Scheduled) Match(entry);
+        if (Fault is not null) return;
+        if (entry.Type is EntryType.WorkflowPaused or EntryType.Ended)
+        {
+            foreach (var operation in Open) operation.LosePermits();
+        }
+
+        if (_state.Discards(entry)) Skip(entry);
+        else if (entry is { Type: EntryType.Scheduled, Kind: not OperationKind.Update }) Match(entry);
         else if (entry.Type == EntryType.Patched) _newPatches.Remove(entry.Name);
-        else if (Ending is not null) return;
+        else if (Ending is not null) CloseAfterEnding(entry);
         else if (entry.Type == EntryType.Started) Run(entry, () => Start(entry));
-        else if (entry.Type == EntryType.CancelRequested) Run(entry, Cancel);
-        else if (entry.Operation > 0) ApplyToOperation(entry);
+        else if (entry.Type == EntryType.Scheduled) Run(entry, () => StartUpdate(entry));
+        else if (entry.Type == EntryType.CancelRequested) Run(entry, () => Cancel(entry));
+        else if (entry.Operation > 0 && entry.Type != EntryType.Abandoned) ApplyToOperation(entry);
     }
 
     /// <summary>Opens an operation, and returns the task of its result.</summary>
@@ -83,12 +114,13 @@ sealed class Execution
         CheckAccess();
         var token = cancellation.GetValueOrDefault();
         if (token.IsCancellationRequested) return Task.FromCanceled<T>(token);
+        operation.IsShielded = cancellation is { CanBeCanceled: false };
+        if (_staysCanceled && !operation.IsShielded) return Task.FromCanceled<T>(Cancellation);
 
         var result = new TaskCompletionSource<T>();
         var registration = token.UnsafeRegister(_ => Cancel(operation), null);
         operation.Number = ++_operations;
         operation.Occurrence = _occurrences[operation.Name] = _occurrences.GetValueOrDefault(operation.Name) + 1;
-        operation.IsShielded = cancellation is { CanBeCanceled: false };
         operation.Complete = outcome =>
         {
             registration.Unregister();
@@ -98,6 +130,8 @@ sealed class Execution
             else result.SetResult(read(outcome));
         };
         _open.Add(operation.Number, operation);
+        if (operation.Kind is OperationKind.Signal or OperationKind.Condition) _waits.Add(operation, result.Task);
+        else if (operation.Kind != OperationKind.Delay) _begun.Add(operation);
         return result.Task;
     }
 
@@ -107,8 +141,9 @@ sealed class Execution
         if (_patches.TryGetValue(name, out var isPatched)) return isPatched;
         if (_patches.Count == WorkflowLimits.Patches) Stop($"the code has more than {WorkflowLimits.Patches} patches; add a version instead");
         var isRecorded = _state.Patches.Contains(name);
-        if (!isRecorded && !IsReplaying) _newPatches.Add(name);
-        return _patches[name] = isRecorded || !IsReplaying;
+        var hasPassed = IsReplaying || Position <= _state.UnrecordedUntil;
+        if (!isRecorded && !hasPassed) _newPatches.Add(name);
+        return _patches[name] = isRecorded || !hasPassed;
     }
 
     public void ContinueAsNew(string input)
@@ -120,6 +155,7 @@ sealed class Execution
     /// <exception cref="InvalidOperationException">The caller is not workflow code. The instance pauses even if that is caught.</exception>
     public void CheckAccess()
     {
+        if (_scheduler.IsCurrent && _isReading) throw new InvalidOperationException("A query or a validator cannot use the WorkflowContext.");
         if (_scheduler.IsCurrent) return;
         Stop("the WorkflowContext is used inside a step, in Task.Run or after ConfigureAwait(false)");
         throw new InvalidOperationException(Fault);
@@ -128,48 +164,65 @@ sealed class Execution
     void Start(Entry started)
     {
         var workflow = _create();
-        _main = workflow.InvokeAsync(_context, WorkflowType.Of(workflow.GetType()).Input.Read(started.Value));
+        _shared = new SharedData(workflow);
+        _main = workflow.InvokeAsync(_context, Type.Input.Read(started.Value));
+    }
+
+    void Skip(Entry discarded)
+    {
+        if (_state.IsRetriedFailure(discarded) && _open.TryGetValue(discarded.Operation, out var failed)) failed.NeedsRetry = true;
     }
 
     void Match(Entry scheduled)
     {
         var operation = _open.GetValueOrDefault(scheduled.Operation);
-        if (operation?.Kind == scheduled.Kind && operation.Name == scheduled.Name)
+        if (operation?.Kind != scheduled.Kind || operation.Name != scheduled.Name || operation.Key != scheduled.Key)
         {
-            operation.Scheduled = scheduled;
-            operation.IsShielded = scheduled.IsShielded;
+            var actual = operation is not null ? $"begins the {operation}" : Ending is null ? "does not begin it" : "has ended";
+            Stop($"operation {scheduled.Operation} of the history is the {scheduled.Describe()}, but the code {actual}");
             return;
         }
 
-        var actual = operation is not null ? $"begins the {operation}" : Ending is null ? "does not begin it" : "has ended";
-        Stop($"operation {scheduled.Operation} of the history is the {scheduled.Describe()}, but the code {actual}");
+        operation.Scheduled = scheduled;
+        operation.IsShielded = scheduled.IsShielded;
+        if (Items.Compare(operation, scheduled) is { } difference) Stop(difference);
+    }
+
+    void CloseAfterEnding(Entry entry)
+    {
+        if (entry.IsOutcome) _open.Remove(entry.Operation);
     }
 
     void ApplyToOperation(Entry entry)
     {
-        if (!_open.TryGetValue(entry.Operation, out var operation))
-        {
-            Stop($"the history continues the {entry.Describe()}, which is not open");
-        }
-        else if (entry.IsOutcome)
-        {
-            _open.Remove(operation.Number);
-            _lastOutcome = entry.Describe();
-            Run(entry, () => operation.Complete?.Invoke(entry));
-        }
-        else if (entry.Type == EntryType.AttemptFailed)
-        {
-            operation.Retry = entry;
-            operation.Attempt = null;
-        }
-        else if (entry.Type == EntryType.CancelSent)
-        {
-            operation.IsCancelSent = true;
-        }
+        if (!_open.TryGetValue(entry.Operation, out var operation)) Stop($"the history continues the {entry.Describe()}, which is not open");
+        else if (entry.IsOutcome) Complete(operation, entry);
+        else operation.Apply(entry);
     }
 
-    void Cancel()
+    void Complete(Operation operation, Entry outcome)
     {
+        _open.Remove(operation.Number);
+        if (operation.Kind == OperationKind.Update)
+        {
+            _runningUpdates--;
+            return;
+        }
+
+        _lastOutcome = outcome.Describe();
+        var unchanged = operation.VariablesThatMiss(outcome).Select(variable => (Variable: variable, variable.Value)).ToList();
+        Run(outcome, () => operation.Complete?.Invoke(outcome));
+
+        // The old value does no harm if the code has replaced it with the operation's result.
+        var stale = unchanged.Where(old => Variable.IsSame(old.Variable.Value, old.Value)).Select(old => $"'{old.Variable.Name}'").ToList();
+        if (stale.Count == 0) return;
+        Stop($"the {operation} has changed {string.Join(" and ", stale)}, which a replay cannot repeat. Return the changed value and assign the "
+            + $"result, or set {nameof(StepOptions)}.{nameof(StepOptions.DiscardsChanges)} if no later code needs the change");
+    }
+
+    void Cancel(Entry request)
+    {
+        _staysCanceled = request.StaysCanceled;
         foreach (var operation in Open.Where(operation => !operation.IsShielded)) operation.IsCanceled = true;
         _cancellation.Cancel();
     }
@@ -183,18 +236,42 @@ sealed class Execution
     void Run(Entry cause, Action code)
     {
         NowMs = Math.Max(NowMs, cause.TimeMs);
+        Items.NoteVisible(cause);
+        _shared?.SuspendWatches();
         try
         {
+            using var watch = Watch();
             _scheduler.Run(code);
+            _scheduler.Run(_waits.Check);
         }
         catch (Exception e)
         {
-            // A constructor or a deserializer has thrown. The exceptions of the code itself are in its task.
+            // A constructor, a deserializer or a condition has thrown. The exceptions of the code itself are in its task.
             Stop($"the code cannot continue: {e.GetType().Name}: {e.Message}");
         }
 
+        if (_shared is { } shared) IdentifyBegun(shared);
         if (_main is { IsCompleted: true } main) Ending ??= EndingOf(main);
-        if (Ending is null && _open.Count == 0) Stop(ForeignAwait);
+        if (Ending is null && _open.Count == _runningUpdates) Stop(ForeignAwait);
+    }
+
+    BlockingWatch Watch() => new(MaxBlockingTime, StopBlocked, OnStuck);
+
+    void StopBlocked() => Stop(
+        $"the code has blocked its thread for {MaxBlockingTime}. Await operations instead of using Result or Wait, and move slow work into a step");
+
+    /// <summary>It runs after the code has reached its awaits, so it sees the values that the operations will see.</summary>
+    void IdentifyBegun(SharedData shared)
+    {
+        var hasher = shared.NewHasher();
+        shared.ResumeWatches(hasher);
+        foreach (var operation in _begun)
+        {
+            if (operation.Body is { } body) operation.Variables = shared.VariablesOf(body.Code);
+            if (Items.Identify(operation, hasher) is { } problem) Stop(problem);
+        }
+
+        _begun.Clear();
     }
 
     Entry EndingOf(Task<string> main)

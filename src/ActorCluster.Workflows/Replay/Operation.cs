@@ -1,10 +1,11 @@
 namespace ActorCluster.Workflows;
 
 /// <summary>The application's code in a step or a call.</summary>
+/// <param name="Code">The delegate that the application has passed.</param>
 /// <param name="RunAsync">Runs one attempt.</param>
 /// <param name="Result">The declared type of the result, or null if it has none.</param>
 /// <param name="Options">The retry policy and the timeout.</param>
-sealed record OperationBody(Func<StepContext, IGrainCaller, Task<object?>> RunAsync, Type? Result, StepOptions Options);
+sealed record OperationBody(Delegate Code, Func<StepContext, IGrainCaller, Task<object?>> RunAsync, Type? Result, StepOptions Options);
 
 /// <summary>An operation that the code has begun, and that has no outcome yet.</summary>
 sealed class Operation(OperationKind kind, string name)
@@ -26,6 +27,14 @@ sealed class Operation(OperationKind kind, string name)
 
     public Child? Child { get; init; }
 
+    /// <summary>Gets the key of the signal that a wait accepts, or the ID of an update.</summary>
+    public string Key { get; init; } = "";
+
+    public Func<bool>? Condition { get; init; }
+
+    /// <summary>Gets the input of a child, before it was serialized.</summary>
+    public object? Argument { get; init; }
+
     /// <summary>Gets the input of a child.</summary>
     public string Input { get; init; } = "";
 
@@ -44,7 +53,7 @@ sealed class Operation(OperationKind kind, string name)
     public Entry? Retry { get; set; }
 
     /// <summary>Gets or sets the attempt that runs, or whose result has yet to be recorded.</summary>
-    public Attempt? Attempt { get; set; }
+    public IAttempt? Attempt { get; set; }
 
     public bool IsShielded { get; set; }
 
@@ -52,8 +61,82 @@ sealed class Operation(OperationKind kind, string name)
 
     public bool IsCancelSent { get; set; }
 
+    /// <summary>Gets or sets whether a retry has discarded its failure, and the journal has yet to open it again.</summary>
+    public bool NeedsRetry { get; set; }
+
+    /// <summary>Gets or sets the workflow's variables that a step or a call uses.</summary>
+    public IReadOnlyList<Variable> Variables { get; set; } = [];
+
+    public ulong ItemHash { get; set; }
+
+    public uint CodeHash { get; set; }
+
+    public bool WasAwaited { get; set; }
+
+    /// <summary>Gets or sets whether the code has stopped awaiting this wait, so that it would not notice a signal.</summary>
+    public bool HasLostRace { get; set; }
+
+    public bool IsSatisfied { get; set; }
+
+    /// <summary>Gets or sets the running handler of an update.</summary>
+    public Task<string>? Handler { get; set; }
+
+    /// <summary>Gets how many of its limits have admitted the next attempt.</summary>
+    public int Permits { get; private set; }
+
+    public bool AwaitsPermit { get; private set; }
+
+    /// <summary>Gets the limit that must admit the next attempt, or null.</summary>
+    public LimitRule? NextLimit => Body?.Options.Rules.ElementAtOrDefault(Permits);
+
+    public int AttemptNumber => (Retry?.Attempt ?? 0) + 1;
+
+    /// <summary>Gets whether its attempt continues when the instance moves. Without heartbeats, nothing would notice that it hangs.</summary>
+    public bool CanOutliveActivation => Scheduled is not null && Body?.Options.HeartbeatTimeout is not null;
+
     /// <summary>Returns whether an attempt runs or should run.</summary>
-    public bool IsActive(long nowMs) => Body is not null && (Attempt is not null || Retry is null || Retry.DueMs <= nowMs);
+    public bool IsActive(long nowMs) => Attempt is not null || (IsDue(nowMs) && NextLimit is null);
+
+    /// <summary>Returns whether nothing but a limit delays its next attempt.</summary>
+    public bool IsDue(long nowMs) => Body is not null && !NeedsRetry && (Retry is null || Retry.DueMs <= nowMs);
+
+    /// <summary>Applies an entry that is neither its first nor its last.</summary>
+    public void Apply(Entry entry)
+    {
+        switch (entry.Type)
+        {
+            case EntryType.AttemptFailed or EntryType.Retried:
+                Retry = entry.Type == EntryType.AttemptFailed ? entry : null;
+                Attempt = null;
+                NeedsRetry = false;
+                LosePermits();
+                break;
+            case EntryType.CancelSent:
+                IsCancelSent = true;
+                break;
+            case EntryType.PermitRequested:
+                AwaitsPermit = true;
+                break;
+            case EntryType.PermitGranted:
+                AwaitsPermit = false;
+                Permits++;
+                break;
+        }
+    }
+
+    public void LosePermits()
+    {
+        Permits = 0;
+        AwaitsPermit = false;
+    }
+
+    /// <summary>Returns the variables that a successful attempt has changed in another execution, and that lack that change in this one.</summary>
+    public IEnumerable<Variable> VariablesThatMiss(Entry outcome)
+    {
+        var hasRunHere = Attempt is Attempt local && local.Operation == this;
+        if (outcome.Type != EntryType.OperationCompleted || hasRunHere || Body?.Options.DiscardsChanges == true) return [];
+        return Variables.Where(variable => outcome.Changed.Contains(variable.Name));
+    }
 
     /// <summary>Returns when a delay or a wait ends, or null if no time ends the operation.</summary>
     public long? DeadlineMs(long nowMs)
@@ -64,7 +147,7 @@ sealed class Operation(OperationKind kind, string name)
         return Math.Clamp(nowMs + (long)Math.Ceiling(Timeout.TotalMilliseconds), nowMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
     }
 
-    public Entry NewEntry(EntryType type) => new() { Type = type, Operation = Number, Kind = Kind, Name = Name };
+    public Entry NewEntry(EntryType type) => new() { Type = type, Operation = Number, Kind = Kind, Name = Name, Key = Key };
 
     public override string ToString() => NewEntry(EntryType.Scheduled).Describe();
 }

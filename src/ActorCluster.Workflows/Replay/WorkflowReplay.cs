@@ -21,7 +21,7 @@ public static class WorkflowReplay
                 nameof(workflow));
         }
 
-        var execution = new Execution(() => workflow, recorded.Id, recorded.State, NullLogger.Instance);
+        var execution = new Execution(type, () => workflow, recorded.Id, recorded.State, NullLogger.Instance);
         foreach (var entry in recorded.Entries) execution.Apply(entry);
         if (execution.Fault is { } fault) throw new WorkflowReplayException(fault);
 

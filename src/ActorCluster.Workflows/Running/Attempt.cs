@@ -2,32 +2,48 @@ using System.Diagnostics;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Workflows;
 
 /// <summary>Runs one attempt of a step or a call, concurrently with its runner.</summary>
-sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Operation operation, OperationBody body, RunnerMemory.Account memory)
+sealed partial class Attempt(
+    WorkflowGrain grain, TimeProvider time, string runId, Operation operation, RunnerMemory.Account memory, ChangeWatch? watch) : IAttempt
 {
     /// <summary>A retry after an unknown outcome is safe, because only one transaction can settle a call.</summary>
     public static readonly StepOptions CallRetries = new() { MaxAttempts = int.MaxValue, RetryWhen = MaySucceedLater };
 
     readonly CancellationTokenSource _cancellation = new();
-    readonly Entry _outcome = new(operation.NewEntry(EntryType.OperationCompleted)) { Attempt = (operation.Retry?.Attempt ?? 0) + 1 };
-    readonly Ticket _ticket = new() { RunId = runId, Position = operation.Scheduled?.Position ?? 0 };
+    readonly Entry _outcome = new(operation.NewEntry(EntryType.OperationCompleted)) { Attempt = operation.AttemptNumber };
+    readonly Ticket _ticket = new() { RunId = runId, Position = operation.Scheduled!.Position };
+    readonly IGrainCaller _grains = grain.Grains;
+    readonly Lazy<AsyncServiceScope> _scope = new(grain.Host.Services.CreateAsyncScope);
     volatile Entry? _result;
     volatile bool _isDeferred;
     volatile bool _isQueued = true;
 
-    /// <summary>Gets the entry that the runner must append. It stays null for a call that succeeds, whose transaction has appended it.</summary>
-    public Entry? Result => _result;
+    /// <summary>Gets the operation of the execution whose variables the code uses.</summary>
+    public Operation Operation => operation;
 
-    /// <summary>Gets whether the code has not run, because the node had no memory for a result. Such an attempt does not count.</summary>
-    public bool IsDeferred => _isDeferred;
+    public int Number => _outcome.Attempt;
+
+    public Entry? Result => _result;
 
     /// <summary>Gets whether it has not got its slots.</summary>
     public bool IsQueued => _isQueued;
 
+    public IServiceProvider Services => _scope.Value.ServiceProvider;
+
+    /// <summary>Gets whether the code has not run, because the node had no memory for a result. Such an attempt does not count.</summary>
+    bool IsDeferred => _isDeferred;
+
+    OperationBody Body => operation.Body!;
+
+    StepOptions Options => Body.Options;
+
     long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public bool IsLost(long nowMs) => IsDeferred;
 
     /// <summary>Completes when the application's code has returned, which is after <paramref name="notify"/> if it has timed out.</summary>
     public async Task RunAsync(Entry started, Action notify)
@@ -39,13 +55,13 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
         try
         {
             if (operation.Kind == OperationKind.Call) callSlot = await grain.Host.Calls.AcquireAsync(grain.Name, operation.Name, _cancellation.Token);
-            slot = await grain.Host.Steps.AcquireAsync(_cancellation.Token);
+            slot = await grain.Host.Steps.AcquireAsync(grain.Name, _cancellation.Token);
             _isQueued = false;
             _outcome.AttemptMs = NowMs;
             foreach (var pair in started.Context) RequestContext.Set(pair.Key, pair.Value);
             span = WorkflowTelemetry.StartAttempt(grain, _outcome, started.TraceParent);
             running = InvokeAsync();
-            var result = await WithTimeoutAsync(running);
+            var result = await WithTimeoutsAsync(running);
             if (operation.Kind == OperationKind.Step && !IsDeferred) _result = Completed(result);
         }
         catch (Exception e)
@@ -54,8 +70,10 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
             _result = Failed(e, mayRetry: running is not { IsCompletedSuccessfully: true } || e is TimeoutException);
         }
 
+        if (IsDeferred) watch?.End();
         memory.AddResult(_result?.Value.Length ?? 0);
         notify();
+        _ended.Set();
         if (slot is not null) WorkflowTelemetry.EndAttempt(grain, _result ?? _outcome, IsDeferred, span, NowMs);
         if (running is not null) await Task.WhenAny(running);
         slot?.Dispose();
@@ -94,39 +112,56 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
         _cancellation.Token.ThrowIfCancellationRequested();
         _isDeferred = !memory.TryContinue();
         if (IsDeferred) return null;
-        var context = new StepContext(StableIds.Of(runId, operation.Name, operation.Occurrence).ToString(), _outcome.Attempt, _cancellation.Token);
-        var grains = grain.Grains;
-        if (operation.Kind == OperationKind.Step) return await body.RunAsync(context, grains);
-        return await grains.RunTransactionAsync(async () =>
+        var key = StableIds.Of(runId, operation.Name, operation.Occurrence).ToString();
+        var context = new StepContext(key, Number, _cancellation.Token) { Running = this };
+        if (operation.Kind == OperationKind.Step) return await RunStepAsync(context);
+        return await _grains.RunTransactionAsync(async () =>
         {
             _cancellation.Token.ThrowIfCancellationRequested();
-            var settle = new SettleOperation { Ticket = _ticket, Outcome = Completed(await body.RunAsync(context, grains)) };
-            return await grains.CallAsync(WorkflowMethods.Of<SettleOperation, Empty>(), grain.Kind, grain.Identity, settle);
+            var settle = new SettleOperation { Ticket = _ticket, Outcome = Completed(await Body.RunAsync(context, _grains)) };
+            return await _grains.CallAsync(WorkflowMethods.Of<SettleOperation, Empty>(), grain.Kind, grain.Identity, settle);
         });
     }
 
-    async Task<object?> WithTimeoutAsync(Task<object?> running)
+    /// <summary>The scope ends before the outcome is recorded, so that a retry cannot meet its connections or its locks.</summary>
+    async Task<object?> RunStepAsync(StepContext context)
     {
-        if (body.Options.Timeout is not { } timeout) return await running;
         try
         {
-            return await running.WaitAsync(timeout, time);
+            return await Body.RunAsync(context, _grains);
         }
-        catch (TimeoutException) when (!running.IsCompleted)
+        finally
         {
-            Cancel();
-            throw new TimeoutException($"The attempt did not return within {timeout}.");
+            if (_scope.IsValueCreated) await _scope.Value.DisposeAsync();
         }
     }
 
-    Entry Completed(object? result) => new(_outcome) { Value = body.Result is { } type ? Payload.Of(type).WriteValue(result, "result") : "" };
+    async Task<object?> WithTimeoutsAsync(Task<object?> running)
+    {
+        if (Options is { Timeout: null, HeartbeatTimeout: null }) return await running;
+        var expired = new TaskCompletionSource<string>();
+        using var total = StartTimer(Options.Timeout, "return");
+        using var heartbeats = _heartbeatTimer = StartTimer(Options.HeartbeatTimeout, "send a heartbeat");
+        if (await Task.WhenAny(running, expired.Task) == running) return await running;
+        Cancel();
+        throw new TimeoutException(await expired.Task);
+
+        ITimer? StartTimer(TimeSpan? limit, string what) => limit is { } due
+            ? time.CreateTimer(_ => expired.TrySetResult($"The attempt did not {what} within {due}."), null, due, Timeout.InfiniteTimeSpan)
+            : null;
+    }
+
+    Entry Completed(object? result) => new(_outcome)
+    {
+        Value = Body.Result is { } type ? Payload.Of(type).WriteValue(result, "result") : "",
+        Changed = { watch?.End() ?? [] },
+    };
 
     Entry Failed(Exception error, bool mayRetry)
     {
-        var options = body.Options;
         try
         {
-            mayRetry = mayRetry && _outcome.Attempt < options.MaxAttempts && options.RetryWhen?.Invoke(error) != false;
+            mayRetry = mayRetry && Number < Options.MaxAttempts && Options.RetryWhen?.Invoke(error) != false;
         }
         catch (Exception e)
         {
@@ -136,8 +171,9 @@ sealed class Attempt(WorkflowGrain grain, TimeProvider time, string runId, Opera
         return new Entry(_outcome)
         {
             Type = mayRetry ? EntryType.AttemptFailed : EntryType.OperationFailed,
-            DueMs = mayRetry ? NowMs + options.DelayMsAfter(_outcome.Attempt) : 0,
+            DueMs = mayRetry ? NowMs + Options.DelayMsAfter(Number) : 0,
             Error = WorkflowError.Of(error),
+            Changed = { watch?.End() ?? [] },
         };
     }
 }

@@ -1,77 +1,103 @@
 using ActorCluster.Grains;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>Starts and cancels the attempts of one execution, and keeps its services until the last of them has returned.</summary>
+/// <summary>Starts and cancels the attempts of one runner. They continue when the runner replaces its execution with a replay.</summary>
 /// <param name="grain">The instance.</param>
 /// <param name="work">The runner's context.</param>
+/// <param name="code">The workflow's class.</param>
 /// <param name="started">The first entry of the run.</param>
 /// <param name="notify">Is called when an attempt has ended.</param>
-sealed class Attempts(WorkflowGrain grain, BackgroundWork work, Entry started, Action notify) : IDisposable
+sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow code, Entry started, Action notify) : IDisposable
 {
     /// <summary>The transactions of one instance all write its journal, so more of them would only wait for each other.</summary>
     const int MaxCalls = 4;
 
     readonly List<(Attempt Attempt, Task Returned)> _running = [];
     readonly RunnerMemory.Account _memory = new(grain.Host.Memory);
-    AsyncServiceScope? _scope;
+
+    /// <summary>The attempts of the previous execution, by operation, until the replay has caught up.</summary>
+    readonly Dictionary<int, IAttempt> _transferred = [];
+    ExecutionScope _scope = new(grain, code);
 
     /// <summary>Gets whether there are attempts, and all of them wait for the node's capacity.</summary>
     public bool AreQueued => _running.Count > 0 && _running.TrueForAll(running => running.Attempt.IsQueued);
 
-    public Workflow CreateWorkflow(HostedWorkflow code)
+    public Workflow CreateWorkflow() => _scope.CreateWorkflow();
+
+    /// <summary>Takes the attempts of an execution that is dropped. The next one gets new services.</summary>
+    public void TakeFrom(Execution execution)
     {
-        _scope = grain.Host.Services.CreateAsyncScope();
-        return code.Create(_scope.Value.ServiceProvider);
+        foreach (var operation in execution.Open)
+        {
+            if (operation.Attempt is { } attempt) _transferred[operation.Number] = attempt;
+        }
+
+        _ = _scope.ReleaseAsync();
+        _scope = new ExecutionScope(grain, code);
     }
 
     /// <summary>Returns whether the node needs the memory of an execution, and no attempt would be lost with it.</summary>
-    public bool MustUnload(Execution execution, InstanceState state)
+    public bool MustUnload(Execution execution, Progress progress)
     {
-        _memory.CoverHistory(state.Bytes);
-        return !_memory.TryContinue() && execution.Open.All(operation => operation.Attempt is null or { IsDeferred: true });
+        _memory.CoverHistory(progress.State.Bytes);
+        var attempts = execution.Open.Select(operation => operation.Attempt).Concat(_transferred.Values);
+        return !_memory.TryContinue() && attempts.All(attempt => attempt?.IsLost(progress.NowMs) != false);
     }
 
     public void Update(Execution execution, Progress progress)
     {
         _running.RemoveAll(running => running.Returned.IsCompleted);
-        foreach (var operation in execution.Open.Where(operation => operation.Attempt is { IsDeferred: true })) operation.Attempt = null;
-        var hasMemory = _memory.TryContinue();
-        var calls = execution.Open.Count(operation => operation is { Kind: OperationKind.Call, Attempt: not null });
-        var steps = execution.Open.Count(operation => operation is { Kind: OperationKind.Step, Attempt: not null });
-
-        // A step normally starts before the journal knows it. It must not if its branch could still change, or if it may have crashed a node.
-        var startsEarly = execution.NewPatches.Count == 0 && progress.State is { Recoveries: 0, IsCancelPending: false };
+        grain.Claims.Inherit(execution.Open, grain.HasTakenOver, progress.NowMs);
         foreach (var operation in execution.Open)
         {
+            if (_transferred.GetValueOrDefault(operation.Number) is { } kept && kept.Number == operation.AttemptNumber) operation.Attempt = kept;
+            if (operation.Attempt?.IsLost(progress.NowMs) == true) operation.Attempt = null;
             if (operation.IsCanceled) operation.Attempt?.Cancel();
-            if (operation is not { Body: { } body, Attempt: null, IsCanceled: false } || !operation.IsActive(progress.NowMs)) continue;
-            var isStep = operation.Kind == OperationKind.Step;
-            if (!hasMemory || (operation.Scheduled is null && !(isStep && startsEarly))) continue;
-            if (isStep ? ++steps > grain.Host.Options.MaxStepsPerInstance : ++calls > MaxCalls) continue;
-            operation.Attempt = new Attempt(grain, work.Time, execution.RunId, operation, body, _memory);
-            _running.Add((operation.Attempt, operation.Attempt.RunAsync(started, notify)));
+        }
+
+        _transferred.Clear();
+        var added = _memory.TryContinue() ? Add(execution, progress.NowMs) : [];
+
+        // An attempt can report as soon as it runs.
+        grain.Claims.Set(execution.Open);
+        foreach (var attempt in added)
+        {
+            _running.Add((attempt, attempt.RunAsync(started, notify)));
+            _scope.KeepUntil(_running[^1].Returned);
         }
     }
 
     public void Dispose()
     {
         _memory.Dispose();
-        _ = StopAsync();
+        grain.Claims.Set([]);
+        var hasLostActivation = work.CancellationToken.IsCancellationRequested;
+        foreach (var (attempt, _) in _running)
+        {
+            if (hasLostActivation && attempt.CanOutliveActivation) _ = attempt.ReportUntilDoneAsync();
+            else attempt.Cancel();
+        }
+
+        _ = _scope.ReleaseAsync();
     }
 
-    async Task StopAsync()
+    /// <summary>An attempt starts only after the journal knows its operation, so that no change of code can hide it.</summary>
+    List<Attempt> Add(Execution execution, long nowMs)
     {
-        try
+        var added = new List<Attempt>();
+        var calls = execution.Open.Count(operation => operation is { Kind: OperationKind.Call, Attempt: not null });
+        var steps = execution.Open.Count(operation => operation is { Kind: OperationKind.Step, Attempt: not null });
+        DataHasher? hasher = null;
+        foreach (var operation in execution.Open)
         {
-            foreach (var (attempt, _) in _running) attempt.Cancel();
-            foreach (var (_, returned) in _running) await returned;
-            if (_scope is { } scope) await scope.DisposeAsync();
+            if (operation is not { Scheduled: not null, Attempt: null, IsCanceled: false } || !operation.IsActive(nowMs)) continue;
+            if (operation.Kind == OperationKind.Step ? ++steps > grain.Host.Options.MaxStepsPerInstance : ++calls > MaxCalls) continue;
+            var watch = execution.Shared.Watch(operation, hasher ??= execution.Shared.NewHasher());
+            added.Add(new Attempt(grain, work.Time, execution.RunId, operation, _memory, watch));
+            operation.Attempt = added[^1];
         }
-        catch (Exception e)
-        {
-            grain.Host.Telemetry.CleanupFailed(grain.Name, e);
-        }
+
+        return added;
     }
 }

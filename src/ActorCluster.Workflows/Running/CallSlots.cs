@@ -24,7 +24,7 @@ sealed class CallSlots(int capacity)
         var name = (workflow, call);
         try
         {
-            return new Slot(this, name, await Join(name).AcquireAsync(ct));
+            return new Slot(this, name, await Join(name).AcquireAsync(workflow, ct));
         }
         catch (OperationCanceledException)
         {

@@ -62,11 +62,12 @@ sealed class Runner(WorkflowGrain grain)
     {
         _seenRequests = Volatile.Read(ref _requests);
         var slots = grain.Host.Runners;
-        _isQueued = slots.Waiting > 0;
+        var waiting = slots.WaitingOf(grain.Name);
+        _isQueued = waiting > 0;
 
         // Beyond this queue, an instance waits for its reminder and needs no memory.
-        if (slots.Waiting >= grain.Host.Options.MaxRunners) return false;
-        using var slot = await slots.AcquireAsync(work.CancellationToken);
+        if (waiting >= grain.Host.Options.MaxRunners) return false;
+        using var slot = await slots.AcquireAsync(grain.Name, work.CancellationToken);
         _isQueued = false;
         _events.Reset();
         var progress = Interlocked.Exchange(ref _newInstance, null) ?? await TurnAsync(work, _turns.Open);
@@ -76,27 +77,37 @@ sealed class Runner(WorkflowGrain grain)
 
     async Task<bool> DriveAsync(BackgroundWork work, HostedWorkflow code, Progress progress)
     {
-        using var attempts = new Attempts(grain, work, started: progress.Entries[0], _events.Set);
-        var execution = new Execution(() => attempts.CreateWorkflow(code), grain.Identity, progress.State, code.Logger);
+        using var attempts = new Attempts(grain, work, code, started: progress.Entries[0], _events.Set);
+        var replays = new Replays(code, grain.Host.ReplaysAfterEveryOperation, progress.State.Entries);
+        var execution = NewExecution(work, code, attempts, progress.State);
         var quietTicks = 0;
         while (progress.State.Generation == execution.Generation)
         {
-            if (attempts.MustUnload(execution, progress.State))
+            if (attempts.MustUnload(execution, progress))
             {
                 WorkflowTelemetry.CountDeferred(grain.Name);
                 return false; // The reminder starts the next runner.
             }
 
+            if (replays.AreNeededFor(progress))
+            {
+                attempts.TakeFrom(execution);
+                execution = NewExecution(work, code, attempts, progress.State);
+                progress = await TurnAsync(work, () => _turns.Advance(execution));
+                continue;
+            }
+
             foreach (var entry in progress.Entries) execution.Apply(entry);
             var isUpToDate = execution.Position == progress.State.Entries && !execution.HasStopped;
             if (isUpToDate) attempts.Update(execution, progress);
-            if (isUpToDate && (progress.Entries.Count == 0 || OnlyAwaitsAttempts(execution, progress.State)))
+            if (isUpToDate && progress.Update is { } update) execution.Validate(update);
+            else if (isUpToDate && (progress.Entries.Count == 0 || OnlyAwaitsAttempts(execution, progress.State)))
             {
                 var isIdle = progress.State.RunnerEpoch.Length == 0;
                 var lingerTicks = Math.Min(LongestLingerTicks, 1 + (execution.Position / EntriesPerLingerTick));
                 if (isIdle && (quietTicks >= lingerTicks || grain.Host.Runners.Waiting > 0)) return false;
                 _isQueued = attempts.AreQueued;
-                var timeout = !isIdle && HasNothingToPoll(execution, progress.State) ? 2 * WorkflowGrain.Heartbeat : Tick;
+                var timeout = !isIdle && OnlyAwaitsAttempts(execution, progress.State) ? 2 * WorkflowGrain.Heartbeat : Tick;
                 quietTicks = await _events.WaitAsync(timeout, work.Time, work.CancellationToken) ? 0 : quietTicks + 1;
             }
 
@@ -107,15 +118,41 @@ sealed class Runner(WorkflowGrain grain)
         return progress.State.Status == Status.Running;
     }
 
-    /// <summary>Such an execution needs no turn before the next tick, so a quick step is scheduled and completed in one commit.</summary>
+    Execution NewExecution(BackgroundWork work, HostedWorkflow code, Attempts attempts, InstanceState state)
+    {
+        Execution? execution = null;
+        return execution = new Execution(code.Type, attempts.CreateWorkflow, grain.Identity, state, code.Logger)
+        {
+            MaxBlockingTime = grain.Host.Options.MaxBlockingTime,
+            OnStuck = () => _ = AbandonAsync(work, execution!),
+        };
+    }
+
+    /// <summary>Pauses the instance in place of a runner whose thread is lost. Only a new activation has another runner.</summary>
+    async Task AbandonAsync(BackgroundWork work, Execution execution)
+    {
+        try
+        {
+            await TurnAsync(work, () =>
+            {
+                grain.DeactivateOnIdle();
+                return _turns.Advance(execution);
+            });
+        }
+        catch (Exception e) when (e is RequestFailedException or OperationCanceledException)
+        {
+            grain.Host.Telemetry.CleanupFailed(grain.Name, e);
+        }
+    }
+
+    /// <summary>Such an execution needs no turn until an attempt reports its end, a request arrives, or the reminder wakes the runner.</summary>
     static bool OnlyAwaitsAttempts(Execution execution, InstanceState state) =>
         !state.IsCancelPending
         && execution.NewPatches.Count == 0
-        && execution.Open.All(operation => operation is { Attempt: { Result: null }, IsCanceled: false });
-
-    /// <summary>The journal knows all operations, and each attempt reports its own end. The reminder still wakes the runner.</summary>
-    static bool HasNothingToPoll(Execution execution, InstanceState state) =>
-        OnlyAwaitsAttempts(execution, state) && execution.Open.Any() && execution.Open.All(operation => operation.Scheduled is not null);
+        && state.OfferedSignal == state.LastSignal
+        && (execution.CustomStatus ?? state.CustomStatus) == state.CustomStatus
+        && (execution.BusinessKey ?? state.BusinessKey) == state.BusinessKey
+        && execution.Open.All(operation => operation is { Attempt: Attempt { Result: null }, IsCanceled: false });
 
     /// <summary>Retries a turn for as long as the activation lives, so that a full node does not make steps run again.</summary>
     async Task<Progress> TurnAsync(BackgroundWork work, Func<Progress> turn)

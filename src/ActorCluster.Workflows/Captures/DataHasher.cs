@@ -1,0 +1,58 @@
+using System.Collections;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>
+/// Computes hashes of data that are the same in every process. It reads each object once, so it is valid only until the data changes.
+/// </summary>
+/// <param name="foreign">The objects that are not the workflow's data.</param>
+sealed class DataHasher(ForeignObjects foreign)
+{
+    const int MaxDepth = 128;
+
+    readonly Dictionary<object, ulong> _known = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Returns the FNV-1a hash of the UTF-16 code units.</summary>
+    public static ulong OfText(string text)
+    {
+        var hash = 0xcbf29ce484222325;
+        foreach (var unit in text) hash = (hash ^ unit) * 0x100000001b3;
+        return hash;
+    }
+
+    /// <summary>Combines two hashes, such that their order matters.</summary>
+    public static ulong Combine(ulong first, ulong second)
+    {
+        var mixed = ((first * 0x9e3779b97f4a7c15) ^ second) * 0xbf58476d1ce4e5b9;
+        return mixed ^ (mixed >> 31);
+    }
+
+    /// <returns>0 for null, and for an object that is not data.</returns>
+    public ulong Of(object? value, int depth = 0)
+    {
+        if (value is null || depth > MaxDepth) return 0;
+        var shape = DataShape.Of(value.GetType());
+        if (shape.Kind == DataKind.Value) return OfText(DataShape.TextOf(value));
+        if (shape.Kind == DataKind.Opaque || foreign.Contains(value)) return 0;
+
+        // An object that contains itself finds the 0.
+        if (!_known.TryAdd(value, 0)) return _known[value];
+        return _known[value] = shape.Kind == DataKind.Object
+            ? shape.Fields.Aggregate(1UL, (hash, field) => Combine(hash, Of(field.GetValue(value), depth + 1)))
+            : OfElements((IEnumerable)value, isOrdered: shape.Kind == DataKind.Sequence, depth + 1);
+    }
+
+    ulong OfElements(IEnumerable elements, bool isOrdered, int depth)
+    {
+        var hash = 1UL;
+        try
+        {
+            foreach (var element in elements) hash = isOrdered ? Combine(hash, Of(element, depth)) : hash + Combine(1, Of(element, depth));
+            return hash;
+        }
+        catch (InvalidOperationException)
+        {
+            return 0; // A step is changing the collection, or it is a default ImmutableArray.
+        }
+    }
+}

@@ -1,0 +1,63 @@
+using System.Diagnostics;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>Interrupts the calling thread if workflow code holds it for too long. It uses real time, because virtual time stops meanwhile.</summary>
+sealed class BlockingWatch : IDisposable
+{
+    /// <summary>The watch counts checks instead of reading a clock, so that a pause of the whole process does not count.</summary>
+    const int ChecksPerLimit = 10;
+
+    readonly Thread _thread = Thread.CurrentThread;
+    readonly Action _onBlocked;
+    readonly Action _onStuck;
+    readonly ITimer _timer;
+    Phase _phase;
+    int _checks;
+
+    /// <param name="limit">How long the code may run.</param>
+    /// <param name="onBlocked">Is called before each interruption.</param>
+    /// <param name="onStuck">Is called once if the code ignores the interruptions, as an endless loop does.</param>
+    public BlockingWatch(TimeSpan limit, Action onBlocked, Action onStuck)
+    {
+        _onBlocked = onBlocked;
+        _onStuck = onStuck;
+        _timer = TimeProvider.System.CreateTimer(static watch => ((BlockingWatch)watch!).Check(), this, limit / ChecksPerLimit, limit / ChecksPerLimit);
+    }
+
+    enum Phase { Running, Checking, Ended }
+
+    public void Dispose()
+    {
+        // A lock is no option, because waiting for it could be interrupted.
+        while (Interlocked.CompareExchange(ref _phase, Phase.Ended, Phase.Running) == Phase.Checking) Thread.Yield();
+        if (_checks >= ChecksPerLimit) ClearInterruption();
+        _timer.Dispose();
+    }
+
+    static void ClearInterruption()
+    {
+        try
+        {
+            Thread.Sleep(0);
+        }
+        catch (ThreadInterruptedException)
+        {
+            return; // The last interruption came after the code's last wait, and must not hit the thread's next work.
+        }
+    }
+
+    void Check()
+    {
+        if (Debugger.IsAttached || Interlocked.CompareExchange(ref _phase, Phase.Checking, Phase.Running) != Phase.Running) return;
+        var checks = ++_checks;
+        if (checks >= ChecksPerLimit)
+        {
+            _onBlocked();
+            _thread.Interrupt();
+        }
+
+        Interlocked.Exchange(ref _phase, Phase.Running);
+        if (checks == 2 * ChecksPerLimit) _onStuck();
+    }
+}

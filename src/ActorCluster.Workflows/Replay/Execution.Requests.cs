@@ -1,0 +1,85 @@
+namespace ActorCluster.Workflows;
+
+// Serves queries and updates.
+sealed partial class Execution
+{
+    /// <summary>Whether a query or a validator runs, which the journal does not record.</summary>
+    bool _isReading;
+    int _runningUpdates;
+
+    public Handlers Queries => field ??= new Handlers("query");
+
+    public Handlers Updates => field ??= new Handlers("update");
+
+    /// <summary>Gets or sets the JSON of the status that the code has set, or null.</summary>
+    public string? CustomStatus { get; set; }
+
+    /// <summary>Gets or sets the key that the code has set, or null.</summary>
+    public string? BusinessKey { get; set; }
+
+    public Verdict? Verdict { get; private set; }
+
+    /// <summary>Returns the result of a query, or throws what its handler throws.</summary>
+    public string Query(SignalWorkflow query)
+    {
+        var handler = Queries.Get(query.Name);
+        var (value, _) = handler.Read(query, "query");
+        return Read(() => handler.RunAsync(value).GetAwaiter().GetResult());
+    }
+
+    /// <summary>Sets <see cref="Verdict"/>.</summary>
+    public void Validate(UpdateWorkflow request)
+    {
+        try
+        {
+            if (_runningUpdates == WorkflowLimits.PendingUpdates)
+                throw new InvalidOperationException($"The workflow already runs {_runningUpdates} updates, which is the limit.");
+            var handler = Updates.Get(request.Update.Name);
+            var (value, json) = handler.Read(request.Update, "update");
+            Read(() =>
+            {
+                handler.Validate?.Invoke(value);
+                return "";
+            });
+            var accepted = new Operation(OperationKind.Update, SignalTypes.NameOf(handler.Request)) { Number = _operations + 1, Key = request.Id };
+            Verdict = new Verdict(request.Id, Position, new Entry(accepted.NewEntry(EntryType.Scheduled)) { Value = json }, Rejection: null);
+        }
+        catch (Exception e)
+        {
+            Verdict = new Verdict(request.Id, Position, Accepted: null, WorkflowError.Of(e));
+        }
+    }
+
+    /// <summary>An update is an operation that the journal begins, and that the code completes.</summary>
+    void StartUpdate(Entry scheduled)
+    {
+        if (scheduled.Operation != ++_operations)
+        {
+            Stop($"operation {scheduled.Operation} of the history is the {scheduled.Describe()}, but the code has begun {_operations - 1} before it");
+            return;
+        }
+
+        var handler = Updates.Get(scheduled.Name);
+        var update = new Operation(OperationKind.Update, scheduled.Name) { Number = _operations, Key = scheduled.Key, IsShielded = true };
+        update.Scheduled = scheduled;
+        _open.Add(update.Number, update);
+        _runningUpdates++;
+        update.Handler = handler.RunAsync(Payload.Of(handler.Request).Read(scheduled.Value)!);
+    }
+
+    string Read(Func<string> code)
+    {
+        var result = "";
+        _isReading = true;
+        try
+        {
+            using var watch = Watch();
+            _scheduler.Run(() => result = code());
+            return result;
+        }
+        finally
+        {
+            _isReading = false;
+        }
+    }
+}

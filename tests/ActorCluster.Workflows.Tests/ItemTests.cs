@@ -1,0 +1,107 @@
+namespace ActorCluster.Workflows.Tests;
+
+/// <summary>Enumerates in another order after a restart, as a hash table does in another process.</summary>
+public sealed class ItemTests : WorkflowTest
+{
+    List<int> _order = [.. Enumerable.Range(1, 6)];
+
+    public enum Shape { Steps, ParallelSteps, Calls, Children, Helper }
+
+    [Theory]
+    [InlineData(Shape.Steps)]
+    [InlineData(Shape.ParallelSteps)]
+    [InlineData(Shape.Calls)]
+    [InlineData(Shape.Children)]
+    [InlineData(Shape.Helper)]
+    public async Task A_replay_in_another_order_pauses_before_anyone_is_paid_twice(Shape shape)
+    {
+        ChildCode = (flow, person) => Note(flow, person);
+        await StartAsync(async (flow, _) =>
+        {
+            foreach (var people in _order.Select(number => new Person($"p{number}")).Chunk(3))
+            {
+                if (shape == Shape.ParallelSteps) await Task.WhenAll(people.Select(person => PayAsync(flow, person, shape)));
+                else foreach (var person in people) await PayAsync(flow, person, shape);
+                await flow.Delay(Day);
+            }
+
+            return "paid";
+        });
+        Advance(60);
+
+        _order = [2, 5, 6, 1, 3, 4];
+        Test.Restart();
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "with other values");
+        Assert.Equal(["p1", "p2", "p3"], shape == Shape.Calls ? await Test.Ledger("paid").Lines() : Effects.Order());
+    }
+
+    [Theory]
+    [InlineData(new[] { 3, 1, 2, 4, 5, 6 })]
+    [InlineData(new[] { 4, 5, 6, 1, 2, 3 })]
+    public async Task Another_order_is_also_found_after_a_deployment(int[] order)
+    {
+        await StartAsync((flow, _) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(name))));
+        Advance(60);
+
+        _order = [.. order];
+        Deploy((flow, _) => PayAllAsync(flow, name => flow.Step("pay", async _ => await NoteAsync(name))));
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "in another order");
+        Assert.Equal(["p1", "p2", "p3"], Effects);
+    }
+
+    [Fact]
+    public async Task A_deployment_can_change_the_values_that_steps_use()
+    {
+        await StartAsync((flow, _) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(name))));
+        Advance(60);
+
+        Deploy((flow, _) => PayAllAsync(flow, name => Pay(flow, name.ToUpperInvariant())));
+
+        await Run.GetResultAsync();
+        Assert.Equal(["p1", "p2", "p3", "P4", "P5", "P6"], Effects);
+
+        Task Pay(WorkflowContext flow, string name) => flow.Step("pay", _ => NoteAsync(name));
+    }
+
+    [Fact]
+    public async Task A_step_can_use_a_whole_set_whose_order_differs()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            var all = _order.ToHashSet();
+            var sum = await flow.Step("sum", _ => Task.FromResult(all.Sum()));
+            await flow.Delay(Day);
+            return $"{sum}";
+        });
+        Advance(60);
+
+        _order.Reverse();
+
+        Assert.Equal("21", await Run.GetResultAsync());
+    }
+
+    async Task<string> PayAllAsync(WorkflowContext flow, Func<string, Task> pay)
+    {
+        foreach (var numbers in _order.Chunk(3))
+        {
+            foreach (var number in numbers) await pay($"p{number}");
+            await flow.Delay(Day);
+        }
+
+        return "paid";
+    }
+
+    Task PayAsync(WorkflowContext flow, Person person, Shape shape) => shape switch
+    {
+        Shape.Calls => flow.Call("pay", grains => grains.Ledger("paid").Add(person.Name)),
+        Shape.Children => flow.Child<ScriptedChild>().RunAsync(person.Name),
+        Shape.Helper => LoggedAsync(flow, () => NoteAsync(person.Name)),
+        _ => flow.Step("pay", _ => NoteAsync(person.Name)),
+    };
+
+    static Task LoggedAsync(WorkflowContext flow, Func<Task> work) => flow.Step("pay", async _ => await work());
+
+    sealed record Person(string Name);
+}

@@ -1,0 +1,81 @@
+namespace ActorCluster.Workflows.Tests;
+
+public sealed partial class SharedObjectTests : WorkflowTest
+{
+    [Fact]
+    public async Task A_late_approval_pauses_instead_of_shipping_an_order_without_its_number()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            await flow.Step("save", _ => SaveAsync(order));
+            await flow.WaitForSignal<Approved>();
+            return await flow.Step("ship", _ => NoteAsync($"{order.Number}"));
+        });
+        Advance(60);
+
+        await Run.SignalAsync(new Approved("ann"));
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "the step 'save' has changed 'order'");
+        Assert.Empty(Effects);
+    }
+
+    [Fact]
+    public async Task A_test_finds_such_a_step_without_any_wait()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            var lines = new List<Order> { new() };
+            await flow.Step("save", _ => SaveAsync(lines[0]));
+            return $"{lines[0].Number}";
+        });
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "the step 'save' has changed 'lines'");
+    }
+
+    [Fact]
+    public async Task A_step_can_change_an_object_that_its_result_replaces()
+    {
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            order = await flow.Step("save", _ => SaveAsync(order));
+            await flow.Delay(Day);
+            return await flow.Step("ship", _ => NoteAsync($"{order.Number}"));
+        });
+
+        Assert.Equal("4711", result);
+    }
+
+    [Fact]
+    public async Task A_retry_does_not_see_the_changes_of_a_failed_attempt()
+    {
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            await flow.Step("save", async step =>
+            {
+                Effects.Add($"{order.Number}");
+                if (step.Attempt > 1) return;
+                await SaveAsync(order);
+                throw new TimeoutException();
+            }, new() { RetryDelay = TimeSpan.Zero });
+            return $"{order.Number}";
+        });
+
+        Assert.Equal(["0", "0", "0"], [.. Effects, result]);
+    }
+
+    static Task<Order> SaveAsync(Order order)
+    {
+        order.Number = 4711;
+        return Task.FromResult(order);
+    }
+
+    public sealed class Order
+    {
+        public int Number { get; set; }
+
+        public bool IsPaid { get; set; }
+    }
+}
