@@ -7,8 +7,8 @@ using Empty = Google.Protobuf.WellKnownTypes.Empty;
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
-/// Runs the background work of one activation. That code shares the threads of handlers, but not the activation's queue, so it delays no turn even
-/// if it blocks. Its own turns are ordinary calls, like the ticks of a timer.
+/// Runs the background work of one activation. That code shares neither the threads of handlers nor the activation's queue, so it delays no turn
+/// even if it blocks. Its own turns are ordinary calls, like the ticks of a timer.
 /// </summary>
 sealed class BackgroundTasks(CallDispatcher calls) : SynchronizationContext
 {
@@ -37,11 +37,11 @@ sealed class BackgroundTasks(CallDispatcher calls) : SynchronizationContext
     /// <summary>Cancels the work, and returns its tasks. The token's callbacks are application code, so they run outside the mailbox.</summary>
     public IReadOnlyList<Task> Cancel()
     {
-        Services.Scheduler.Schedule(() => Run(context: null, _ => _ended.Cancel(), null));
+        Services.Scheduler.ScheduleBackground(() => Run(context: null, _ => _ended.Cancel(), null));
         return _tasks;
     }
 
-    public override void Post(SendOrPostCallback d, object? state) => Services.Scheduler.Schedule(() => Run(this, d, state));
+    public override void Post(SendOrPostCallback d, object? state) => Services.Scheduler.ScheduleBackground(() => Run(this, d, state));
 
     public override SynchronizationContext CreateCopy() => this;
 

@@ -59,6 +59,6 @@ sealed class DevelopmentClock : TimeProvider
     void Sample()
     {
         GetTimestamp();
-        _isHandlerHeld = _isDebuggerAttached() && GrainScheduler.Shared.CountHeldFor(SampleInterval) > 0;
+        _isHandlerHeld = _isDebuggerAttached() && GrainScheduler.CountHeldFor(SampleInterval) > 0;
     }
 }

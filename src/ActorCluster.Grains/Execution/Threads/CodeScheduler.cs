@@ -10,8 +10,12 @@ sealed record CodeScheduler(Action<Action> Schedule, Action<Task>? Watch = null)
     public static CodeScheduler ThreadPool { get; } = new(GrainScheduler.Shared.Schedule)
     {
         Continuations = TaskCreationOptions.RunContinuationsAsynchronously,
+        ScheduleBackground = GrainScheduler.Background.Schedule,
         IsBehind = static () => GrainScheduler.Shared.IsBehind,
     };
+
+    /// <summary>Gets the action that queues background work.</summary>
+    public Action<Action> ScheduleBackground { get => field ?? Schedule; private init; }
 
     /// <summary>Gets the function that returns whether application code has to wait long for a thread.</summary>
     public Func<bool> IsBehind { get; private init; } = static () => false;

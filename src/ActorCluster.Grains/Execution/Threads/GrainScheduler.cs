@@ -34,7 +34,6 @@ sealed class GrainScheduler
     readonly ConcurrentQueue<Action> _queue = new();
     readonly ConcurrentQueue<Worker> _idle = new();
     readonly ConcurrentQueue<Worker> _all = new();
-    readonly ThreadPoolReserve _reserve = new();
     volatile int _limit = Processors;
     int _workers;
 
@@ -42,10 +41,16 @@ sealed class GrainScheduler
     long _probeQueuedAt;
     volatile bool _isBehind;
 
-    GrainScheduler() => new Thread(Monitor) { IsBackground = true, Name = "Grain monitor" }.UnsafeStart();
+    /// <summary>The threads that were blocked at the last check. Only the monitor uses it.</summary>
+    int _blockedBefore;
 
-    /// <summary>The scheduler of this process. Its nodes share the processors and the thread pool, so they share the limit too.</summary>
+    static GrainScheduler() => new Thread(Monitor) { IsBackground = true, Name = "Grain monitor" }.UnsafeStart();
+
+    /// <summary>The scheduler of this process's handlers. Its nodes share the processors and the thread pool, so they share the limit too.</summary>
     public static GrainScheduler Shared { get; } = new();
+
+    /// <summary>The scheduler of background work. It has its own limit, so that work that blocks cannot take the threads of handlers.</summary>
+    public static GrainScheduler Background { get; } = new();
 
     /// <summary>Gets whether work has to wait long for a thread.</summary>
     public bool IsBehind => _isBehind;
@@ -60,7 +65,23 @@ sealed class GrainScheduler
     }
 
     /// <summary>Counts the threads that have been in one work item for at least a time, as of the monitor's last check.</summary>
-    public int CountHeldFor(TimeSpan time) => _all.Count(worker => worker.HeldMs >= time.TotalMilliseconds);
+    public static int CountHeldFor(TimeSpan time) => Shared._all.Concat(Background._all).Count(worker => worker.HeldMs >= time.TotalMilliseconds);
+
+    static void Monitor()
+    {
+        var reserve = new ThreadPoolReserve();
+        while (true)
+        {
+            var isHeldUp = Shared.AdjustLimit();
+            isHeldUp |= Background.AdjustLimit();
+            var isStrained = reserve.Check(heldUp: isHeldUp ? Shared.NeededThreads() + Background.NeededThreads() : 0);
+            Shared.StartWorkers();
+            Background.StartWorkers();
+            Shared.MeasureWait();
+            var isBusy = isStrained || Volatile.Read(ref Shared._workers) + Volatile.Read(ref Background._workers) > 0;
+            Thread.Sleep(isBusy ? BusyCheckInterval : IdleCheckInterval);
+        }
+    }
 
     bool TryStartWorker()
     {
@@ -100,32 +121,33 @@ sealed class GrainScheduler
         }
     }
 
-    void Monitor()
+    /// <returns>Whether a work item holds its thread up.</returns>
+    bool AdjustLimit()
     {
-        var blockedBefore = 0;
-        while (true)
+        var (blocked, computing, spinning) = (0, 0, 0);
+        foreach (var worker in _all)
         {
-            var (blocked, computing, spinning) = (0, 0, 0);
-            foreach (var worker in _all)
-            {
-                var (isWaiting, checks) = worker.Sample();
-                // A single sample also catches a brief wait for a lock. It suffices only while other handlers are known to block.
-                var isBlocked = isWaiting && (checks > 0 || blockedBefore > 0);
-                if (isBlocked) blocked++;
-                else if (checks >= ChecksUntilComputing) computing++;
-                if (!isBlocked && checks >= ChecksUntilSpinning) spinning++;
-            }
-
-            // The calls behind those that have just blocked are likely to block too, so the limit doubles for as long as they do.
-            var growth = 2 * Math.Max(0, blocked - blockedBefore);
-            blockedBefore = blocked;
-            var replaced = blocked + Math.Min(spinning, (MaxSpinningPerProcessor - 1) * Processors);
-            _limit = Math.Min(Processors + replaced + growth, Math.Max(MaxWorkers, Processors));
-            var isStrained = _reserve.Check(heldUp: blocked + computing > 0 ? Math.Max(_limit, Volatile.Read(ref _workers)) : 0);
-            for (var waiting = _queue.Count; waiting > 0 && TryStartWorker();) waiting--;
-            MeasureWait();
-            Thread.Sleep(isStrained || Volatile.Read(ref _workers) > 0 ? BusyCheckInterval : IdleCheckInterval);
+            var (isWaiting, checks) = worker.Sample();
+            // A single sample also catches a brief wait for a lock. It suffices only while other handlers are known to block.
+            var isBlocked = isWaiting && (checks > 0 || _blockedBefore > 0);
+            if (isBlocked) blocked++;
+            else if (checks >= ChecksUntilComputing) computing++;
+            if (!isBlocked && checks >= ChecksUntilSpinning) spinning++;
         }
+
+        // The calls behind those that have just blocked are likely to block too, so the limit doubles for as long as they do.
+        var growth = 2 * Math.Max(0, blocked - _blockedBefore);
+        _blockedBefore = blocked;
+        var replaced = blocked + Math.Min(spinning, (MaxSpinningPerProcessor - 1) * Processors);
+        _limit = Math.Min(Processors + replaced + growth, Math.Max(MaxWorkers, Processors));
+        return blocked + computing > 0;
+    }
+
+    int NeededThreads() => Volatile.Read(ref _workers) is > 0 and var workers ? Math.Max(_limit, workers) : 0;
+
+    void StartWorkers()
+    {
+        for (var waiting = _queue.Count; waiting > 0 && TryStartWorker();) waiting--;
     }
 
     sealed class Worker(GrainScheduler scheduler) : IThreadPoolWorkItem
