@@ -105,6 +105,10 @@ public partial class ArchitectureTests
         var wrong = layers.SelectMany(layer => Lines($"src/ActorCluster.{layer}"))
             // The scheduler watches real threads, so it cannot use timers that need the thread pool. Simulations replace it as a whole.
             .Where(line => Path.GetFileName(line.File) != "GrainScheduler.cs")
+            // Virtual time stops while workflow code blocks the simulation's only thread.
+            .Where(line => Path.GetFileName(line.File) != "BlockingWatch.cs")
+            // A client invents the ID of an update, which only has to be unique, and decides no order.
+            .Where(line => Path.GetFileName(line.File) != "WorkflowHandle.cs" || !line.Text.Contains("updateId", StringComparison.Ordinal))
             // They also replace the real file system, which waits for other programs to close a file.
             .Where(line => Path.GetFileName(line.File) != "OsFileSystem.cs")
             .Where(line => line.IsCode && HiddenTimeOrChance().IsMatch(line.Text));

@@ -1,3 +1,5 @@
+using ActorCluster.Simulation.Grains;
+
 namespace ActorCluster.Workflows.Tests;
 
 public sealed class CancellationTests : WorkflowTest
@@ -101,6 +103,50 @@ public sealed class CancellationTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_cancellation_that_stays_in_effect_stops_a_fan_out_but_not_its_compensation()
+    {
+        using var test = GrainTest.OfKinds((kinds, node) => kinds.AddWorkflows(() => new Mailing((flow, _) => MailAsync(flow, node.Time))));
+        var run = test.Workflow<Mailing>("a");
+        await run.StartAsync("");
+        test.Advance(TimeSpan.FromSeconds(25));
+
+        await run.CancelAsync();
+
+        Assert.Equal(WorkflowStatus.Canceled, (await Assert.ThrowsAsync<WorkflowResultException>(() => run.GetResultAsync())).Info.Status);
+        Assert.Equal(["mail", "mail", "mail", "mail", "undo"], Effects);
+
+        async Task<string> MailAsync(WorkflowContext flow, TimeProvider time)
+        {
+            using var semaphore = new SemaphoreSlim(2);
+            try
+            {
+                return string.Concat(await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => SendAsync())));
+            }
+            finally
+            {
+                await flow.Step("undo", _ => NoteAsync("undo"), cancellation: CancellationToken.None);
+            }
+
+            async Task<string> SendAsync()
+            {
+                await semaphore.WaitAsync();
+                try
+                {
+                    return await flow.Step("mail", async step =>
+                    {
+                        await Task.Delay(TimeSpan.FromSeconds(10), time, step.CancellationToken);
+                        return await NoteAsync("mail");
+                    });
+                }
+                finally
+                {
+                    semaphore.Release();
+                }
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_parent_catches_the_failure_of_its_child()
     {
         ChildCode = (_, input) => throw new FormatException(input);
@@ -123,4 +169,7 @@ public sealed class CancellationTests : WorkflowTest
             throw;
         }
     }
+
+    [Workflow("mailing", StaysCanceled = true)]
+    sealed class Mailing(Script script) : Scripted(script);
 }

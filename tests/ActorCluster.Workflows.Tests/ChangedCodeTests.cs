@@ -101,14 +101,14 @@ public sealed class ChangedCodeTests : WorkflowTest
     }
 
     [Fact]
-    public async Task A_step_keeps_its_key_if_a_patch_adds_one_before_it_while_it_runs()
+    public async Task A_patch_adds_no_step_before_one_that_has_started()
     {
         await StartAsync((flow, _) => flow.Step("charge", ChargeAsync));
         Deploy(async (flow, _) => (flow.Patched("check") ? await Note(flow, "check") : "") + await flow.Step("charge", ChargeAsync));
 
         await Run.GetResultAsync();
 
-        Assert.Equal([Effects[0], "check", Effects[0]], Effects);
+        Assert.Equal([Effects[0], Effects[0]], Effects);
 
         async Task<string> ChargeAsync(StepContext step)
         {

@@ -27,6 +27,7 @@ public sealed class HostingTests
             _log.Enqueue("returned");
             return Task.FromResult("");
         }));
+        Assert.Contains(_log, line => line.Contains("Connection, which is scoped", StringComparison.Ordinal));
         _log.Clear();
         await RunOf(host).StartAsync("");
         var token = await began.Task.WaitAsync(WaitTimeout);

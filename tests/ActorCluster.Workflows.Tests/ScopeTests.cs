@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 namespace ActorCluster.Workflows.Tests;
 
 /// <summary>Runs steps that use a scoped unit of work, which behaves like a DbContext, on a real node.</summary>
-public sealed partial class ScopeTests
+public sealed class ScopeTests
 {
     static readonly StepOptions Immediately = new() { RetryDelay = TimeSpan.Zero };
 
@@ -21,6 +21,19 @@ public sealed partial class ScopeTests
         await run.GetResultAsync(Soon);
 
         Assert.Equal(["row"], _database);
+        await host.StopAsync(Soon);
+    }
+
+    [Fact]
+    public async Task Each_attempt_of_parallel_steps_has_its_own_scope()
+    {
+        using var host = await StartAsync<Resolving>();
+        var run = host.Services.GetRequiredService<IGrainCaller>().Workflow<Resolving>("a");
+
+        await run.StartAsync(["a", "b"]);
+        await run.GetResultAsync(Soon);
+
+        Assert.Equal(["a", "b"], _database.Order());
         await host.StopAsync(Soon);
     }
 
@@ -54,5 +67,12 @@ public sealed partial class ScopeTests
     {
         public override Task<int> RunAsync(WorkflowContext flow, string input) =>
             flow.Step("insert", step => db.InsertAsync(input, timesOut: step.Attempt == 1), Immediately);
+    }
+
+    [Workflow("resolving")]
+    sealed class Resolving : Workflow<string[], int[]>
+    {
+        public override Task<int[]> RunAsync(WorkflowContext flow, string[] input) => Task.WhenAll(input.Select(row =>
+            flow.Step("insert", step => step.Services.GetRequiredService<UnitOfWork>().InsertAsync(row, timesOut: step.Attempt == 1), Immediately)));
     }
 }

@@ -1,6 +1,6 @@
 namespace ActorCluster.Workflows.Tests;
 
-public sealed partial class SharedObjectTests : WorkflowTest
+public sealed class SharedObjectTests : WorkflowTest
 {
     [Fact]
     public async Task A_late_approval_pauses_instead_of_shipping_an_order_without_its_number()
@@ -64,6 +64,35 @@ public sealed partial class SharedObjectTests : WorkflowTest
         });
 
         Assert.Equal(["0", "0", "0"], [.. Effects, result]);
+    }
+
+    [Fact]
+    public async Task A_step_can_declare_that_its_changes_are_not_needed()
+    {
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            var number = await flow.Step("save", async _ => (await SaveAsync(order)).Number, new() { DiscardsChanges = true });
+            return $"{number}";
+        });
+
+        Assert.Equal("4711", result);
+    }
+
+    [Fact]
+    public async Task A_change_that_workflow_code_makes_while_a_step_runs_is_not_the_step_s()
+    {
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            var slow = flow.Step("read", _ => SleepAsync(60 + order.Number));
+            await flow.Delay(TimeSpan.FromSeconds(10));
+            order.IsPaid = true;
+            await slow;
+            return $"{order.IsPaid}";
+        });
+
+        Assert.Equal("True", result);
     }
 
     static Task<Order> SaveAsync(Order order)

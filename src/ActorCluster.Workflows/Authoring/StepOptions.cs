@@ -56,7 +56,7 @@ public sealed record StepOptions
         return (long)Math.Max(RetryDelay.TotalMilliseconds, Math.Min(doubled, MaxRetryDelay.TotalMilliseconds));
     }
 
-    /// <summary>All steps take their permits in one order, so they cannot deadlock. A rate comes last, because its permit must be used at once.</summary>
+    /// <summary>All steps take permits in one order, so they cannot deadlock. A rate comes last, because its permit is used at once.</summary>
     static LimitRule[] RulesOf(IReadOnlyList<WorkflowLimit> limits)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limits.Count, WorkflowLimits.LimitsPerStep, nameof(Limits));
@@ -64,7 +64,8 @@ public sealed record StepOptions
             throw new ArgumentException($"The limit '{empty.Name}' has neither a Concurrency nor a Rate.", nameof(limits));
         if (limits.DistinctBy(limit => (limit.Name, limit.Key)).Count() < limits.Count)
             throw new ArgumentException("Two limits have the same name and key. One limit can have both a Concurrency and a Rate.", nameof(limits));
-        return [.. limits.Select(limit => limit.ToRule()).OrderBy(rule => rule.Concurrency == 0).ThenBy(LimitGrain.IdentityOf, StringComparer.Ordinal)];
+        var rules = limits.Select(limit => limit.ToRule());
+        return [.. rules.OrderBy(rule => rule.Concurrency == 0).ThenBy(LimitGrain.IdentityOf, StringComparer.Ordinal)];
     }
 
     static TimeSpan Checked(TimeSpan value, string name) => value >= TimeSpan.Zero && value <= Longest

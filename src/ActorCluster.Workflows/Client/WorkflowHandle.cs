@@ -34,7 +34,7 @@ sealed class WorkflowHandle<TWorkflow>(IGrainCaller grains, string name, string 
 
     public async Task<TResult> UpdateAsync<TResult>(IWorkflowUpdate<TResult> update, string? id = null, CancellationToken ct = default)
     {
-        var updateId = WorkflowLimits.CheckedName(id ?? Guid.CreateVersion7().ToString("N"), nameof(id));
+        var updateId = WorkflowLimits.CheckedName(id ?? Guid.NewGuid().ToString("N"), nameof(id));
         await SendAsync(new UpdateWorkflow { Id = updateId, Update = SignalTypes.Write(update, "update") }, ct);
         while (true)
         {

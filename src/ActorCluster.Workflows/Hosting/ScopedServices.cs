@@ -22,7 +22,7 @@ static class ScopedServices
     static Type? ImplementationOf(ServiceDescriptor service) => service.IsKeyedService ? service.KeyedImplementationType : service.ImplementationType;
 
     static IEnumerable<Type> ParametersOf(Type? type) =>
-        (type?.GetConstructors() ?? []).SelectMany(constructor => constructor.GetParameters()).Select(parameter => parameter.ParameterType).Distinct();
+        (type?.GetConstructors() ?? []).SelectMany(created => created.GetParameters()).Select(parameter => parameter.ParameterType).Distinct();
 
     static IEnumerable<ServiceDescriptor> Find(Type type, IServiceCollection services)
     {

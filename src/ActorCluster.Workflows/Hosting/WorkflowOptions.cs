@@ -17,7 +17,7 @@ public sealed class WorkflowOptions
     /// </summary>
     public TimeSpan SignalRetention { get; set; } = TimeSpan.FromDays(30);
 
-    /// <summary>Gets or sets how long workflow code can run or block between two awaits, before its instance pauses. The default is 5 seconds.</summary>
+    /// <summary>Gets or sets how long workflow code can run between two awaits, before its instance pauses. The default is 5 seconds.</summary>
     public TimeSpan MaxBlockingTime { get; set; } = DefaultBlockingTime;
 
     /// <summary>

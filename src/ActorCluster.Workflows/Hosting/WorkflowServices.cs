@@ -58,7 +58,8 @@ public static class WorkflowServices
         AddWorkflows(kinds, options, WorkflowHost.NoServices, workflows);
 
     /// <summary>Hosts workflows in a test, and gives their steps the <see cref="StepContext.Services"/> of a container.</summary>
-    public static GrainKinds AddWorkflows(this GrainKinds kinds, WorkflowOptions options, IServiceProvider services, params Func<Workflow>[] workflows)
+    public static GrainKinds AddWorkflows(
+        this GrainKinds kinds, WorkflowOptions options, IServiceProvider services, params Func<Workflow>[] workflows)
     {
         var classes = workflows.Select(create => new HostedWorkflow(WorkflowType.Of(create().GetType()), _ => create()));
         var host = new WorkflowHost(classes, Options.Create(options), services) { IsInTest = true };

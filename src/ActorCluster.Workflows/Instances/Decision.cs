@@ -56,7 +56,8 @@ sealed class Decision
     {
         if (operation.NeedsRetry) return operation.NewEntry(EntryType.Retried);
         if (operation.Handler is not null) return OutcomeOf(operation);
-        var result = operation.IsSatisfied ? new Entry(operation.NewEntry(EntryType.OperationCompleted)) { Value = "true" } : operation.Attempt?.Result;
+        var result = operation.Attempt?.Result;
+        if (operation.IsSatisfied) result = new Entry(operation.NewEntry(EntryType.OperationCompleted)) { Value = "true" };
         if (!operation.IsCanceled) return result?.Clone();
         if (operation.Kind == OperationKind.Child) return CancelChild(operation);
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using ActorCluster.Grains;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 

@@ -38,7 +38,8 @@ static class WorkflowLimits
             ? name
             : throw new ArgumentException($"The {what} has {name.Length} characters; expected 1 to {NameLength} printable ones.", what);
 
-    public static string CheckedValue(string json, string what, int limit = ValueBytes) => Encoding.UTF8.GetByteCount(json) is var bytes && bytes > limit
-        ? throw new ArgumentException($"The {what} has {bytes} bytes; the limit is {limit}. Store the data elsewhere, and pass its key.")
-        : json;
+    public static string CheckedValue(string json, string what, int limit = ValueBytes) =>
+        Encoding.UTF8.GetByteCount(json) is var bytes && bytes > limit
+            ? throw new ArgumentException($"The {what} has {bytes} bytes; the limit is {limit}. Store the data elsewhere, and pass its key.")
+            : json;
 }

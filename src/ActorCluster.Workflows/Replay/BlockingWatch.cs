@@ -22,7 +22,8 @@ sealed class BlockingWatch : IDisposable
     {
         _onBlocked = onBlocked;
         _onStuck = onStuck;
-        _timer = TimeProvider.System.CreateTimer(static watch => ((BlockingWatch)watch!).Check(), this, limit / ChecksPerLimit, limit / ChecksPerLimit);
+        var interval = limit / ChecksPerLimit;
+        _timer = TimeProvider.System.CreateTimer(static watch => ((BlockingWatch)watch!).Check(), this, interval, interval);
     }
 
     enum Phase { Running, Checking, Ended }

@@ -100,7 +100,8 @@ sealed class AttemptClaims
             _attempts.Clear();
             foreach (var operation in open)
             {
-                if (operation is { Kind: OperationKind.Step, Scheduled: { } scheduled, Attempt: { } attempt }) _attempts[scheduled.Position] = attempt;
+                if (operation is { Kind: OperationKind.Step, Scheduled: { } scheduled, Attempt: { } attempt })
+                    _attempts[scheduled.Position] = attempt;
             }
         }
     }
