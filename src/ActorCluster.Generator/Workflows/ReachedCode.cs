@@ -38,12 +38,13 @@ sealed class ReachedCode(ClassCode code, bool isStep)
         _ => null,
     };
 
-    /// <summary>The framework runs a delegate for its caller, as in <c>Select</c>. Any other receiver may pass it to a step.</summary>
+    /// <summary>The framework and the context run a delegate for their caller, as in <c>Select</c>. Another receiver may pass it to a step.</summary>
     static bool RunsInPlace(IOperation function) => function.Parent switch
     {
         IInvocationOperation { TargetMethod.MethodKind: MethodKind.DelegateInvoke } => true,
         IArgumentOperation { Parameter.OriginalDefinition.Type.TypeKind: TypeKind.Delegate, Parent: IInvocationOperation call } =>
-            SymbolRules.IsFramework(call.TargetMethod.ContainingType) && ThreadEscapes.Describe(call, call.TargetMethod) is null,
+            WorkflowSymbols.TakesWorkflowCode(call.TargetMethod)
+            || (SymbolRules.IsFramework(call.TargetMethod.ContainingType) && ThreadEscapes.Describe(call, call.TargetMethod) is null),
         _ => false,
     };
 

@@ -19,9 +19,14 @@ static class WorkflowSymbols
         IsContext(method.ContainingType) || (method.ContainingType.Name == "ChildWorkflows" && IsInPackage(method));
 
     /// <summary>Returns the delegate that an operation passes to <c>Step</c> or <c>Call</c>, or null.</summary>
-    public static IOperation? StepOf(IOperation operation) => operation is IInvocationOperation call && IsContext(call.TargetMethod.ContainingType)
+    public static IOperation? StepOf(IOperation operation) => operation is IInvocationOperation call && TakesStep(call.TargetMethod)
         ? call.Arguments.FirstOrDefault(argument => argument.Parameter?.Type.TypeKind == TypeKind.Delegate)?.Value
         : null;
+
+    public static bool TakesStep(IMethodSymbol method) => method.Name is "Step" or "Call" && IsContext(method.ContainingType);
+
+    /// <summary>Returns whether the delegates that a method takes are workflow code, as the handlers of queries and updates are.</summary>
+    public static bool TakesWorkflowCode(IMethodSymbol method) => IsContext(method.ContainingType) && !TakesStep(method);
 
     public static bool IsWhenAny(IOperation? operation) =>
         operation is IInvocationOperation { TargetMethod: { Name: "WhenAny" } method } && GrainSymbols.IsTask(method.ContainingType);
