@@ -11,7 +11,9 @@ static class Nondeterminism
     public static Diagnostic? Check(IOperation operation, INamedTypeSymbol owner)
     {
         if (UnstableInputs.MemberOf(operation) is not { ContainingType: not null } member) return null;
-        var problem = DescribeInput(member) ?? ThreadEscapes.Describe(operation, member) ?? ForeignCalls.Describe(operation, owner);
+        var problem = HashOrder.ComputesHash(operation)
+            ? "differs between processes. Use a stable hash, such as SHA256, or return the value from flow.Step."
+            : DescribeInput(member) ?? ThreadEscapes.Describe(operation, member) ?? ForeignCalls.Describe(operation, owner);
         if (problem is null) return null;
         var name = operation is IObjectCreationOperation ? $"new {member.ContainingType.Name}" : GrainSymbols.Display(member);
         return WorkflowRules.Nondeterministic.At(operation, name, problem);

@@ -38,7 +38,7 @@ sealed class ReachedCode(ClassCode code, bool isStep)
         _ => null,
     };
 
-    /// <summary>The framework and the context run a delegate for their caller, as in <c>Select</c>. Another receiver may pass it to a step.</summary>
+    /// <summary>The framework and the context run a delegate for their caller, as in <c>Select</c>. Others may pass it to a step.</summary>
     static bool RunsInPlace(IOperation function) => function.Parent switch
     {
         IInvocationOperation { TargetMethod.MethodKind: MethodKind.DelegateInvoke } => true,

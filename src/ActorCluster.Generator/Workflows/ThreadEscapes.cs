@@ -1,4 +1,3 @@
-using ActorCluster.Generator.Misuse;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
@@ -32,7 +31,9 @@ static class ThreadEscapes
             (_, "ConfigureAwait") when DropsContext(use) => Leaves + "Remove it.",
             ("Task" or "SemaphoreSlim" or "ManualResetEventSlim" or "CountdownEvent" or "Monitor", "Wait") => Blocks,
             ("Task" or "WaitHandle", "WaitAll" or "WaitAny" or "WaitOne") or ("Thread", "Join") or ("SpinWait", "SpinUntil") => Blocks,
-            ("Task" or "ValueTask", "Result") or ("TaskAwaiter" or "ValueTaskAwaiter", "GetResult") when ReadsNewTask(use) => Blocks,
+            ("BlockingCollection", "Take" or "GetConsumingEnumerable") or ("Barrier", "SignalAndWait") => Blocks,
+            ("Task" or "ValueTask", "Result") when OpenTasks.IsReadBy(use) => Blocks,
+            ("TaskAwaiter" or "ValueTaskAwaiter" or "ConfiguredTaskAwaiter", "GetResult") when OpenTasks.IsReadBy(use) => Blocks,
             _ => null,
         };
     }
@@ -44,14 +45,6 @@ static class ThreadEscapes
     {
         bool keepsContext => !keepsContext,
         int options => (options & ContinueOnCapturedContext) == 0,
-        _ => false,
-    };
-
-    /// <summary>A task in a variable or a collection has usually completed, as after <c>Task.WhenAll</c>.</summary>
-    static bool ReadsNewTask(IOperation use) => use.ChildOperations.FirstOrDefault() switch
-    {
-        IInvocationOperation { TargetMethod.Name: "GetAwaiter" } awaiter => ReadsNewTask(awaiter),
-        IInvocationOperation { TargetMethod: { Name: not "FromResult" } method } => GrainSymbols.IsTask(method.OriginalDefinition.ReturnType),
         _ => false,
     };
 }

@@ -9,7 +9,8 @@ namespace ActorCluster.Generator.Workflows;
 public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(
-        WorkflowRules.Nondeterministic, WorkflowRules.SharedWithStep, WorkflowRules.UnreachableClause, WorkflowRules.LostInRace);
+        WorkflowRules.Nondeterministic, WorkflowRules.SharedWithStep, WorkflowRules.UnreachableClause, WorkflowRules.LostInRace,
+        WorkflowRules.Discarded);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -46,7 +47,9 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         {
             if (Nondeterminism.Check(operation, code.Type) is { } nondeterminism) yield return nondeterminism;
             if (UnreachableClauses.Check(operation) is { } clause) yield return clause;
-            if (Races.Check(operation) is { } race) yield return race;
+            if (Races.Check(operation, code) is { } race) yield return race;
+            if (HashOrder.Check(operation) is { } order) yield return order;
+            if (DiscardedOperations.Check(operation, code) is { } discarded) yield return discarded;
         }
     }
 }

@@ -16,6 +16,10 @@ static class WorkflowRules
 
     public static readonly DiagnosticDescriptor LostInRace = MisuseRules.Warning("ACTOR059", "Task.WhenAny can lose an outcome", "{0}");
 
+    public static readonly DiagnosticDescriptor Discarded = MisuseRules.Warning(
+        "ACTOR065", "A workflow discards an operation",
+        "The task of {0} is discarded, so the workflow can end before the operation has run, and does not see its failure. Await it now or later.");
+
     public static Diagnostic At(this DiagnosticDescriptor rule, IOperation operation, params object[] arguments) =>
         Diagnostic.Create(rule, operation.Syntax.GetLocation(), arguments);
 }

@@ -42,6 +42,10 @@ static class WorkflowSymbols
     public static bool RefersTo(this IOperation operation, ILocalSymbol variable) =>
         operation is ILocalReferenceOperation reference && SymbolEqualityComparer.Default.Equals(reference.Local, variable);
 
+    /// <summary>Returns the references to a variable in the member that an operation belongs to.</summary>
+    public static IEnumerable<IOperation> UsesOf(this IOperation nearby, ILocalSymbol variable) =>
+        nearby.Ancestors().Last().Descendants().Where(operation => operation.RefersTo(variable));
+
     public static bool IsDeclaredIn(this ILocalSymbol variable, IOperation code) =>
         variable.Locations.Any(location => code.Syntax.Span.Contains(location.SourceSpan));
 

@@ -35,6 +35,17 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("Pay(flow).Wait();", "Use await")]
     [InlineData("_ = Pay(flow).Result;", "Use await")]
     [InlineData("Pay(flow).GetAwaiter().GetResult();", "Use await")]
+    [InlineData("Pay(flow).ConfigureAwait(true).GetAwaiter().GetResult();", "Use await")]
+    [InlineData("var pay = Pay(flow); total = pay.Result;", "Use await")]
+    [InlineData("var pay = Pay(flow); await flow.Delay(Day); total = pay.GetAwaiter().GetResult(); await pay;", "Use await")]
+    [InlineData("var pay = Pay(flow); await await Task.WhenAny(pay, flow.Delay(Day)); total = pay.Result;", "Use await")]
+    [InlineData("tasks.Add(Pay(flow)); await flow.Delay(Day); total = tasks.Sum(task => task.Result);", "Use await")]
+    [InlineData("tasks.Add(Pay(flow)); foreach (var task in tasks) total += task.Result;", "Use await")]
+    [InlineData("total = new TaskCompletionSource<int>().Task.Result;", "Use await")]
+    [InlineData("total = name.GetHashCode();", "differs between processes")]
+    [InlineData("total = (name, 1).GetHashCode();", "differs between processes")]
+    [InlineData("total = StringComparer.Ordinal.GetHashCode(name);", "differs between processes")]
+    [InlineData("total = HashCode.Combine(1, 2);", "differs between processes")]
     public Task Nondeterministic_code_is_reported_with_its_fix(string body, string text) =>
         MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR056", text);
 
@@ -111,15 +122,52 @@ public sealed class WorkflowAnalyzerTests
         Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith($"try {{ {body} }} catch {clause} {{ return 1; }}")));
 
     [Theory]
-    [InlineData("flow.WaitForSignal<string>(), flow.Delay(Day)")]
-    [InlineData("Pay(flow), flow.WaitForSignal<string>(), flow.Delay(Day)")]
-    [InlineData("new Task[] { flow.WaitForSignal<string>(), flow.Delay(Day) }")]
-    [InlineData("flow.WaitForSignal<string>(Day), Pay(flow)")]
-    public Task A_wait_that_outlives_its_race_is_reported(string tasks) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith($"await Task.WhenAny({tasks});"), "ACTOR059", "stays open");
+    [InlineData("ImmutableDictionary<string, int>", "foreach (var (key, cents) in hashed) await flow.Step(key, _ => cards.Charge(cents));")]
+    [InlineData("IImmutableDictionary<string, int>", "foreach (var key in hashed.Keys) await Pay(flow);")]
+    [InlineData("ImmutableDictionary<Uri, int>.Builder", "foreach (var cents in hashed.Values) items.Add(cents);")]
+    [InlineData("ImmutableHashSet<string>", "await Task.WhenAll(hashed.Select(key => Pay(flow)));")]
+    [InlineData("ImmutableHashSet<string>", "await Task.WhenAll(hashed.Select(key => Pay(flow)).OrderBy(task => 1));")]
+    [InlineData("ImmutableHashSet<string>", "var keys = hashed.Where(key => key != name).ToList(); name = keys[0];")]
+    [InlineData("ImmutableHashSet<string>", "string[] keys = [.. hashed]; name = keys[0];")]
+    [InlineData("ImmutableHashSet<string>", "foreach (var key in new List<string>(hashed)) await Pay(flow);")]
+    [InlineData("ImmutableHashSet<string>", "foreach (var key in hashed) name += key;")]
+    [InlineData("ImmutableHashSet<string>", "foreach (var key in from one in hashed select one) await Pay(flow);")]
+    [InlineData("ConcurrentDictionary<int, int>", "total = hashed.First().Value;")]
+    [InlineData("System.Collections.Hashtable", "foreach (var key in hashed.Keys) await Pay(flow);")]
+    [InlineData("FrozenDictionary<string, int>", "total = hashed.Values[0];")]
+    [InlineData("FrozenSet<string>", "name = string.Join(',', hashed);")]
+    public Task Code_that_depends_on_the_order_of_hash_codes_is_reported(string type, string body) =>
+        MisuseBuild.AssertWarningAsync(WorkflowWith($"{type} hashed = null!; {body}"), "ACTOR056", "Sort it first");
 
     [Theory]
-    [InlineData("while (total < 3) { var wait = flow.WaitForSignal<string>(Day); await Task.WhenAny(wait, Pay(flow)); }", "stays open")]
+    [InlineData("ImmutableDictionary<string, int>", "foreach (var pair in hashed.OrderBy(pair => pair.Key)) await Pay(flow);")]
+    [InlineData("ImmutableDictionary<string, int>", "total = hashed.Values.Where(cents => cents > 0).Sum() + hashed.Count + hashed[name];")]
+    [InlineData("ImmutableDictionary<string, int>", "foreach (var (key, cents) in hashed) if (key != name) total += cents;")]
+    [InlineData("ImmutableDictionary<string, int>", "var keys = hashed.Keys.ToList(); keys.Sort(); foreach (var key in keys) await Pay(flow);")]
+    [InlineData("ImmutableDictionary<string, int>", "hashed = hashed.SetItem(name, 1); total = hashed.GetValueOrDefault(name);")]
+    [InlineData("ImmutableDictionary<string, int>", "await flow.Step(name, _ => cards.Charge(hashed.First().Value));")]
+    [InlineData("ImmutableDictionary<int, int>", "foreach (var pair in hashed) await Pay(flow);")]
+    [InlineData("ImmutableSortedSet<string>", "foreach (var key in hashed) await Pay(flow);")]
+    [InlineData("ImmutableHashSet<string>", "foreach (var key in new SortedSet<string>(hashed)) await Pay(flow);")]
+    [InlineData("ImmutableHashSet<string>", "hashed = hashed.Union(hashed.Where(key => key != name)); var copy = hashed;")]
+    [InlineData("FrozenSet<string>", "if (hashed is not null && hashed.Contains(name) && hashed.Any(key => key == name)) await Pay(flow);")]
+    public async Task Code_that_does_not_depend_on_that_order_is_not_reported(string type, string body) =>
+        Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith($"{type} hashed = null!; {body}")));
+
+    [Theory]
+    [InlineData("_ = flow.Step(name, _ => cards.Charge(1));", "WorkflowContext.Step")]
+    [InlineData("flow.Delay(Day);", "WorkflowContext.Delay")]
+    [InlineData("_ = flow.Child<Order>().RunAsync(name);", "RunAsync")]
+    [InlineData("items.ForEach(item => flow.Call(name, to => to.Shelf(name).Take()));", "WorkflowContext.Call")]
+    [InlineData("_ = Pay(flow);", "Order.Pay")]
+    [InlineData("async Task Local() => await Pay(flow); _ = Local();", "Local")]
+    public Task A_discarded_operation_is_reported(string body, string text) =>
+        MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR065", text);
+
+    [Theory]
+    [InlineData("await Task.WhenAny(Listen(flow), flow.Delay(Day));", "keeps waiting")]
+    [InlineData("await Task.WhenAny(new Task[] { Listen(flow), flow.Delay(Day) });", "keeps waiting")]
+    [InlineData("while (total < 3) { var wait = Listen(flow); await Task.WhenAny(wait, Pay(flow)); }", "keeps waiting")]
     [InlineData("var wait = flow.WaitForSignal<string>(); if (await Task.WhenAny(wait, flow.Delay(Day)) == wait) total++;", "Await the winner")]
     [InlineData("var pay = Pay(flow); var first = await Task.WhenAny(pay, flow.Delay(Day)); if (first != pay) total++;", "Await the winner")]
     public Task A_race_that_loses_an_outcome_is_reported(string body, string text) =>
@@ -155,9 +203,21 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("try { await Pay(flow); } finally { await Pay(flow); } await flow.ContinueAsNew(this, name);")]
     [InlineData("var signal = flow.WaitForSignal<string>(); await Task.WhenAny(signal, Pay(flow)); await signal;")]
     [InlineData("await Task.WhenAll(flow.WaitForSignal<string>(), Pay(flow));")]
+    [InlineData("await Task.WhenAny(flow.WaitForSignal<string>(), flow.Delay(Day));")]
+    [InlineData("var listening = Listen(flow); await Task.WhenAny(listening, Pay(flow)); await listening;")]
+    [InlineData("var pay = Pay(flow); await Task.WhenAll(pay, flow.Delay(Day)); total = pay.Result;")]
+    [InlineData("var pay = Pay(flow); tasks.Add(pay); await Task.WhenAll(tasks); total = pay.Result;")]
+    [InlineData("var pay = Pay(flow); await flow.Delay(Day); if (pay.IsCompleted) total = pay.Result;")]
+    [InlineData("var pay = Pay(flow); if (await Task.WhenAny(pay, flow.Delay(Day)) == pay) total = pay.Result;")]
+    [InlineData("var first = await Task.WhenAny(tasks); total = first.Result + Task.FromResult(1).Result;")]
+    [InlineData("total = tasks.Where(task => task.IsCompletedSuccessfully).Sum(task => task.Result);")]
+    [InlineData("total = total.GetHashCode() + flow.NewGuid().GetHashCode();")]
     public async Task Correct_code_is_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith(body)));
 
     static string WorkflowWith(string body, string members = "") => $$"""
+        using System.Collections.Concurrent;
+        using System.Collections.Frozen;
+        using System.Collections.Immutable;
         using System.Threading;
         using ActorCluster.Workflows;
         public interface IShelf : IGrain { Task<int> Take(); }
@@ -169,6 +229,7 @@ public sealed class WorkflowAnalyzerTests
             int _count;
             async Task Count(StepContext step) => _count++;
             Task<int> Pay(WorkflowContext flow) => flow.Step("pay", _ => cards.Charge(1));
+            async Task Listen(WorkflowContext flow) => _seen.Add((await flow.WaitForSignal<string>()).Length);
             {{members}}
             public override async Task<int> RunAsync(WorkflowContext flow, string name)
             {
