@@ -7,7 +7,7 @@ namespace ActorCluster.Grains.Tests;
 /// <summary>Stored states of every style of grain become JSON and back, or the error names what is wrong.</summary>
 public sealed class StateCodecTests
 {
-    readonly GrainKinds _kinds = new GrainKinds().Add<OrderGrain>("order").Add<LedgerGrain>("ledger");
+    readonly GrainKinds _kinds = new GrainKinds().Add<OrderGrain>("order").Add<LedgerGrain>("ledger").Add<CartGrain>("cart");
 
     [Theory]
     [InlineData("order", """{"Total": "many"}""", "Total")]
@@ -15,6 +15,7 @@ public sealed class StateCodecTests
     [InlineData("order", """{"Total": null}""", "Total")]
     [InlineData("order", """{"Total": 1, "Total": 2}""", "Total")]
     [InlineData("order", """{"Parts": [{"totl": 1}]}""", "totl")]
+    [InlineData("cart", """{"Lines": [{"Sku": "a"}]}""", "Lines[0].Cents is missing")]
     [InlineData("order", "null", "null")]
     [InlineData("order", "[]", "Order")]
     [InlineData("counter", """{"valu": 1}""", "valu")]
@@ -32,6 +33,13 @@ public sealed class StateCodecTests
         var stored = Stored(FromJson("order", "\uFEFF{\r\n\"Total\": 1, \"coupon\": \"x\"}\r\n", allowUnknown: true));
         var edited = FromJson("order", ToJson("order", stored).Replace('1', '2'), stored);
         Assert.Equal("""{"Total":2,"Parts":[],"coupon":"x"}""", edited.ToStringUtf8());
+    }
+
+    [Fact]
+    public void A_number_that_the_stored_state_lacks_does_not_prevent_an_edit()
+    {
+        var stored = Stored(ByteString.CopyFromUtf8("""{"Lines":[{"Sku":"a"}]}"""));
+        Assert.Equal("""{"Lines":[{"Sku":"b","Cents":0}]}""", FromJson("cart", """{"Lines":[{"Sku":"b"}]}""", stored).ToStringUtf8());
     }
 
     [Fact]
@@ -77,6 +85,15 @@ public sealed class StateCodecTests
     }
 
     sealed class OrderGrain : Grain<Order>;
+
+    sealed record Line(string Sku, long Cents);
+
+    sealed class Cart
+    {
+        public List<Line> Lines { get; set; } = [];
+    }
+
+    sealed class CartGrain : Grain<Cart>;
 
     sealed class LedgerGrain : EventSourcedGrain<CounterState>
     {

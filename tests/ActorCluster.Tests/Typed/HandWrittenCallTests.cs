@@ -48,6 +48,8 @@ public sealed class HandWrittenCallTests(HandWrittenCallTests.Application applic
     [InlineData("Restock", """{"cuont":5}""", "no parameter 'cuont'")]
     [InlineData("Pack", """{"cuont":5}""", "Parcel has no property 'cuont'; its properties are: Label, Coins")]
     [InlineData("Pack", """{"Label":"x","Coins":[{"Currency":"SEK","Cuont":3}]}""", "Coins has no property 'Cuont'")]
+    [InlineData("Pack", """{"Label":"x","Coins":[{"Currency":"SEK"}]}""", "Parcel.Coins[0].Count is missing")]
+    [InlineData("Ship", """{"parcel":{"Label":"x","Coins":[{"Currency":"SEK"}]},"days":7}""", "Parcel.Coins[0].Count is missing")]
     [InlineData("Pack", "", "'parcel'")]
     [InlineData("Ship", """{"parcel":{"label":"x"}}""", "no property 'label'")]
     [InlineData("Ship", """{"parcel":{"Label":"x"},"dyas":7}""", "no parameter 'dyas'")]

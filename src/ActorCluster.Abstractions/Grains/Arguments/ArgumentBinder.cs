@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Serialization;
 using Google.Protobuf;
 
 namespace ActorCluster;
@@ -57,6 +58,26 @@ sealed class ArgumentBinder
         _method.Parameters.Select(parameter => (nameOf(parameter), _named.GetValueOrDefault(parameter) ?? parameter.Default)),
         _named.Count > 0 ? _json : default,
         name => _method.Find(name) is { } parameter ? nameOf(parameter) : null);
+
+    /// <summary>Rejects an argument that lacks a value which a constructor requires.</summary>
+    /// <exception cref="InvalidDataException">A value is missing.</exception>
+    public void CheckComplete()
+    {
+        if (Bare is { } only) CheckComplete(only, JsonMembers.Raw(_json));
+        foreach (var (parameter, value) in _named) CheckComplete(parameter, value);
+    }
+
+    void CheckComplete(ParameterContract parameter, ByteString value)
+    {
+        try
+        {
+            new EditableJson(GrainJsonAttribute.SerializerOf(_method.Interface).Catalog, parameter.Type).CheckComplete(value.Memory);
+        }
+        catch (JsonException e)
+        {
+            throw new InvalidDataException($"Invalid argument '{parameter.Name}' of {_method}: {e.Message}.", e);
+        }
+    }
 
     void AddBare()
     {

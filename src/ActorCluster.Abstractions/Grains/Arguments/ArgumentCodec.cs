@@ -59,7 +59,9 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
         var root = document?.RootElement ?? default;
         try
         {
-            var message = Create(ArgumentBinder.Bind(method, root, isHandWritten: true), json);
+            var arguments = ArgumentBinder.Bind(method, root, isHandWritten: true);
+            var message = Create(arguments, json);
+            arguments.CheckComplete();
             // An idempotency key requires equal bytes on each attempt, and a node of release 982f35f forwards the body unchanged.
             return (message, IsValidUnchanged(root) ? Sign(json, message) : Write(message));
         }

@@ -99,6 +99,10 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     /// <summary>Gets whether every version that declares the member writes it, so that its absence means that the writer lacks it.</summary>
     public bool IsAlwaysWritten => IsStored && !IsIgnoredByJsonSerializer && _ignore == JsonIgnoreCondition.Never;
 
+    /// <summary>Gets whether the type's own JSON can lack the member when it has the default of a value type.</summary>
+    public bool OmitsDefault =>
+        _ignore is not (JsonIgnoreCondition.Never or JsonIgnoreCondition.WhenWritingNull) || contract?.ShouldSerialize is not null;
+
     public bool IsStored => Get is not null && Set is not null;
 
     public JsonConverter? Converter => contract is null ? source?.GetCustomAttribute<JsonConverterAttribute>() is { } attribute

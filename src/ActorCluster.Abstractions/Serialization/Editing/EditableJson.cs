@@ -42,6 +42,23 @@ sealed class EditableJson(CodecCatalog catalog, Type type)
         return members;
     }
 
+    /// <summary>Rejects JSON that lacks a number, or another value type, that a constructor requires.</summary>
+    /// <param name="input">The user's JSON.</param>
+    /// <param name="replaced">Stored JSON that the input replaces, or null. The members that it lacks may stay missing.</param>
+    /// <exception cref="JsonException">The JSON is malformed, or a value is missing.</exception>
+    public void CheckComplete(ReadOnlyMemory<byte> input, ReadOnlyMemory<byte>? replaced = null)
+    {
+        var allowed = new HashSet<StoredMember>();
+        if (replaced is { } stored) ValueWalk.Run(catalog, type, stored, static _ => null, Allow);
+        ValueWalk.Run(catalog, type, input, static _ => null, allowed.Contains);
+
+        bool Allow(StoredMember member)
+        {
+            allowed.Add(member);
+            return true;
+        }
+    }
+
     static bool IsName(string text) => text is [var first, ..] && (char.IsLetter(first) || first == '_');
 
     static string? NumberOf(Type enumeration, string name)

@@ -20,11 +20,13 @@ sealed class ValueWalk
 {
     readonly ReadOnlyMemory<byte> _source;
     readonly Func<DeclaredValue, string?> _replace;
+    readonly Func<StoredMember, bool>? _allowsMissing;
     readonly List<byte> _output = [];
     GraphPath _path;
     int _copied;
 
-    ValueWalk(ReadOnlyMemory<byte> source, Func<DeclaredValue, string?> replace) => (_source, _replace) = (source, replace);
+    ValueWalk(ReadOnlyMemory<byte> source, Func<DeclaredValue, string?> replace, Func<StoredMember, bool>? allowsMissing) =>
+        (_source, _replace, _allowsMissing) = (source, replace, allowsMissing);
 
     /// <param name="catalog">The codecs.</param>
     /// <param name="type">The type of the document.</param>
@@ -33,11 +35,14 @@ sealed class ValueWalk
     /// Returns the JSON that replaces a value, or null to keep it. To reject it, it throws a <see cref="FormatException"/> whose message continues a
     /// sentence that begins with the value's path.
     /// </param>
+    /// <param name="allowsMissing">Returns whether one of the <see cref="RequiredValues"/> may be missing. Null: all of them may.</param>
     /// <exception cref="JsonException">The JSON is malformed, or a value was rejected.</exception>
-    public static ReadOnlyMemory<byte> Run(CodecCatalog catalog, Type type, ReadOnlyMemory<byte> json, Func<DeclaredValue, string?> replace)
+    public static ReadOnlyMemory<byte> Run(
+        CodecCatalog catalog, Type type, ReadOnlyMemory<byte> json, Func<DeclaredValue, string?> replace,
+        Func<StoredMember, bool>? allowsMissing = null)
     {
         using var document = JsonDocument.Parse(json, catalog.DocumentOptions);
-        var walk = new ValueWalk(json, replace);
+        var walk = new ValueWalk(json, replace, allowsMissing);
         try
         {
             walk.Visit(new(document.RootElement, catalog.For(type).Underlying, null, false), null);
@@ -70,6 +75,7 @@ sealed class ValueWalk
         {
             case JsonValueKind.Object when codec is ObjectCodec objects && objects.ContractIn(json) is { } contract:
                 foreach (var property in json.EnumerateObject()) VisitMember(contract, json, property);
+                if (_allowsMissing is not null) CheckComplete(contract, json, _allowsMissing);
                 break;
             case JsonValueKind.Object when codec is DictionaryCodec:
                 foreach (var entry in json.EnumerateObject()) VisitElement(value, declared, Step.Key(entry.Name), entry.Value);
@@ -96,6 +102,13 @@ sealed class ValueWalk
         _path.Push(new Step(member.Name));
         Visit(new(property.Value, member.Codec.Underlying, member, alwaysHasValue && IsNotNull(declared)), declared);
         _path.Pop();
+    }
+
+    void CheckComplete(ObjectContract contract, JsonElement json, Func<StoredMember, bool> allowsMissing)
+    {
+        if (RequiredValues.MissingIn(json, contract).FirstOrDefault(member => !allowsMissing(member)) is not { } missing) return;
+        _path.Push(new Step(missing.Name));
+        throw new FormatException($"is missing, but it is declared as a {TypeNames.Display(missing.Type)} without a default; add the property");
     }
 
     void VisitElement(DeclaredValue collection, NullabilityInfo? ofCollection, Step step, JsonElement json)

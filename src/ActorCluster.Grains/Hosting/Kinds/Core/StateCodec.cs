@@ -117,6 +117,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
                     $"{TypeNames.Display(type)} has no property '{string.Join("', '", names)}'; check its spelling and case, or use allow-unknown");
         }
 
+        Editable.CheckComplete(json, replaced?.Memory);
         var encoded = Serializer.Encode(type, state.Value, state.Unknown);
         Serializer.Verify(encoded, encoded.Json);
         return UnsafeByteOperations.UnsafeWrap(encoded.Json);
