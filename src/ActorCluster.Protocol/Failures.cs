@@ -33,7 +33,8 @@ public static class Failures
     {
         var failure = NotExecuted(ErrorCode.GrainFailed, $"{kind}/{identity} failed on {method}: {error.GetType().Name}: {error.Message}");
         if (error is OperationCanceledException { InnerException: RequestFailedException canceled }) error = canceled;
-        if (error is RequestFailedException own) failure.Cause = own.Cause == ErrorCode.None ? own.Error : own.Cause;
+        if (error is RequestFailedException own)
+            failure.Cause = own.Cause == ErrorCode.None || own.Error == ErrorCode.Refused ? own.Error : own.Cause;
         return failure;
     }
 }

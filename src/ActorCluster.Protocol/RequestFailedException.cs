@@ -14,7 +14,8 @@ public abstract class RequestFailedException(string message, Exception? inner = 
 
     /// <summary>
     /// Gets the error of the grain's own request, if the failure of that request ended its turn with <see cref="ErrorCode.GrainFailed"/>. It is
-    /// <see cref="ErrorCode.Overloaded"/> if the request waited for capacity until its deadline, and otherwise <see cref="ErrorCode.None"/>.
+    /// <see cref="ErrorCode.Overloaded"/> if the request waited for capacity until its deadline. For <see cref="ErrorCode.Refused"/>, it is
+    /// the cause that the <c>GrainRefusedException</c> has named. Otherwise it is <see cref="ErrorCode.None"/>.
     /// </summary>
     public virtual ErrorCode Cause => ErrorCode.None;
 

@@ -1,3 +1,5 @@
+using ActorCluster.Protocol;
+
 namespace ActorCluster;
 
 /// <summary>
@@ -5,4 +7,20 @@ namespace ActorCluster;
 /// the caller gets <c>Refused</c> with the reason.
 /// </summary>
 /// <param name="reason">The reason, which the caller sees.</param>
-public sealed class GrainRefusedException(string reason) : Exception(reason);
+public sealed class GrainRefusedException(string reason) : Exception(reason)
+{
+    /// <summary>
+    /// Gets the class of the rejection: <see cref="ErrorCode.InvalidArgument"/>, <see cref="ErrorCode.NotFound"/>, <see cref="ErrorCode.Conflict"/>,
+    /// or by default <see cref="ErrorCode.None"/>. The caller reads it from <see cref="RequestFailedException.Cause"/>.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is another code.</exception>
+    public ErrorCode Cause
+    {
+        get;
+        init => field = value is ErrorCode.None or ErrorCode.InvalidArgument or ErrorCode.NotFound or ErrorCode.Conflict
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "The cause must be InvalidArgument, NotFound, Conflict or None.");
+    }
+
+    internal Failure ToFailure() => new(Failures.NotExecuted(ErrorCode.Refused, Message)) { Cause = Cause };
+}

@@ -17,11 +17,13 @@ public sealed class GrainTransferClient
 
     bool ExportsVersions { get; init; }
 
+    bool IsRestricted { get; init; }
+
     /// <summary>
     /// Returns a client whose exports have each grain's version as <c>ifVersion</c>. An import of such a line replaces the grain only if it has not
     /// changed since the export.
     /// </summary>
-    public GrainTransferClient WithVersions() => new(_caller, _exceptionOf) { ExportsVersions = true };
+    public GrainTransferClient WithVersions() => new(_caller, _exceptionOf) { ExportsVersions = true, IsRestricted = IsRestricted };
 
     /// <summary>
     /// Writes the grains of a kind in the ordinal order of their identities, without activating them. Each grain appears as it was after one of its
@@ -71,5 +73,8 @@ public sealed class GrainTransferClient
             new ImportPass(calls, new GrainLineReader(values, kind), pass, total, ct).RunAsync();
     }
 
-    internal TransferCalls CallsFor(string kind) => new(_caller, _exceptionOf, kind);
+    /// <summary>Returns a client that exports on behalf of a caller other than an operator.</summary>
+    internal GrainTransferClient Restricted() => new(_caller, _exceptionOf) { ExportsVersions = ExportsVersions, IsRestricted = true };
+
+    internal TransferCalls CallsFor(string kind) => new(_caller, _exceptionOf, kind) { IsRestricted = IsRestricted };
 }

@@ -13,6 +13,9 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
 
     public string Kind => kind;
 
+    /// <summary>Gets whether the requests are sent on behalf of a caller other than an operator.</summary>
+    public bool IsRestricted { get; init; }
+
     /// <summary>Gets or sets the time of the backup that the grains come from, or 0.</summary>
     public ulong RewindsToMs { get; set; }
 
@@ -112,7 +115,7 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
     PartitionRequest RequestOf(string identity, Effect effect, Func<TransferRequest> create) => new(identity, effect, session =>
     {
         var request = create();
-        (request.Kind, request.Session) = (kind, session);
+        (request.Kind, request.Session, request.Restricted) = (kind, session, IsRestricted);
         return new LinkMessage { TransferRequest = request };
     })
     {

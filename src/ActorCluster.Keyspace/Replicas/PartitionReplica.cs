@@ -432,12 +432,16 @@ public sealed partial class PartitionReplica(
     internal bool IsLogFull => options.Memory.Logs.Full() is not null;
 
     /// <summary>Gets whether the stored state is less than an eighth above its limits. Only work that frees memory later may use that.</summary>
-    internal bool HasReserve =>
-        machine.Bytes < options.MaxPartitionBytes * 1.125 && options.Memory.State.Used < options.Memory.State.Limit * 1.125;
+    internal bool HasReserve => IsBelow(1.125);
 
     /// <summary>Gets whether the stored state is an eighth below its limits. A temporary copy must leave that much to other writes.</summary>
-    internal bool HasHeadroom =>
-        machine.Bytes < options.MaxPartitionBytes * 0.875 && options.Memory.State.Used < options.Memory.State.Limit * 0.875;
+    internal bool HasHeadroom => IsBelow(0.875);
+
+    /// <summary>As <see cref="Full()"/>, but a write can use the first half of the reserve. The rest is for the messages that it sends.</summary>
+    internal Failure? Full(bool usesReserve) => usesReserve && IsBelow(1.0625) ? options.Memory.Logs.Full() : Full();
+
+    bool IsBelow(double factor) =>
+        machine.Bytes < options.MaxPartitionBytes * factor && options.Memory.State.Used < options.Memory.State.Limit * factor;
 
     Failure TooMany() => Failures.NotExecuted(
         ErrorCode.Overloaded, $"partition {partition.Id} has reached its limit of {options.MaxInFlightPerPartition} in-flight requests; retry later");

@@ -77,6 +77,10 @@ public static class QuestionRights
     {
         // Sends, dead letters and exceptions name other grains and hold stack traces.
         question.RepairRequest?.Inspect?.Restricted |= role < AccessRole.Operator;
+
+        // Collections can hold redacted fields.
+        question.RepairRequest?.ReadCollection?.Restricted |= role < AccessRole.Operator;
+        question.TransferRequest?.Restricted |= role < AccessRole.Operator;
         if ((question.GrainRequest ?? question.BlockRequest?.Call) is { } request)
             (request.Call ??= new GrainCall()).OnlyReads = role < AccessRole.Writer;
     }

@@ -34,6 +34,7 @@ sealed class TransferHandler(IAdminQueries node, Deadlines deadlines, MemoryShar
             if (http.Response.StatusCode == StatusCodes.Status200OK) Audit(http, caller, QuestionRights.TransferAuditText("export", kind), null);
             return Task.CompletedTask;
         });
+        if (caller is { Role: not AccessRole.Operator }) transfer = transfer.Restricted();
         await transfer.ExportAsync(kind, http.Response.Body, http.Request.Query["after"].ToString(), null, end.Token);
         return null;
     });

@@ -68,11 +68,13 @@ sealed class WorkflowsHandler(IKvOperations node, IAdminQueries admin, Deadlines
 
     static Reply Rejection(ErrorCode code, string message) => (null, Failures.NotExecuted(code, message));
 
-    /// <summary>Classifies an instance's rejections, which all have the same code. Those of an application's call filter keep it.</summary>
-    static ErrorCode CodeOf(string rejection) => rejection.Split(' ', 3) switch
+    /// <summary>Returns the cause of a rejection. A node of release 0.4.0 names none, so its messages decide while it can be a member.</summary>
+    ErrorCode CodeOf(Failure rejection) => rejection.Message.Split(' ', 3) switch
     {
+        _ when rejection.Cause is ErrorCode.InvalidArgument or ErrorCode.NotFound or ErrorCode.Conflict => rejection.Cause,
+        _ when admin.Members()?.Capability >= Membership.Capabilities.RefusalCauses => ErrorCode.Refused,
         ["invalid" or "specify", ..] => ErrorCode.InvalidArgument,
-        ["workflow", ..] when rejection.EndsWith(WorkflowKinds.Missing, StringComparison.Ordinal) => ErrorCode.NotFound,
+        ["workflow", ..] when rejection.Message.EndsWith(WorkflowKinds.Missing, StringComparison.Ordinal) => ErrorCode.NotFound,
         ["workflow", ..] or ["the", "workflow", ..] => ErrorCode.Conflict,
         _ => ErrorCode.Refused,
     };
@@ -92,7 +94,7 @@ sealed class WorkflowsHandler(IKvOperations node, IAdminQueries admin, Deadlines
         if (node.Grains is not { } grains) return Starting;
         var key = onlyReads ? "" : IdempotencyKey.Of(request.Http);
         var (json, failure) = await grains.CallAsync(request.Kind, request.Id, method, message, isProtobuf: false, key, onlyReads, ct);
-        return (json, failure is { Code: ErrorCode.Refused } ? new Failure(failure) { Code = CodeOf(failure.Message) } : failure);
+        return (json, failure is { Code: ErrorCode.Refused } ? new Failure(failure) { Code = CodeOf(failure) } : failure);
     }
 
     async ValueTask RespondAsync(HttpContext http, Func<CancellationToken, Task<Reply>> run)

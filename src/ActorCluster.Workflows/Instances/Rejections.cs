@@ -1,17 +1,22 @@
+using ActorCluster.Protocol;
+
 namespace ActorCluster.Workflows;
 
 /// <summary>Creates the exceptions with which an instance rejects a request.</summary>
+/// <remarks>A node of release 0.4.0 derives the HTTP status from the first word of the message, and a later one from the cause.</remarks>
 static class Rejections
 {
     /// <summary>The request is malformed, or exceeds a limit.</summary>
-    public static GrainRefusedException Invalid(string field, string problem) => new($"invalid {field}: {problem}");
+    public static GrainRefusedException Invalid(string field, string problem) =>
+        new($"invalid {field}: {problem}") { Cause = ErrorCode.InvalidArgument };
 
     /// <summary>The request does not fit the instance's state.</summary>
-    public static GrainRefusedException Conflict(this WorkflowGrain grain, string problem) => new(About(grain, problem));
+    public static GrainRefusedException Conflict(this WorkflowGrain grain, string problem) =>
+        new(About(grain, problem)) { Cause = ErrorCode.Conflict };
 
     /// <summary>The instance, or the part of it that the request names, does not exist.</summary>
     public static GrainRefusedException NotFound(this WorkflowGrain grain, string problem = "has not started, or its retention has expired") =>
-        new(About(grain, problem));
+        new(About(grain, problem)) { Cause = ErrorCode.NotFound };
 
     /// <summary>Returns what a function reads from a request, and rejects the request if the function throws.</summary>
     public static T Valid<T>(string field, Func<T> read)

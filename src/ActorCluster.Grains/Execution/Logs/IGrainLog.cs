@@ -59,7 +59,7 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
     {
         // The reply to a call with an idempotency key is stored too.
         var hasKey = session?.IdempotencyKey.Length > 0 || turn.Records?.Calls.Any(IsWholeWithKey) == true;
-        var full = replica.Full();
+        var full = replica.Full(turn.Effects?.UsesReserve == true);
         if (hasKey && full is not null) return new((null, full, 0));
         var calls = turn.Records?.Calls;
         turn.Records = null;

@@ -33,7 +33,8 @@ sealed class GrainInspector(GrainHost.Shared shared, StateConversions conversion
             // The grains of a kind that was removed from the application stay visible.
             if (grain.Version == 0 && !shared.Hosts.IsKnown(kind)) return new RepairReply { Failure = UnknownKind(kind) };
             await shared.Execution.Scheduler.YieldAsync(); // The rows may be on disk, and the read may have completed on the replica's thread.
-            if (request.ReadCollection is { } read) return new() { Page = CollectionPages.Read(rows, GrainStatePart.KeyOf(kind, identity), read) };
+            if (request.ReadCollection is { } read)
+                return ReplyWith(CollectionPages.Read(rows, GrainStatePart.KeyOf(kind, identity), read), request);
             details = StoredDetails.Of(rows, request, grain, shared.Kinds);
         }
 
@@ -52,6 +53,11 @@ sealed class GrainInspector(GrainHost.Shared shared, StateConversions conversion
     }
 
     public static Failure UnknownKind(string kind) => Failures.NotExecuted(ErrorCode.UnknownKind, $"no node has a replicated grain kind '{kind}'");
+
+    RepairReply ReplyWith(CollectionPage page, RepairRequest request) =>
+        request.ReadCollection.Restricted && shared.Hosts.CheckRedaction(request.Kind, page.Items.Any(item => !item.IsJson)) is { } redacted
+            ? new() { Failure = redacted }
+            : new() { Page = page };
 
     /// <summary>Queries all nodes, because the grain may have run on an earlier leader or on the node that a placement chose.</summary>
     async Task<GrainFault?> LastFaultAsync(GetLastFault request, CancellationToken deadline)

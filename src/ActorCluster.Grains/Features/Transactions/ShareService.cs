@@ -106,7 +106,8 @@ sealed class ShareService(NodeTransactions node)
             if (replica.Part<GrainStatePart>().Delays.Reject(locked.Turn) is { } delayed) return delayed;
         }
 
-        if (replica.Full() is not { } full) return null;
+        var usesReserve = command.Items.Count == 0 && command.Grains.Any(locked => locked.Turn.Effects?.UsesReserve == true);
+        if (replica.Full(usesReserve) is not { } full) return null;
         return command.Items.Count == 0 && command.Grains.All(locked => TurnGrowth.OnlyRemoves(locked.Turn)) ? null : full;
     }
 

@@ -60,6 +60,8 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
         if (batch is null)
         {
             var read = await (request.Part is { } part ? ReadAsync(replica, kind, part, deadline) : ReadAsync(replica, kind, request.Page, deadline));
+            var hasProtobuf = read.Grains.SelectMany(grain => grain.Collections).Any(collection => collection.IsProtobuf);
+            if (request.Restricted && shared.Hosts.CheckRedaction(kind, hasProtobuf) is { } redacted) return Fail(redacted);
             return read.Grains.Any(grain => grain.HasStateBytes) ? await DescribeAsync(kind, read, deadline) : read;
         }
 

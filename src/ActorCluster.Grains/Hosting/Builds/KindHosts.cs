@@ -55,6 +55,16 @@ sealed class KindHosts(GrainHost.Shared shared)
     public bool UnsubscribesOnDelete(string kind) =>
         ManifestsOf(kind).Any(manifest => manifest.UnsubscribesOnDelete) || (!IsKnown(kind) && Catalog.Expects(kind, _ => false));
 
+    /// <summary>
+    /// Returns the failure for a caller other than an operator who reads the collections of a kind, or null if they have no redacted fields. Without
+    /// the kind's code, any protobuf value may have one.
+    /// </summary>
+    public Failure? CheckRedaction(string kind, bool readsProtobuf) =>
+        (IsKnown(kind) ? ManifestsOf(kind).Any(manifest => manifest.HasRedactedCollections) : readsProtobuf)
+            ? Failures.NotExecuted(
+                ErrorCode.Refused, $"the collections of kind '{kind}' can hold redacted fields, so only an operator can read or export them")
+            : null;
+
     /// <summary>Returns the shortest time after which a grain of any node's kinds is idle.</summary>
     public TimeSpan ShortestIdle(TimeSpan usual) => Names.Select(kind => OptionsOf(kind).IdleOr(usual)).Append(usual).Min();
 

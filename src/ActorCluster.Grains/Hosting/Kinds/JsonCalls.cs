@@ -61,7 +61,7 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system)
         }
         catch (GrainRefusedException e)
         {
-            return (ByteString.Empty, Failures.NotExecuted(ErrorCode.Refused, e.Message));
+            return (ByteString.Empty, e.ToFailure());
         }
         catch (InvalidDataException e)
         {

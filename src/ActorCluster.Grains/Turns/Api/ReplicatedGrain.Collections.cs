@@ -12,6 +12,9 @@ public abstract partial class ReplicatedGrain
     /// <summary>Finds collections that have left this node during a turn. Only a grain that outlasts its leader has this function.</summary>
     internal Func<CollectionBasis, CollectionBasis>? LocateCollections { get; set; }
 
+    /// <summary>Gets whether the grain has got a collection whose values only operators may read.</summary>
+    internal bool HasRedactedCollections { get; private set; }
+
     internal bool CanReadCollections => RunningWork?.Basis.Collections.IsAvailable == true;
 
     internal bool CanChangeCollections => CanReadCollections
@@ -22,17 +25,17 @@ public abstract partial class ReplicatedGrain
     /// <param name="name">The collection's name within the grain, which has 1 to 128 characters and does not begin with <c>$</c>.</param>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     /// <exception cref="NotSupportedException"><typeparamref name="TKey"/> cannot be a key.</exception>
-    protected DurableDictionary<TKey, TValue> GetDictionary<TKey, TValue>(string name) where TKey : notnull => new(this, CheckedName(name));
+    protected DurableDictionary<TKey, TValue> GetDictionary<TKey, TValue>(string name) where TKey : notnull => new(this, Declare<TValue>(name));
 
     /// <summary>Returns the grain's durable list with a name. It is empty until a turn adds an item. A field may keep it.</summary>
     /// <param name="name">The collection's name within the grain, which has 1 to 128 characters and does not begin with <c>$</c>.</param>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
-    protected DurableList<T> GetList<T>(string name) => new(this, CheckedName(name));
+    protected DurableList<T> GetList<T>(string name) => new(this, Declare<T>(name));
 
     /// <summary>Returns the grain's durable queue with a name. It is empty until a turn adds an item. A field may keep it.</summary>
     /// <param name="name">The collection's name within the grain, which has 1 to 128 characters and does not begin with <c>$</c>.</param>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
-    protected DurableQueue<T> GetQueue<T>(string name) => new(this, CheckedName(name));
+    protected DurableQueue<T> GetQueue<T>(string name) => new(this, Declare<T>(name));
 
     /// <summary>Returns the bytes that every turn reads for a value that was stored without a generated member, or null after logging.</summary>
     internal ByteString? CompleteValue(IncompleteRow row, ByteString generated, string member)
@@ -57,6 +60,12 @@ public abstract partial class ReplicatedGrain
             + "To put its items into State, copy them with ToList.");
         FaultLog?.UsedOutsideTurn(Kind, Identity, "a durable collection", error);
         return error;
+    }
+
+    string Declare<TValue>(string name)
+    {
+        if (RedactedValues<TValue>.HasField) HasRedactedCollections = true;
+        return CheckedName(name);
     }
 
     static string CheckedName(string name) =>

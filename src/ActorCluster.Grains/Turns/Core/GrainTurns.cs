@@ -256,6 +256,7 @@ public sealed class GrainTurns
         var createsGrain = Version == 0 && effects is not null;
         // The state version is stored with the state, but it also describes the collections, and a new grain that so far has only effects.
         var storesState = !state.Equals(work.Basis.State) || (HasNewStateVersion && (collections is not null || createsGrain));
+        if (work.UsesReserve && (storesState || effects is not null)) (effects ??= new TurnEffects()).UsesReserve = true;
         return reply with
         {
             NewState = storesState ? state : null,
@@ -270,7 +271,7 @@ public sealed class GrainTurns
     /// <summary>Converts any exception from application code into the turn's failure. The turn's changes are discarded.</summary>
     internal TurnResult Failed(string method, Exception e)
     {
-        if (e is GrainRefusedException refused) return TurnResult.Of(Failures.NotExecuted(ErrorCode.Refused, refused.Message));
+        if (e is GrainRefusedException refused) return TurnResult.Of(refused.ToFailure());
         if (e is RetryLaterException later) return TurnResult.Of(later.ToFailure());
         var failure = Failures.OfHandler(_grain.Kind, _grain.Identity, method, e).CausedBy(e);
         failure.AwaitsDeployment |= e is Actors.GrainCallException { Failure.AwaitsDeployment: true };

@@ -54,6 +54,9 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     public bool DeletesState => RecordedEffects?.DeleteState == true;
 
+    /// <summary>Gets or sets whether the changes may use the reserve of a full partition or node.</summary>
+    public bool UsesReserve { get; set; }
+
     public TurnNotifications? Notifications { get; set; }
 
     /// <summary>Gets or sets the tracker of the transaction blocks that its handlers run.</summary>

@@ -103,6 +103,12 @@ public static class Capabilities
     /// <summary>The level from which the cluster remembers its archive, and a restore can replace all data.</summary>
     public const uint ExactRestores = 8;
 
+    /// <summary>The level from which every node sends the cause of a rejection.</summary>
+    public const uint RefusalCauses = 8;
+
+    /// <summary>The level from which a turn can use the reserve of a full partition or node.</summary>
+    public const uint StorageReserve = 8;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

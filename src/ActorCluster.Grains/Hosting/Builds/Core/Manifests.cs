@@ -46,6 +46,7 @@ static class Manifests
             TimeToLiveMs = options.TimeToLiveMs,
             MaxCalls = (uint)(options.MaxCalls ?? 0),
             UnsubscribesOnDelete = options.UnsubscribeOnDelete,
+            HasRedactedCollections = kinds.PrototypeOf(kind).HasRedactedCollections,
             FormerKinds = { kinds.FormerKindsOf(kind) },
             OtherKinds = { kinds.OtherKindsOf(kind).Order(StringComparer.Ordinal) },
         };
