@@ -71,6 +71,7 @@ sealed class InstanceRequests(WorkflowGrain grain)
         var error = WorkflowError.Of(terminate.Reason.Length > 0 ? terminate.Reason : "It was terminated.");
         if (error.Message.Length < terminate.Reason.Length)
             throw Rejections.Invalid("reason", $"the limit is {WorkflowError.MaxMessageLength} characters");
+        grain.UseStorageReserve();
         grain.Lifecycle.End(new Entry { Type = EntryType.Ended, Status = Status.Terminated, Error = error });
         grain.NotifyRunner();
     }

@@ -191,6 +191,8 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
 
     public void SendToLimit(string identity, IMessage request) => Send(LimitGrain.KindName, identity, request);
 
+    public new void UseStorageReserve() => base.UseStorageReserve();
+
     /// <summary>Sends a request to an instance, atomically with this turn.</summary>
     public void SendTo(string workflow, string id, IMessage request) => Send(WorkflowType.KindOf(workflow), id, request);
 
