@@ -56,7 +56,7 @@ sealed class KindHosts(GrainHost.Shared shared)
         ManifestsOf(kind).Any(manifest => manifest.UnsubscribesOnDelete) || (!IsKnown(kind) && Catalog.Expects(kind, _ => false));
 
     /// <summary>
-    /// Returns the failure for a caller other than an operator who reads the collections of a kind, or null if they have no redacted fields. Without
+    /// Returns the failure of a read of collections by a caller other than an operator, or null if the kind has no redacted fields in them. Without
     /// the kind's code, any protobuf value may have one.
     /// </summary>
     public Failure? CheckRedaction(string kind, bool readsProtobuf) =>
