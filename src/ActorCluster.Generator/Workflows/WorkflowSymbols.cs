@@ -19,9 +19,14 @@ static class WorkflowSymbols
         IsContext(method.ContainingType) || (method.ContainingType.Name == "ChildWorkflows" && IsInPackage(method));
 
     /// <summary>Returns the delegate that an operation passes to <c>Step</c> or <c>Call</c>, or null.</summary>
-    public static IOperation? StepOf(IOperation operation) => operation is IInvocationOperation call && IsContext(call.TargetMethod.ContainingType)
+    public static IOperation? StepOf(IOperation operation) => operation is IInvocationOperation call && TakesStep(call.TargetMethod)
         ? call.Arguments.FirstOrDefault(argument => argument.Parameter?.Type.TypeKind == TypeKind.Delegate)?.Value
         : null;
+
+    public static bool TakesStep(IMethodSymbol method) => method.Name is "Step" or "Call" && IsContext(method.ContainingType);
+
+    /// <summary>Returns whether the delegates that a method takes are workflow code, as the handlers of queries and updates are.</summary>
+    public static bool TakesWorkflowCode(IMethodSymbol method) => IsContext(method.ContainingType) && !TakesStep(method);
 
     public static bool IsWhenAny(IOperation? operation) =>
         operation is IInvocationOperation { TargetMethod: { Name: "WhenAny" } method } && GrainSymbols.IsTask(method.ContainingType);
@@ -36,6 +41,10 @@ static class WorkflowSymbols
 
     public static bool RefersTo(this IOperation operation, ILocalSymbol variable) =>
         operation is ILocalReferenceOperation reference && SymbolEqualityComparer.Default.Equals(reference.Local, variable);
+
+    /// <summary>Returns the references to a variable in the member that an operation belongs to.</summary>
+    public static IEnumerable<IOperation> UsesOf(this IOperation nearby, ILocalSymbol variable) =>
+        nearby.Ancestors().Last().Descendants().Where(operation => operation.RefersTo(variable));
 
     public static bool IsDeclaredIn(this ILocalSymbol variable, IOperation code) =>
         variable.Locations.Any(location => code.Syntax.Span.Contains(location.SourceSpan));
