@@ -31,11 +31,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: actorcluster
+  labels: { app.kubernetes.io/name: actorcluster }   # selected by deploy/rollout-guard.yaml
 spec:
   serviceName: actorcluster-nodes
   replicas: 3
-  # A new cluster forms only when all expected nodes are running. With this policy, an update does not wait for a lower pod that is down, so
-  # apply one only while all pods are ready.
+  # A new cluster forms only when all expected nodes are running. With this policy, an update does not wait for a lower pod that is down,
+  # unless the Kubernetes cluster has deploy/rollout-guard.yaml.
   podManagementPolicy: Parallel
   selector: { matchLabels: { app: actorcluster } }
   template:

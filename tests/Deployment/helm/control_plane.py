@@ -31,7 +31,9 @@ class ControlPlane:
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=api", "-addext", "subjectAltName=IP:127.0.0.1",
             "-keyout", key, "-out", self.authority)
         self.tls = ssl.create_default_context(cafile=self.authority)
-        (folder / "tokens.csv").write_text(f"{self.token},admin,admin,system:masters\n")
+        controllers = secrets.token_hex(16)
+        users = {self.token: "admin", controllers: "system:kube-controller-manager"}
+        (folder / "tokens.csv").write_text("".join(f"{token},{name},{name},system:masters\n" for token, name in users.items()))
         os.environ["KUBECONFIG"] = self.write_kubeconfig(folder / "kubeconfig", self.token, "default")
         peer = f"http://127.0.0.1:{free_port()}"
         self.launch("etcd", f"--data-dir={folder}/etcd", f"--listen-client-urls={etcd}", f"--advertise-client-urls={etcd}",
@@ -43,7 +45,7 @@ class ControlPlane:
                     f"--service-account-issuer=https://127.0.0.1:{self.port}", "--service-cluster-ip-range=10.0.0.0/24",
                     "--disable-admission-plugins=TaintNodesByCondition", f"--feature-gates=PodTopologyLabelsAdmission={self.labels_pods}")
         wait_for("the API server is ready", self.is_ready)
-        common = [f"--kubeconfig={folder}/kubeconfig", "--leader-elect=false", "--secure-port=0"]
+        common = [f"--kubeconfig={self.write_kubeconfig(folder / 'controllers', controllers, 'default')}", "--leader-elect=false", "--secure-port=0"]
         self.launch("kube-controller-manager", *common, f"--controllers={CONTROLLERS}", f"--flex-volume-plugin-dir={folder}/plugins")
         self.launch("kube-scheduler", *common)
         self.call("POST", "/apis/storage.k8s.io/v1/storageclasses", {

@@ -9,6 +9,7 @@ import threading
 from pathlib import Path
 
 from application import check_application, check_kustomization
+from commands import run
 from control_plane import ControlPlane
 from pod_runner import PodRunner
 from rollout import check_rollout
@@ -47,6 +48,7 @@ with kubernetes(work / "unlabeled", labels_pods=False) as (plane, runner):
     check_standalone(plane, runner)
     check_kustomization(plane, "deploy/kubernetes")
 with kubernetes(work / "labeled", labels_pods=True) as (plane, runner):
+    run("kubectl", "apply", "-f", "deploy/rollout-guard.yaml")
     check_application(plane)
     check_template(plane)
     check_rollout(plane, runner)

@@ -34,12 +34,12 @@ def upgrade_with_the_lowest_pod_down(release, runner):
     power_off(release, runner, "roll-0")
     pods = release.pods()
     rejected("roll-0 is not ready", *release.upgrade_command("memoryGiB=4"))
-    follow_manual(release, "Upgrade while a pod is down")
+    follow_manual(release, "Upgrade while a pod is down", block=1)
     runner.powered_off.clear()
     wait_for("roll-0 is ready", lambda: release.stateful_set()["status"].get("readyReplicas") == 3)
     assert release.stateful_set()["status"]["updatedReplicas"] == 1
     assert [name for name, uid in release.pods().items() if uid != pods[name]] == ["roll-0"]
-    follow_manual(release, "Upgrade while a pod is down", block=1)
+    follow_manual(release, "Upgrade while a pod is down", block=2)
     release.wait_until_ready(3)
     passed("while pod 0 was down, an upgrade was rejected, and the manual's commands updated that pod first")
 
@@ -69,6 +69,29 @@ def grow_volumes(release):
     passed("the manual's commands grew the claims without restarting a pod")
 
 
+def restart_with_a_pod_down(release, runner):
+    """No tool takes part after the first command, so only deploy/rollout-guard.yaml can stop the controller."""
+    def assert_spared(pod):
+        def is_rejected():
+            return f"delete Pod {pod} " in release.kubectl("get", "events", "--field-selector=reason=FailedDelete")
+
+        wait_for(f"the controller has turned to {pod}", lambda: release.pods().get(pod) != pods[pod] or is_rejected())
+        assert release.pods().get(pod) == pods[pod], f"{pod} was deleted while roll-0 was down"
+
+    power_off(release, runner, "roll-0")
+    pods = release.pods()
+    release.kubectl("delete", "events", "--all")
+    release.kubectl("rollout", "restart", "statefulset", "roll")
+    assert_spared("roll-2")
+    runner.powered_off.clear()
+    wait_for("roll-2 is deleted", lambda: release.pods().get("roll-2") != pods["roll-2"])
+    runner.powered_off.add("roll-0")
+    assert_spared("roll-1")
+    runner.powered_off.clear()
+    release.wait_until_ready(3)
+    passed("a rollout waited for a pod that was down at its start, and for one that failed in its middle, and then continued")
+
+
 def check_rollout(plane, runner):
     release = Release(plane, "roll", "rollout")
     run(*release.install_command("zones.source=none", "settings.Partitions=2", chart=previous_chart(plane.folder)))
@@ -76,5 +99,6 @@ def check_rollout(plane, runner):
     upgrade_with_the_lowest_pod_down(release, runner)
     upgrade_with_the_highest_pod_down(release, runner)
     grow_volumes(release)
+    restart_with_a_pod_down(release, runner)
     run("helm", "uninstall", "roll", "-n", release.namespace)
     release.wait_until_deleted()

@@ -145,6 +145,7 @@ def shrink(release, runner, keys, command):
 def check_standalone(plane, runner):
     release = Release(plane, "store", "standalone")
     backups = plane.add_volume("shared", "shared", "ReadWriteMany")
+    (backups / "store").mkdir()   # A node creates its folder only in a mount point, which a volume is not without containers.
     keys = install(release, plane.folder)
     scale_up_without_the_members(release, runner)
     scale_down_with_a_member_down(release, runner)
