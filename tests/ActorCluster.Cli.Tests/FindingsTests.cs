@@ -94,8 +94,8 @@ public class FindingsTests
                 "n2 is 4.0 s ahead of n1",
                 "a sync of its disk takes 32 ms, and every write waits for one",
                 "has 900 files and connections open, and its limit is 1024",
-                "its certificate expires on 2026-03-04",
-                "its certificate expired on 2026-02-28",
+                "its certificate expires at 2026-03-04T12:00:00.000Z",
+                "its certificate expired at 2026-02-28T12:00:00.000Z",
             ],
             found.Select(f => f.What));
     }

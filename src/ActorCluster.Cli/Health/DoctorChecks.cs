@@ -92,17 +92,17 @@ static class DoctorChecks
             .Select(n => new CertificateLife(n.Member.Name, DateTimeOffset.FromUnixTimeMilliseconds((long)n.Vitals!.CertificateEndsMs)))
             .Concat(own is { } mine ? [mine] : []).ToArray();
         return Or(
-            new("certificates", lives.Length == 0 ? "none: the cluster does not use TLS" : $"the first expires on {Day(lives.Min(l => l.Ends))}"),
+            new("certificates", lives.Length == 0 ? "none: the cluster does not use TLS" : $"the first expires at {Time(lives.Min(l => l.Ends))}"),
             lives.Where(l => l.Ends - now < ExpiryWarningPeriod).Select(l =>
                 new Finding(
                     l.Who,
-                    l.Ends <= now ? $"its certificate expired on {Day(l.Ends)}" : $"its certificate expires on {Day(l.Ends)}",
+                    l.Ends <= now ? $"its certificate expired at {Time(l.Ends)}" : $"its certificate expires at {Time(l.Ends)}",
                     "renew it: the files are reloaded without a restart")));
     }
 
     static IEnumerable<Finding> Or(Finding well, IEnumerable<Finding> problems) => problems.DefaultIfEmpty(well);
 
-    static string Day(DateTimeOffset at) => at.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+    static string Time(DateTimeOffset at) => PointInTime.Format(at);
 
     static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

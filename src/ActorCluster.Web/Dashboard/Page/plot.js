@@ -1,6 +1,6 @@
 // A line chart over time, drawn by uPlot. The legend shows the same values as text.
 import { h, say } from './dom.js';
-import { clock, counted } from './words.js';
+import { clock, counted, zone } from './words.js';
 
 /** Points are at most half a minute apart. After a longer time without one, the line has a gap. */
 const gapSeconds = 45;
@@ -81,7 +81,7 @@ export class Plot {
         y: this.#isLog ? { distr: 3, range: logRange } : { range: (_, least, most) => [0, Math.max(most ?? 0, 1) * 1.1] },
       },
       axes: [
-        { ...axis, grid: { show: false }, space: 80, size: 26, gap: 10, incrs: [15, 30, 60, 120, 300, 600, 900, 1800], values: (_, times) => times.map(at => clock(at * 1000, times.some(t => t % 60 !== 0))) },
+        { ...axis, grid: { show: false }, space: 80, size: 26, gap: 10, incrs: [15, 30, 60, 120, 300, 600, 900, 1800], values: (_, times) => times.map(timeLabel) },
         { ...axis, grid: { stroke: color('line'), width: 1 }, space: 36, size: 48, values: (_, numbers) => numbers.map(label), ...this.#isLog && { splits: decades } },
       ],
       series: [{}, ...this.#keys.map(key => ({ stroke: color(key), width: 2, points: { show: false, size: 5, fill: color(key), filter: isolated } }))],
@@ -92,6 +92,9 @@ export class Plot {
 
 /** Returns the points without a neighbor, which a line would not show. */
 const isolated = (chart, series) => chart.data[series].flatMap((value, i, all) => value != null && all[i - 1] == null && all[i + 1] == null ? [i] : []);
+
+/** The first label names the zone, because a label at the right edge has no space for it. */
+const timeLabel = (at, index, times) => clock(at * 1000, times.some(time => time % 60 !== 0)) + (index === 0 ? ` ${zone(at * 1000)}` : '');
 
 /** uPlot passes null for a label that it has no space for. */
 const label = number => number?.toLocaleString('en') ?? '';

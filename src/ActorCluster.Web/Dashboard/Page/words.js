@@ -14,7 +14,7 @@ export function bytes(number) {
   return `${count(number / 1000 ** unit)} ${['B', 'kB', 'MB', 'GB', 'TB'][unit]}`;
 }
 
-/** Labels an axis of the last minutes. Any other time needs its date and zone. */
+/** Labels an axis of the last minutes. The axis names the zone, and any other time also needs its date. */
 export const clock = (ms, seconds = true) =>
   new Date(ms).toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit', second: seconds ? '2-digit' : undefined });
 
@@ -33,8 +33,13 @@ export function day(ms, hasMilliseconds = false) {
   ms = Number(ms?.rawJSON ?? ms);
   if (!(ms < neverMs)) return ms >= neverMs ? 'never' : 'unknown';
   const minutes = -Math.round(new Date(ms).getTimezoneOffset());
-  const zone = minutes === 0 ? 'UTC' : `${minutes < 0 ? '-' : '+'}${new Date(Math.abs(minutes) * 60e3).toISOString().slice(11, 16)}`;
-  return `${new Date(ms + minutes * 60e3).toISOString().slice(0, hasMilliseconds ? 23 : 19).replace('T', ' ')} ${zone}`;
+  return `${new Date(ms + minutes * 60e3).toISOString().slice(0, hasMilliseconds ? 23 : 19).replace('T', ' ')} ${zone(ms)}`;
+}
+
+/** The local zone at a time: "+01:00" or "UTC". */
+export function zone(ms) {
+  const minutes = -Math.round(new Date(ms).getTimezoneOffset());
+  return minutes === 0 ? 'UTC' : `${minutes < 0 ? '-' : '+'}${new Date(Math.abs(minutes) * 60e3).toISOString().slice(11, 16)}`;
 }
 
 /** "a", "a and b", "a, b and 5 more" */
