@@ -29,6 +29,7 @@ sealed class BrokerFaultScenario(Processes processes)
         await SendOversizedMessagesAsync(client);
         await LoseTailAsync(client, isNodeDown: true, reused: 8);
         await LoseTailAsync(client, isNodeDown: false, reused: 2);
+        await LoseTailAsync(client, isNodeDown: true, reused: 2, expired: 5);
         await DropMessagesAsync(client);
 
         await processes.JetStream.DeleteStreamAsync(Stream, processes.Timeout);
@@ -54,7 +55,7 @@ sealed class BrokerFaultScenario(Processes processes)
     }
 
     /// <summary>Returns the broker's files to an earlier state, as a power failure does to writes that were not synced.</summary>
-    async Task LoseTailAsync(ActorClusterClient client, bool isNodeDown, int reused)
+    async Task LoseTailAsync(ActorClusterClient client, bool isNodeDown, int reused, int expired = 0)
     {
         var (store, synced) = (processes.PathOf("nats"), processes.PathOf("synced"));
         await processes.Broker.StopAsync(processes.Timeout);
@@ -74,9 +75,10 @@ sealed class BrokerFaultScenario(Processes processes)
         Directory.Delete(store, recursive: true);
         Directory.Move(synced, store);
         processes.Broker.Start();
+        for (var i = 0; i < expired; i++) await ProduceExpiredAsync();
         await ProduceAsync(reused);
         if (isNodeDown) Node.Start(QuickParking);
-        await FollowWarningAsync(client, "has lost its messages");
+        await FollowWarningAsync(client, expired == 0 ? "has lost its messages" : "may have lost");
     }
 
     async Task DropMessagesAsync(ActorClusterClient client)

@@ -15,6 +15,9 @@ public interface ICheckpoint : IGrain
     /// <summary>Reports consecutive messages, and returns how many of them precede the first that reuses a sequence number.</summary>
     Task<int> Advance(IReadOnlyList<MessageStamp> messages);
 
+    /// <summary>Reports that the broker has kept a message for so long that it has synced it, and all earlier ones.</summary>
+    Task Confirm(ulong sequence);
+
     [ReadOnly]
     Task<CheckpointState> Get();
 }
@@ -24,6 +27,9 @@ public sealed record CheckpointState
     public ulong? First { get; set; }
 
     public MessageStamp? Newest { get; set; }
+
+    /// <summary>Gets or sets the last sequence number that the broker can no longer lose.</summary>
+    public ulong Synced { get; set; }
 }
 
 public sealed class CheckpointGrain : Grain<CheckpointState>, ICheckpoint
@@ -35,6 +41,12 @@ public sealed class CheckpointGrain : Grain<CheckpointState>, ICheckpoint
         var valid = messages.TakeWhile(message => !IsReused(message)).ToList();
         if (valid is [.., var last] && last.Sequence > (State.Newest?.Sequence ?? 0)) State.Newest = last;
         return Task.FromResult(valid.Count);
+    }
+
+    public Task Confirm(ulong sequence)
+    {
+        State.Synced = Math.Max(State.Synced, sequence);
+        return Task.CompletedTask;
     }
 
     public Task<CheckpointState> Get() => Task.FromResult(State);

@@ -18,6 +18,12 @@ sealed class JetStreamReader(INatsJSStream stream, TopicSource source, ICheckpoi
 
     static readonly NatsJSFetchOpts Fetch = new() { MaxMsgs = 500, Expires = TimeSpan.FromSeconds(1) };
 
+    /// <summary>The time within which the broker syncs a message. It must exceed nats-server's sync_interval, which is two minutes.</summary>
+    static readonly TimeSpan SyncTime = TimeSpan.FromMinutes(5);
+
+    /// <summary>When the consumer received its last message, until the checkpoint knows that the broker has synced that.</summary>
+    long? _unsyncedSince;
+
     /// <summary>The sequence number of the next message to publish.</summary>
     ulong _next;
 
@@ -81,13 +87,32 @@ sealed class JetStreamReader(INatsJSStream stream, TopicSource source, ICheckpoi
 
         if (batch.Count > 0)
         {
+            var isFirst = _received == (ulong)batch.Count;
+            if (isFirst && batch[0].Stamp.Sequence == _next) await CheckMissingPredecessorAsync();
             await PublishAsync(batch, ct);
+            _unsyncedSince = TimeProvider.System.GetTimestamp();
             return true;
         }
 
         // While the stream is idle, only the broker knows whether its last message was lost, or whether this consumer still exists.
+        var isSynced = _unsyncedSince is { } since && TimeProvider.System.GetElapsedTime(since) > SyncTime;
         await consumer.RefreshAsync(ct);
-        return consumer.Info.Delivered.ConsumerSeq == _received;
+        if (consumer.Info.Delivered.ConsumerSeq != _received) return false;
+        if (!isSynced) return true;
+        await checkpoint.Confirm(_next - 1);
+        _unsyncedSince = null;
+        return true;
+    }
+
+    /// <summary>Without the last published message, nothing shows whether its sequence number was reused, unless it was known to be synced.</summary>
+    async Task CheckMissingPredecessorAsync()
+    {
+        if (await checkpoint.Get() is { Newest.Sequence: var newest and > 0, Synced: var synced } && newest < _next && synced < newest)
+        {
+            throw Stop(
+                $"Message {newest} expired or was deleted before it was known to be synced. If the broker has crashed since, it may have lost "
+                + "its tail, and other messages with those sequence numbers have expired before they were ingested.", $"{_next}");
+        }
     }
 
     /// <summary>Publishes the messages before the first gap or reused sequence number, so that an operator can continue exactly there.</summary>
