@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Client;
 using ActorCluster.Client.Backups;
@@ -24,6 +25,11 @@ sealed class GrainRestoreCommand
     readonly Option<bool> _reminders = new("--reminders") { Description = "also restore reminders, as for workflows; overdue ones fire again" };
     readonly Option<bool> _dryRun = new("--dry-run") { Description = "show the differences, but write nothing" };
     readonly Option<bool> _yes = new("--yes") { Description = "use another cluster's backup without confirmation" };
+    readonly Option<bool> _allowWaiting = new("--allow-waiting")
+    {
+        Description = "also rewind workflows that then wait for a signal or a child that they have already consumed",
+    };
+
     readonly Option<string[]> _changedBy = new("--changed-by")
     {
         Description = "select the grains that this application version changed since, unless another one changed them too; repeatable",
@@ -35,7 +41,7 @@ sealed class GrainRestoreCommand
         _ctl = ctl;
         Root = ctl.Command(
             "restore", "rewinds selected grains to their state at a time, while the cluster runs", RunAsync,
-            _kind, _identities, _at, _changedBy, _prefix, _filter, _all, _deleted, _reminders, _from, _dryRun, _yes);
+            _kind, _identities, _at, _changedBy, _prefix, _filter, _all, _deleted, _reminders, _allowWaiting, _from, _dryRun, _yes);
         Root.Validators.Add(CheckSelection);
     }
 
@@ -58,6 +64,9 @@ sealed class GrainRestoreCommand
     async Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
         var request = RequestOf(parsed);
+        if (request.Kind is TopicShards.Kind or TopicShards.CatalogKind)
+            throw new BackupException($"The kind '{request.Kind}' stores keyed topics, which would lose events and reuse their positions. "
+                + "To deliver events again, run actorctl topics rewind.");
         request = request with { IsWorkflow = await IsWorkflowAsync(client, request.Kind, ct) };
         var members = await client.Admin.MembersAsync(ct);
         if (members.Capability < Capabilities.GrainChanges) throw new BackupException("Some nodes cannot rewind grains. Finish the upgrade.");
@@ -80,7 +89,7 @@ sealed class GrainRestoreCommand
         if (!await CheckVersionsAsync(request, selection.Writers) && !request.RestoresDeleted && !completesRewind) return ActorCtl.Failed;
         await _ctl.Errors.WriteLineAsync($"{selection.Count} grain(s) are selected.");
         var report = new RewindReport(_ctl, request, _ctl.IsJson(parsed));
-        await new GrainRewind(client.Transfer.CallsFor(request.Kind), point, request, report.Add, ct).RunAsync(selection);
+        await new GrainRewind(client, point, request, report, ct).RunAsync(selection);
         return report.Complete(point.Time);
     }
 
@@ -119,6 +128,7 @@ sealed class GrainRestoreCommand
             ChangedBy = parsed.GetValue(_changedBy) ?? [],
             RestoresReminders = parsed.GetValue(_reminders),
             RestoresDeleted = parsed.GetValue(_deleted),
+            AllowsWaiting = parsed.GetValue(_allowWaiting),
             IsDryRun = parsed.GetValue(_dryRun),
         };
 }

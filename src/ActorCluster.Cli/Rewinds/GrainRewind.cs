@@ -1,23 +1,28 @@
 using ActorCluster.Calls.Transfer;
+using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Cli.Rewinds;
 
 /// <summary>Returns grains to their state in a backup, as an import in which each write is conditional on the version that was examined.</summary>
-sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest request, Action<RewindOutcome> report, CancellationToken ct)
+sealed class GrainRewind(ActorClusterClient client, BackupPoint point, RewindRequest request, RewindReport report, CancellationToken ct)
 {
     /// <summary>The grains that are looked up together, so that they share the reads of the archive's blocks.</summary>
     const int GrainsPerLookup = 10_000;
 
+    readonly TransferCalls _calls = client.Transfer.CallsFor(request.Kind);
+    readonly WorkflowWaits _waits = new(client.Grains, request, ct);
     readonly List<(TransferGrain Grain, RewindOutcome Outcome)> _window = [];
     int _windowBytes;
     long _selected;
+    uint _commandId;
 
     public async Task RunAsync(RewindSelection selection)
     {
         _selected = selection.Count;
-        calls.RewindsToMs = (ulong)point.Time.ToUnixTimeMilliseconds();
+        _commandId = (uint)_calls.NewId();
+        _calls.RewindsToMs = (ulong)point.Time.ToUnixTimeMilliseconds();
         foreach (var batch in selection.Read().Chunk(GrainsPerLookup))
         {
             var open = batch.DistinctBy(grain => grain.Identity).ToDictionary(grain => grain.Identity, StringComparer.Ordinal);
@@ -26,18 +31,32 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
             foreach (var live in open.Values) await AddAsync(live, earlier: null);
             await FlushAsync();
         }
+
+        if (report.LeftAlone > 0 && _calls.RewindNote.Length > 0) await AuditIncompleteAsync(selection.Read().First().Identity);
+    }
+
+    /// <summary>The cluster audits only writes, so the totals accompany one whose condition cannot hold.</summary>
+    async Task AuditIncompleteAsync(string identity)
+    {
+        _calls.RewindNote = RewindNote.OfIncomplete(_commandId, report.Totals);
+        var unwritable = new TransferGrain { Identity = identity, IfVersion = long.MaxValue, Rewind = new() { Deletes = true } };
+        await _calls.ImportAsync([unwritable], replaces: false, writes: !request.IsDryRun, ct);
     }
 
     async Task AddAsync(FoundGrain live, ArchivedGrain? earlier)
     {
-        var outcome = await DecideAsync(live, earlier?.State);
+        var outcome = await _waits.CheckAsync(await DecideAsync(live, earlier?.State), earlier?.State);
         var grain = ImportOf(live, earlier?.State);
         var pieces = earlier is null ? AsyncEnumerable.Empty<TransferCollection>() : ArchivedCollections.ReadAsync(earlier, ct);
         if (request.IsDryRun && (outcome.Writes || outcome.Status == RewindStatus.Conflict))
-            outcome = outcome with { Differences = await new GrainComparison(calls, ct).CompareAsync(grain, earlier?.State.Reminders ?? [], pieces) };
+        {
+            var differences = await new GrainComparison(_calls, ct).CompareAsync(grain, earlier?.State.Reminders ?? [], pieces);
+            outcome = outcome with { Differences = differences };
+        }
+
         if (!outcome.Writes)
         {
-            report(outcome);
+            report.Add(outcome);
             return;
         }
 
@@ -59,7 +78,7 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
     {
         var outcome = RewindRules.Decide(request, live, earlier);
         if (outcome.Status != RewindStatus.Unchanged || earlier is null || RewindRules.EarlierRewind(request, live) is not { } rewind) return outcome;
-        var current = await calls.ReadAsync(new ExportPart { Identity = live.Identity }, ct);
+        var current = await _calls.ReadAsync(new ExportPart { Identity = live.Identity }, ct);
         return RewindRules.DecideReminders(request, rewind, current.Grains.SingleOrDefault() ?? new(), earlier);
     }
 
@@ -80,7 +99,7 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
     {
         NoteOnce([first.Identity]);
         var part = 0u;
-        var import = new LargeGrainImport(calls, NextPartAsync, new() { DryRun = request.IsDryRun }, ct);
+        var import = new LargeGrainImport(_calls, NextPartAsync, new() { DryRun = request.IsDryRun }, ct);
         return (await import.RunAsync(PartOf(first))).Verdict;
 
         async ValueTask<GrainLine?> NextPartAsync() => await rest.MoveNextAsync() ? PartOf(new() { Collections = { rest.Current } }) : null;
@@ -92,7 +111,7 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
     {
         if (_window.Count == 0) return;
         NoteOnce(_window.Select(next => next.Grain.Identity));
-        var verdicts = await calls.ImportAsync(_window.ConvertAll(next => next.Grain), replaces: false, writes: !request.IsDryRun, ct);
+        var verdicts = await _calls.ImportAsync(_window.ConvertAll(next => next.Grain), replaces: false, writes: !request.IsDryRun, ct);
         foreach (var (next, verdict) in _window.Zip(verdicts)) Report(next.Outcome, verdict);
         _window.Clear();
         _windowBytes = 0;
@@ -101,10 +120,10 @@ sealed class GrainRewind(TransferCalls calls, BackupPoint point, RewindRequest r
     /// <summary>All batches have the same note, so a rewind of any size is one entry of the audit log.</summary>
     void NoteOnce(IEnumerable<string> identities)
     {
-        if (calls.RewindNote.Length == 0) calls.RewindNote = RewindNote.Of((uint)calls.NewId(), request, identities, _selected);
+        if (_calls.RewindNote.Length == 0) _calls.RewindNote = RewindNote.Of(_commandId, request, identities, _selected);
     }
 
-    void Report(RewindOutcome planned, ImportVerdict verdict) => report(verdict.Status switch
+    void Report(RewindOutcome planned, ImportVerdict verdict) => report.Add(verdict.Status switch
     {
         ImportStatus.Created or ImportStatus.Replaced => verdict.Message.Length > 0 ? planned with { Reason = verdict.Message } : planned,
         ImportStatus.Changed => planned with { Status = RewindStatus.Conflict, Reason = "it was written during the rewind" },

@@ -9,6 +9,12 @@ sealed class RewindReport(ActorCtl ctl, RewindRequest request, bool isJson)
 {
     readonly Dictionary<RewindStatus, long> _counts = Enum.GetValues<RewindStatus>().ToDictionary(status => status, _ => 0L);
 
+    /// <summary>Gets the number of grains that should have been rewound, but were not.</summary>
+    public long LeftAlone => _counts[RewindStatus.Conflict] + _counts[RewindStatus.Rejected];
+
+    public string Totals => string.Join(
+        ", ", _counts.Where(count => count.Value > 0).Select(count => $"{count.Value} {NameOf(count.Key)}").DefaultIfEmpty("no grain was selected"));
+
     public void Add(RewindOutcome outcome)
     {
         _counts[outcome.Status]++;
@@ -20,14 +26,12 @@ sealed class RewindReport(ActorCtl ctl, RewindRequest request, bool isJson)
     public int Complete(DateTimeOffset point)
     {
         var counts = _counts.ToDictionary(count => NameOf(count.Key), count => count.Value);
-        var totals = counts.Where(count => count.Value > 0).Select(count => $"{count.Value} {count.Key}").DefaultIfEmpty("no grain was selected");
         ctl.Output.WriteLine(isJson
             ? JsonText.Of(new { kind = request.Kind, point, dryRun = request.IsDryRun, otherCluster = request.OtherCluster, counts }, indented: false)
-            : $"{request.Kind}: {string.Join(", ", totals)}{(request.IsDryRun ? " (dry run; nothing was written)" : "")}");
+            : $"{request.Kind}: {Totals}{(request.IsDryRun ? " (dry run; nothing was written)" : "")}");
         if (_counts[RewindStatus.Rewound] > 0) WriteLimits();
-        var leftAlone = _counts[RewindStatus.Conflict] + _counts[RewindStatus.Rejected];
-        if (leftAlone == 0 || request.IsDryRun) return ActorCtl.Done;
-        ctl.Errors.WriteLine($"{leftAlone} grain(s) were left alone, for the reasons above.");
+        if (LeftAlone == 0 || request.IsDryRun) return ActorCtl.Done;
+        ctl.Errors.WriteLine($"{LeftAlone} grain(s) were left alone, for the reasons above.");
         if (_counts[RewindStatus.Conflict] > 0)
             ctl.Errors.WriteLine("--dry-run shows the differences of a conflict, and actorctl grain replace or import repairs it.");
         return ActorCtl.Failed;
@@ -36,8 +40,7 @@ sealed class RewindReport(ActorCtl ctl, RewindRequest request, bool isJson)
     void WriteLimits()
     {
         ctl.Errors.WriteLine("A rewind does not undo sent messages, or the other side of a transfer with a grain that is not rewound.");
-        if (request.IsWorkflow)
-            ctl.Errors.WriteLine("Instances run their steps since that time again. Resend their signals, and rewind the children that they await.");
+        if (request.IsWorkflow) ctl.Errors.WriteLine("Instances run their steps since that time again.");
         if (request.RestoresReminders) return;
 
         // A filter no longer matches a grain that has its earlier state.

@@ -18,6 +18,9 @@ sealed record RewindRequest(string Kind, DateTimeOffset At)
     /// <summary>Gets whether the grains are the instances of a workflow.</summary>
     public bool IsWorkflow { get; init; }
 
+    /// <summary>Gets whether an instance is rewound although it then waits for a signal or a child that it has already consumed.</summary>
+    public bool AllowsWaiting { get; init; }
+
     /// <summary>Gets whether reminders are restored. Those of a workflow always are, because only its reminder continues an instance.</summary>
     public bool RestoresReminders { get => field || IsWorkflow; init; }
 

@@ -26,8 +26,33 @@ public sealed class RewindAuditTests
             third => Assert.Matches(@"\.\d{3}Z .*prefix 'g', 20 selected\): beginning with 'g", third));
 
         Task AddAsync() => Task.WhenAll(identities.Select(identity => cluster.Client.Shelf(identity).Add(1)));
+    }
 
-        static bool IsRewind(string what) => what.StartsWith("rewind grains of kind 'shelf'", StringComparison.Ordinal);
+    [Fact]
+    public async Task A_rewind_that_leaves_grains_alone_records_that()
+    {
+        await using var cluster = await DeployedCluster.StartAsync();
+        var (a, b) = (cluster.Client.Shelf("a"), cluster.Client.Shelf("b"));
+        await Task.WhenAll(a.Add(1), b.Add(1));
+        var at = await cluster.BackedUpAsync();
+        await Task.WhenAll(a.Add(1), b.Add(1));
+
+        Shows(await cluster.RunAsync($"restore shelf --all --at {at}", whenSelected: () => b.Add(1)), 1, "1 rewound, 1 conflict");
+
+        await cluster.Client.Repair.ReplaceStateAsync("shelf", "a", """{"Total":5}""", ifVersion: null);
+        Assert.Equal(3, await b.Total());
+        var log = await UntilAsync(() => cluster.Client.Access.AuditAsync(), entries => entries.Any(entry => !IsRewind(entry.What)));
+        Assert.Contains(log, entry => entry.What.EndsWith("ended INCOMPLETE, with 1 rewound, 1 conflict", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_grains_of_keyed_topics_are_not_rewound()
+    {
+        await using var cluster = await DeployedCluster.StartAsync();
+        var at = await cluster.BackedUpAsync();
+
+        foreach (var kind in (string[])["topic-shard", "topic-catalog"])
+            Shows(await cluster.RunAsync($"restore {kind} --all --at {at}"), 1, "actorctl topics rewind");
     }
 
     [Fact]
@@ -52,4 +77,6 @@ public sealed class RewindAuditTests
             () => cluster.Client.Access.AuditAsync(),
             log => log.Any(entry => entry.What.Contains($"from cluster {otherId}", StringComparison.Ordinal)));
     }
+
+    static bool IsRewind(string what) => what.StartsWith("rewind grains of kind 'shelf'", StringComparison.Ordinal);
 }
