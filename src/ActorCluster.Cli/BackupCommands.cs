@@ -44,10 +44,11 @@ sealed class BackupCommands
     async Task<int> ListAsync(ParseResult parsed, CancellationToken ct)
     {
         var list = await PointList.ReadAsync(PlaceOf(parsed), TimeOf(parsed), ListedPoints, ct);
-        var points = list.TimesMs.Select(BackupPoint.Format).ToArray();
+        var (points, damaged) = (list.TimesMs.Select(BackupPoint.Format), list.DamagedMs.Select(BackupPoint.Format));
+        var lines = points.Select(point => damaged.Contains(point) ? $"{point}  damaged" : point);
         _ctl.Output.WriteLine(_ctl.IsJson(parsed)
-            ? JsonSerializer.Serialize(new { clusterId = list.ClusterId, all = JsonOf(list.All), points }, BackupOutput.Indented)
-            : string.Join(Environment.NewLine, [$"Cluster {Printable.Of(list.ClusterId)}: {TextOf(list.All)}", .. points]));
+            ? JsonSerializer.Serialize(new { clusterId = list.ClusterId, all = JsonOf(list.All), points, damaged }, BackupOutput.Indented)
+            : string.Join(Environment.NewLine, [$"Cluster {Printable.Of(list.ClusterId)}: {TextOf(list.All)}", .. lines]));
         return ActorCtl.Done;
     }
 

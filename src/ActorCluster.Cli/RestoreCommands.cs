@@ -11,6 +11,7 @@ sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string
     readonly Option<bool> _yes = new("--yes") { Description = "change the cluster's data without confirmation" };
     readonly Option<bool> _replace = new("--replace") { Description = "delete all data of the cluster first, so that it equals the backup" };
     readonly Option<bool> _hold = new("--hold") { Description = "hold reminders, timers, messages, events and workflows until 'backup release'" };
+    readonly Option<bool> _redeliver = new("--redeliver") { Description = "deliver pending messages that may have taken effect here already" };
     readonly Option<bool> _tokens = new("--tokens") { Description = "also create the tokens of a continuous backup with BackupTokens" };
 
     public Command[] Create(ClusterCommand command) =>
@@ -18,10 +19,11 @@ sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string
         command(
             "restore",
             "restores a backup into a new cluster of any size, or resumes a restore; existing data with the same keys is overwritten",
-            RestoreAsync, place, at, _replace, _hold, _tokens, _yes),
+            RestoreAsync, place, at, _replace, _redeliver, _hold, _tokens, _yes),
         command("release", "starts the reminders, timers, messages, events and workflows that a restore has held", ReleaseAsync),
-        command("start-empty", "lets a new cluster that has found another cluster's backup accept calls without its data", StartEmptyAsync, _yes),
+        command("start-empty", "lets a new cluster that waits for a backup or a restore accept calls without restored data", StartEmptyAsync, _yes),
         command("abandon", "ends a restore that cannot be resumed; the cluster then accepts calls with inconsistent data", AbandonAsync, _yes),
+        command("accept", "ends the warning about an abandoned restore, after you have checked or repaired its data", AcceptAsync),
     ];
 
     async Task<int> RestoreAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
@@ -30,6 +32,7 @@ sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string
         {
             At = parsed.GetValue(at) is { } text ? PointInTime.Parse(text, TimeProvider.System.GetUtcNow()) : null,
             Replace = parsed.GetValue(_replace),
+            Redeliver = parsed.GetValue(_redeliver),
             Hold = parsed.GetValue(_hold),
             Tokens = parsed.GetValue(_tokens),
         };
@@ -79,5 +82,12 @@ sealed class RestoreCommands(ActorCtl ctl, Argument<string> place, Option<string
         var abandoned = await client.Backups.AbandonRestoreAsync(ct);
         var text = abandoned ? "The restore was abandoned. Only a complete restore makes the data consistent." : "No restore is unfinished.";
         return await new BackupOutput(ctl, parsed).ShowAsync(new { abandoned }, text);
+    }
+
+    async Task<int> AcceptAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
+    {
+        var accepted = await client.Backups.AcceptAbandonedAsync(ct);
+        var text = accepted ? "The nodes no longer warn about the abandoned restore." : "The last restore was not abandoned.";
+        return await new BackupOutput(ctl, parsed).ShowAsync(new { accepted }, text);
     }
 }

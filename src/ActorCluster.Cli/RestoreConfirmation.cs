@@ -13,6 +13,7 @@ static class RestoreConfirmation
         if (plan.Lacking >= TimeSpan.FromSeconds(1))
             await ctl.Errors.WriteLineAsync($"The backup may lack the last {(long)plan.Lacking.TotalSeconds} s before that time.");
         if (plan.Unprotected is { } why) await ctl.Errors.WriteLineAsync(Printable.Of($"Retention may delete this point meanwhile: {why}"));
+        if (plan.Messages.All > 0) await ctl.Errors.WriteLineAsync(DescribeMessages(plan.Messages.All, plan.Messages.WithNewIds));
         if (!plan.Target.HasData || plan.Target.HasOnlyLeftovers) return true;
         foreach (var line in Describe(plan)) await ctl.Errors.WriteLineAsync(line);
         if (isConfirmed) return true;
@@ -40,6 +41,10 @@ static class RestoreConfirmation
         await ctl.Errors.WriteLineAsync("Resume the restore, or restore another point with --replace. If neither is possible, add --yes.");
         return false;
     }
+
+    static string DescribeMessages(long all, long withNewIds) =>
+        $"{all} pending message(s) will be delivered. {withNewIds} of them get a new Turn.Id and new values of Turn.NewGuid, so an external system "
+        + "cannot recognize their retries. In transactions and in the grains that a handler calls, Turn.NewGuid differs for all of them.";
 
     static IEnumerable<string> Describe(RestorePlan plan)
     {

@@ -152,6 +152,7 @@ sealed class KeyspaceHost(
             PartitionConditions.Full(Sizes, options.MaxPartitionBytes),
             PartitionConditions.NearlyFull(Sizes, options.MaxPartitionBytes, options.Memory.State),
             PartitionConditions.MemoryFull(options.Memory.State),
+            PartitionConditions.RestoreAbandoned(State),
             PartitionConditions.DisklessMajority(State));
         member.Warnings.Watch(_runtime.IndexBuilders.Condition, _runtime.ActivationsFull, _runtime.CrashCondition);
         member.Warnings.Watch(DeliveryConditions.Of(() => LocalDeliveries, setup.Time, () => State.Replicas.Any(replica => replica.IsRestoring)));

@@ -77,6 +77,20 @@ public sealed class RestoreCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_list_marks_the_points_that_the_cluster_has_found_damaged()
+    {
+        await using var cluster = await StartAsync(isContinuous: true);
+        await BackedUpAsync(cluster);
+        File.Delete(Directory.GetFiles(_folder, "data-*").Min(StringComparer.Ordinal)!);
+        await UntilAsync(() => cluster.Nodes[0].Members().Backup.History?.Gaps.Any(gap => gap.IsDamage) == true);
+
+        var lines = (await RunAsync(cluster, null, "list", _folder)).Output.Trim().Split('\n');
+
+        Assert.Contains("damaged", lines[1], StringComparison.Ordinal);
+        Assert.DoesNotContain("damaged", lines[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_rehearsal_of_the_manual_works()
     {
         await using var production = await StartAsync(isContinuous: true);

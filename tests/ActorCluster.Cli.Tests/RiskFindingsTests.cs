@@ -53,6 +53,9 @@ public class RiskFindingsTests
         Assert.Contains("BackupTo", BackupFinding.Of(new Members()).Advice, StringComparison.Ordinal);
         Assert.Contains("first copy", BackupFinding.Of(new Members { Backup = backup }).Advice, StringComparison.Ordinal);
 
+        backup.Error = "/backups belongs to cluster lost";
+        Assert.Equal(backup.Error, BackupFinding.Of(new Members { Backup = backup }).Advice);
+
         (backup.RestorableMs, backup.AgeMs) = (1, 4_200);
         Assert.Equal(new Finding("backups", "the last point in /backups is 4 s old"), BackupFinding.Of(new Members { Backup = backup }));
     }

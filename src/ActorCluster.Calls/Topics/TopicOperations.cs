@@ -78,11 +78,12 @@ public sealed class TopicOperations(IGrainCaller caller)
             throw new ArgumentException($"topic '{topic}' has no source named '{source}'", nameof(source));
         var previous = stored.Min(state => state.NextOffset);
         var moved = new TopicSourceState { Incarnation = incarnation ?? newest.Incarnation, Generation = newest.Generation + 1 };
+        var skips = Skips(stored, newest.Generation, offset);
         await Task.WhenAll(stored.Select((state, shard) =>
         {
             // An interrupted append leaves some shards ahead. Skipping records must not make those publish others again.
-            var next = offset > previous && state.Incarnation == moved.Incarnation ? Math.Max(offset, state.NextOffset) : offset;
-            var seek = new TopicSourceSeek { Name = source, State = new TopicSourceState(moved) { NextOffset = next } };
+            var next = skips && state.Incarnation == moved.Incarnation ? Math.Max(offset, state.NextOffset) : offset;
+            var seek = new TopicSourceSeek { Name = source, State = new TopicSourceState(moved) { NextOffset = next, SkippedTo = skips ? next : 0 } };
             return TopicShards.CallAsync<TopicSourceSeek, Empty>(caller, topic, shard, seek, ct);
         })).ConfigureAwait(false);
         return previous;
@@ -91,6 +92,18 @@ public sealed class TopicOperations(IGrainCaller caller)
     internal static string? WhyTooEarly(TopicRewind rewind, ulong trimmedMs) => rewind.TimeMs > 0 && rewind.TimeMs <= trimmedMs
         ? $"the topic retains all events only from {DateTimeOffset.FromUnixTimeMilliseconds((long)trimmedMs + 1):O} on; rewind to a later time"
         : null;
+
+    /// <summary>Returns whether a seek moves forward. A seek that is repeated after a failure must keep the direction that it had.</summary>
+    static bool Skips(TopicSourceState[] stored, uint generation, ulong offset)
+    {
+        var moved = Array.FindAll(stored, state => state.Generation == generation);
+        if (Array.TrueForAll(moved, state => state.SkippedTo > 0 && state.SkippedTo == state.NextOffset))
+            return offset >= stored.Min(state => state.NextOffset);
+
+        // A seek backward that has reached only some shards has lowered their offsets, so the others decide.
+        var oldest = stored.Min(state => state.Generation);
+        return offset > stored.Where(state => state.Generation == oldest).Min(state => state.NextOffset);
+    }
 
     async Task<TopicStatus> StatusWithAsync(string topic, string kind, CancellationToken ct)
     {

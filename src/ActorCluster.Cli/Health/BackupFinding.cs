@@ -20,7 +20,7 @@ static class BackupFinding
         },
         { RestorableMs: 0 } backup => new(About, $"{backup.Place} has no restorable point yet")
         {
-            Advice = "wait for the first copy of the data; the warning backup_behind names the cause if it fails",
+            Advice = backup.Error.Length > 0 ? backup.Error : "wait for the first copy of the data",
         },
         var backup => new(About, string.Create(CultureInfo.InvariantCulture, $"the last point in {backup.Place} is {backup.AgeMs / 1000} s old")),
     };

@@ -126,12 +126,16 @@ public sealed class BackupClient
 
     /// <summary>
     /// Ends an unfinished restore, so that the cluster accepts calls again. This is a last resort: the data remains partly restored, and a grain's
-    /// collections can be incomplete or disagree with its state.
+    /// collections can be incomplete or disagree with its state. The nodes warn until another restore or <c>actorctl backup accept</c>.
     /// </summary>
     /// <returns>False if no restore was unfinished.</returns>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public async Task<bool> AbandonRestoreAsync(CancellationToken ct = default) =>
         await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.AbandonAsync(_caller, ct);
+
+    /// <inheritdoc cref="RestoreState.AcceptAsync"/>
+    internal async Task<bool> AcceptAbandonedAsync(CancellationToken ct) =>
+        await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.AcceptAsync(_caller, ct);
 
     /// <summary>Inspects the cluster and verifies the backup, without writing.</summary>
     internal async Task<RestorePlan> PlanRestoreAsync(

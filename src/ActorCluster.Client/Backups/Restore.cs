@@ -29,6 +29,12 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     /// <summary>The committed transactions of all partitions.</summary>
     readonly List<TableRow> _committed = [];
 
+    /// <summary>The pending messages, and whether an earlier restore has stored their IDs.</summary>
+    readonly List<((uint To, uint Channel) Route, ulong Sequence, bool HasIds)> _pending = [];
+
+    /// <summary>The number of messages that each prepared turn would send.</summary>
+    readonly List<(TransactionId Transaction, int Messages)> _prepared = [];
+
     /// <summary>The leases that had not ended, with their remaining time.</summary>
     readonly List<LeaseState> _leases = [];
 
@@ -53,8 +59,29 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
         foreach (var session in piece.Sessions)
             if (session.Channel > 0) _taken[(partition, session.Channel)] = session;
         foreach (var state in piece.Parts)
+        {
             if (state.Part == TablesPart)
                 _committed.AddRange(TableRows.Parser.ParseFrom(state.State).Rows.Where(r => TransactionRows.IsCommitted(r.Key)));
+            if (state.Part == GrainsPart) NoteMessages(partition, GrainStates.Parser.ParseFrom(state.State));
+        }
+    }
+
+    /// <summary>Counts the messages that the restore delivers, and those of them that get another <c>Turn.Id</c> than in their cluster.</summary>
+    public (long All, long WithNewIds) CountMessages()
+    {
+        // The message of a transaction gets its sequence number only when the prepared turn is applied.
+        var committed = CommittedTransactions();
+        var all = _prepared.Where(turn => committed.Contains(turn.Transaction)).Sum(turn => (long)turn.Messages);
+        var withNewIds = all;
+        foreach (var (route, sequence, hasIds) in _pending)
+        {
+            var session = _taken.GetValueOrDefault(route);
+            if (WasProcessed(sequence, session)) continue;
+            all++;
+            if (!KeepsTurnIds || (!hasIds && session is not { SessionId: > 0 })) withNewIds++;
+        }
+
+        return (all, withNewIds);
     }
 
     /// <summary>Raises versions and epochs, then writes the leases: a partition would remove the keys of a lease that does not exist yet.</summary>
@@ -111,6 +138,15 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     public static PartitionSnapshot Deliveries(bool areHeld) =>
         new() { Parts = { new PartState { Part = GrainsPart, State = new GrainStates { EffectsHeld = areHeld }.ToByteString() } } };
 
+    void NoteMessages(uint partition, GrainStates grains)
+    {
+        foreach (var pending in grains.Channels.SelectMany(channel => channel.Pending))
+            _pending.Add((RouteOf(pending, partition), pending.Sequence, pending.Message.Restored is not null));
+        _prepared.AddRange(grains.Locks.Select(locked => (locked.Transaction, locked.Turn.Effects?.Messages.Count ?? 0)));
+    }
+
+    HashSet<TransactionId> CommittedTransactions() => [.. _committed.Select(row => TransactionRows.TransactionOf(row.Key.Span))];
+
     PartState WithPendingMessages(uint partition, PartState state)
     {
         var grains = GrainStates.Parser.ParseFrom(state.State);
@@ -123,10 +159,11 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
         {
             foreach (var pending in channel.Pending.ToArray())
             {
+                var failedRuns = pending.Message.Attempts?.FailedRuns ?? 0;
                 pending.Message.Attempts = null;
                 pending.Message.Receipt?.Partition = rootOf(pending.Sender.Identity);
-                var session = SessionOf(pending, partition);
-                if (!WasProcessed(pending, session)) Redirect(pending, session);
+                var session = _taken.GetValueOrDefault(RouteOf(pending, partition));
+                if (!WasProcessed(pending.Sequence, session)) Redirect(pending, session, failedRuns);
                 else if (Receipts.Of(pending) is { } receipt) pending.Message = receipt;
                 else channel.Pending.Remove(pending);
             }
@@ -138,7 +175,7 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     /// <summary>Marks the prepared turns of committed transactions, so that the import applies them. It discards the others.</summary>
     void MarkCommitted(IEnumerable<GrainLock> locks)
     {
-        var committed = _committed.Select(row => TransactionRows.TransactionOf(row.Key.Span)).ToHashSet();
+        var committed = CommittedTransactions();
         foreach (var locked in locks)
         {
             locked.Committed = committed.Contains(locked.Transaction);
@@ -161,29 +198,30 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     }
 
     /// <summary>Addresses a message to the target cluster. An external system may already know its turn's ID as an idempotency key.</summary>
-    void Redirect(PendingMessage pending, SessionState? session)
+    void Redirect(PendingMessage pending, SessionState? session, uint failedRuns)
     {
         var message = pending.Message;
 
         // Backups of release 0.4.0 and earlier lack the session's ID.
-        if (!KeepsTurnIds) message.TurnId = "";
-        else if (session is { SessionId: > 0 } && message.TurnId.Length == 0)
-            message.TurnId = FormattableString.Invariant($"{message.Partition}/{session.SessionId}/{pending.Sequence}");
+        if (!KeepsTurnIds) message.Restored = null;
+        else if (session is { SessionId: > 0 and var id })
+            message.Restored ??= new() { ClusterId = manifest.ClusterId, Partition = message.Partition, SessionId = id, Sequence = pending.Sequence };
+        message.Restored?.Round += failedRuns;
         message.Partition = rootOf(message.Identity);
     }
 
     /// <summary>
-    /// Returns the receiver's session for a message, or null if its channel was never used. After splits, the receiver may be in another partition
-    /// than the message names, and the channel may differ from the sender's partition number.
+    /// Returns the key of the receiver's session for a message. A channel that was never used has no session. After splits, the receiver may be in
+    /// another partition than the message names, and the channel may differ from the sender's partition number.
     /// </summary>
-    SessionState? SessionOf(PendingMessage pending, uint from)
+    (uint To, uint Channel) RouteOf(PendingMessage pending, uint from)
     {
         var hash = StableHash.Of(pending.Message.Identity);
         var to = manifest.Parts.First(part => part.FirstHash <= hash && hash <= part.LastHash).Partition;
-        return _taken.GetValueOrDefault((to, pending.Channel == 0 ? from + 1 : pending.Channel));
+        return (to, pending.Channel == 0 ? from + 1 : pending.Channel);
     }
 
     /// <summary>A reply without a request hash closed the number: the message was about to become a dead letter, and has not taken effect.</summary>
-    static bool WasProcessed(PendingMessage pending, SessionState? session) => session is not null
-        && (pending.Sequence < session.LowestPending || session.Replies.Any(reply => reply.Sequence == pending.Sequence && reply.RequestHash != 0));
+    static bool WasProcessed(ulong sequence, SessionState? session) => session is not null
+        && (sequence < session.LowestPending || session.Replies.Any(reply => reply.Sequence == sequence && reply.RequestHash != 0));
 }

@@ -12,6 +12,12 @@ public sealed record RestoreOptions
     public bool Replace { get; init; }
 
     /// <summary>
+    /// Gets whether the backup's pending messages are delivered although they may have taken effect in this cluster already. Without this or
+    /// <see cref="Replace"/>, such a restore fails.
+    /// </summary>
+    public bool Redeliver { get; init; }
+
+    /// <summary>
     /// Gets whether reminders, timers, messages, events and workflows wait until <see cref="BackupClient.ReleaseAsync"/> is called.
     /// </summary>
     public bool Hold { get; init; }

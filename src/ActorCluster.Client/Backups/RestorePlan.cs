@@ -18,7 +18,6 @@ sealed class RestorePlan(
     readonly Restore _restore = new(point.Manifest, rootOf) { KeepsChanges = target.KeepsChanges, KeepsTurnIds = target.KeepsTurnIds };
     readonly HashSet<ulong> _tables = [];
     ArchivePin? _pin;
-    long _messages;
 
     public BackupPoint Point => point;
 
@@ -33,6 +32,9 @@ sealed class RestorePlan(
     public long Keys { get; private set; }
 
     public long Items { get; private set; }
+
+    /// <inheritdoc cref="Restore.CountMessages"/>
+    public (long All, long WithNewIds) Messages { get; private set; }
 
     /// <summary>Gets the number of grains in the backup, by kind.</summary>
     public SortedDictionary<string, long> Grains { get; } = new(StringComparer.Ordinal);
@@ -57,11 +59,12 @@ sealed class RestorePlan(
             return Task.CompletedTask;
         }, progress, ct);
         Target = await Target.RefreshAsync(caller, ct);
+        Messages = _restore.CountMessages();
 
-        // The receivers that the backup lacks would keep the effects of the first delivery.
-        if (_messages > 0 && Target is { Replaces: false, Resumes: false, State: { HasData: true, Latest.TakenMs: > 0 } })
-            throw new BackupException($"the cluster has been restored before, so the backup's {_messages} pending message(s) could take effect "
-                + "twice; add --replace to delete all data first");
+        // The receivers that the backup lacks would keep the effects of the first delivery, and a message that is still pending would be doubled.
+        if (Messages.All > 0 && !options.Redeliver && Target.WhyMessagesRepeat(point.Manifest.ClusterId) is { } reason)
+            throw new BackupException($"{reason}, so the backup's {Messages.All} pending message(s) could take effect twice; "
+                + "add --replace to delete all data first, or --redeliver to accept that");
     }
 
     public async Task<BackupManifest> RunAsync(IProgress<BackupProgress>? progress, CancellationToken ct)
@@ -75,7 +78,7 @@ sealed class RestorePlan(
 
         // Every grain has its state now, so messages and reminders may run.
         await import.SendLastAsync(Restore.Deliveries(Target.Holds), ct);
-        return point.Manifest;
+        return new BackupManifest(point.Manifest) { MessagesWithNewIds = (ulong)Messages.WithNewIds };
     }
 
     public ValueTask DisposeAsync() => _pin?.DisposeAsync() ?? ValueTask.CompletedTask;
@@ -99,6 +102,5 @@ sealed class RestorePlan(
     void Count(GrainStates states)
     {
         foreach (var grain in states.Grains) Grains[grain.Kind] = Grains.GetValueOrDefault(grain.Kind) + 1;
-        _messages += states.Channels.Sum(channel => channel.Pending.Count);
     }
 }

@@ -61,11 +61,25 @@ sealed record RestoreState(bool HasData, RestoreStep Latest, bool IsFinished, IR
     {
         if (!IsFinished) throw new BackupException("a restore is unfinished; resume it first");
         if (Latest.Run == 0) return false;
-        var step = new RestoreStep(Latest) { Number = Latest.Number + 1, Holds = false };
-        step.Done.Clear();
-        var release = new ImportRequest { Piece = Restore.Deliveries(areHeld: false), LastHash = ulong.MaxValue, Step = step, Releases = true };
-        await PieceImport.SendAsync(caller, release, ct);
+        await AddStepAsync(caller, new RestoreStep(Latest) { Holds = false }, releases: true, ct);
         return true;
+    }
+
+    /// <summary>Ends the warning about an abandoned restore. It also completes an earlier call that reached only some partitions.</summary>
+    /// <returns>Whether the last restore was abandoned.</returns>
+    public async Task<bool> AcceptAsync(PartitionCaller caller, CancellationToken ct)
+    {
+        if (!IsFinished || Latest is { IsAbandoned: false, IsAccepted: false }) return false;
+        await AddStepAsync(caller, new RestoreStep(Latest) { IsAccepted = true }, releases: false, ct);
+        return true;
+    }
+
+    static Task AddStepAsync(PartitionCaller caller, RestoreStep step, bool releases, CancellationToken ct)
+    {
+        step.Number++;
+        step.Done.Clear();
+        var import = new ImportRequest { Piece = Restore.Deliveries(step.Holds), LastHash = ulong.MaxValue, Step = step, Releases = releases };
+        return PieceImport.SendAsync(caller, import, ct);
     }
 
     Task RestoreNothingAsync(PartitionCaller caller, CancellationToken ct) =>

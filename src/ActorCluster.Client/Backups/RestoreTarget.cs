@@ -60,9 +60,21 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
         if (state is { IsFinished: false, HasData: true } && !replace)
             throw new BackupException($"the restore to {BackupPoint.Format(latest.TakenMs)} was interrupted, and this one would mix with it; "
                 + "resume it, or add --replace to delete all data first");
+        if (state is { HasData: true, Latest.IsAbandoned: true } && latest.TakenMs != manifest.TakenMs && !replace)
+            throw new BackupException($"the restore to {BackupPoint.Format(latest.TakenMs)} was abandoned, and this one would mix with it; "
+                + "add --replace to delete all data first");
         var first = new RestoreStep { Source = SourceOf(manifest, replace), Run = state.NextRun(caller), Number = 1, TakenMs = manifest.TakenMs };
         (first.Replaces, first.Holds) = (replace, holds);
         return target with { FirstStep = first };
+    }
+
+    /// <summary>Returns why the pending messages of a cluster's backup may have taken effect in data that the restore keeps, or null.</summary>
+    public string? WhyMessagesRepeat(string sourceCluster)
+    {
+        if (Replaces || Resumes || !HasData) return null;
+        if (State is { Latest.TakenMs: > 0 }) return "the cluster has been restored before";
+        if (sourceCluster == Archive.UnknownOwner) return "the backup may be from this cluster";
+        return sourceCluster == ClusterId ? "the backup is from this cluster" : null;
     }
 
     /// <summary>Returns this target with the data and the tables that callers have written since it was inspected.</summary>

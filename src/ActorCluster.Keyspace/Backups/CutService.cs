@@ -141,7 +141,8 @@ public sealed class CutService : IDisposable
         if ((RequestValidation.CheckPiece(request.Piece) ?? NumberFloors.Check(request.Highest)) is { } wrong)
             return new ImportReply { Failure = wrong };
         var level = Math.Max(Commands.LevelOf(request.Piece), request.Step is null ? 0 : Capabilities.Archives);
-        if (request is { Erasure: not null } or { Step.Replaces: true }) level = Math.Max(level, Capabilities.ExactRestores);
+        if (request is { Erasure: not null } or { Step: { Replaces: true } or { IsAccepted: true } })
+            level = Math.Max(level, Capabilities.ExactRestores);
 
         // A full node must accept the steps that empty it.
         var frees = request is { Erasure: not null } or { Step.Replaces: true, Highest: not null } or { Releases: true };

@@ -45,6 +45,13 @@ public static class PartitionConditions
                 .FirstOrDefault();
         });
 
+    /// <summary>Creates the condition that the data is what an abandoned restore has left.</summary>
+    internal static NodeCondition RestoreAbandoned(KeyspaceState state) => new("restore_abandoned", _ =>
+        state.Replicas.Any(replica => replica.IsRestoreAbandoned)
+            ? "a restore was abandoned, so the data is incomplete; run 'actorctl backup restore --replace', "
+                + "or repair the data and run 'actorctl backup accept'"
+            : null);
+
     /// <summary>Creates the condition that a cluster with disks has a group whose majority depends on members without one.</summary>
     internal static NodeCondition DisklessMajority(KeyspaceState state) => new("diskless_majority", _ =>
     {

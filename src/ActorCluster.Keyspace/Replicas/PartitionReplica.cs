@@ -291,6 +291,9 @@ public sealed partial class PartitionReplica(
     /// <inheritdoc cref="PartitionStateMachine.IsRestoring"/>
     internal bool IsRestoring => machine.IsRestoring;
 
+    /// <inheritdoc cref="RestoreStep.IsAbandoned"/>
+    internal bool IsRestoreAbandoned => machine.RestoreStep is { IsAbandoned: true };
+
     /// <summary>Gets whether a restore has ever begun.</summary>
     internal bool HasRestoreBegun => machine.RestoreStep is not null;
 

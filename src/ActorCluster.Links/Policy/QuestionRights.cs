@@ -46,6 +46,7 @@ public static class QuestionRights
         Content.TransferRequest when question.TransferRequest is { Write: { } batch } import =>
             TransferAuditText("import", import.Kind, batch.Replaces || batch.Grains.Any(grain => grain.IfVersion > 0)),
         Content.ImportRequest when question.ImportRequest.Releases => "release the deliveries that a restore held",
+        Content.ImportRequest when question.ImportRequest.Step is { IsAccepted: true } => "accept the data that an abandoned restore left",
         Content.ImportRequest when question.ImportRequest.Step is { Source: 0, TakenMs: 0 } => "start without the data of the backup",
         Content.ImportRequest when question.ImportRequest.Step is { Source: 0 } => "abandon an unfinished restore",
         Content.ImportRequest when question.ImportRequest.Step is { TakenMs: < 1UL << 47 and var takenMs } step =>

@@ -35,6 +35,7 @@ namespace ActorCluster.Protocol.Grains;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class RaisedEvent;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class OutboxReceipt;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ReminderChange;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class RestoredTurn;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class StoredGrainReply;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class SummarizeDeliveries;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class TopicAppend;

@@ -41,13 +41,20 @@ sealed class ArchiveRegistry(Archive archive, string setting, MembershipHost mem
         var clusterId = member.Membership.ClusterId;
         if (State is { IsClosed: true, LostCluster: "" })
         {
-            var other = await archive.FindOwnerAsync(ct) is { } owner && owner != clusterId ? owner : "";
+            // The mounts come first, because one that appears between the two checks must not make the folder seem unused.
+            var doubt = archive.Place is BackupFolder folder ? MountTable.Read().FindDoubt(folder.ToString()) : null;
+            var owner = await archive.FindOwnerAsync(ct);
+            if (owner is null && doubt is not null && !await HasStartedEmptyAsync(ct)) throw new BackupException(doubt);
+            var other = owner is not null && owner != clusterId ? owner : "";
             await CommitAsync(new ArchiveFound { OtherCluster = other, Opens = other.Length == 0 }, ct);
         }
 
         if (await archive.ClaimAsync(clusterId, mustExist: false, ct) is { } problem) throw new BackupException(problem);
         await CommitAsync(new ArchiveFound { OwnPlace = _place }, ct);
     }
+
+    async Task<bool> HasStartedEmptyAsync(CancellationToken ct) =>
+        await RestoreState.ReadAsync(caller, ct) is { IsFinished: true, Latest: { Run: > 0, TakenMs: 0 } };
 
     async Task CommitAsync(ArchiveFound found, CancellationToken ct)
     {

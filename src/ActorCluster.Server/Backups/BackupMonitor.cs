@@ -73,9 +73,11 @@ sealed class BackupMonitor : IDisposable
     {
         if (_state.Members.Archive is not { IsClosed: true } archive || _state.Replicas.Any(replica => replica.HasRestoreBegun)) return null;
 
+        var rejection = $"calls fail, because {RestoreSteps.Required(archive.LostCluster).Message}";
+        if (archive.LostCluster.Length > 0) return rejection;
+
         // Every new cluster is closed for a moment.
-        var isWaiting = archive.LostCluster.Length > 0 || _state.Backup is { Error.Length: > 0 };
-        return isWaiting ? $"calls fail, because {RestoreSteps.Required(archive.LostCluster).Message}" : null;
+        return _state.Backup is { Error: { Length: > 0 } cause } ? $"{rejection}: {cause}. 'actorctl backup start-empty' skips this check" : null;
     }
 
     string? Slowness()
@@ -95,6 +97,7 @@ sealed class BackupMonitor : IDisposable
         if (status.AgeMs <= _tolerance.TotalMilliseconds)
             return _time.GetElapsedTime(_lastWithoutError) > _tolerance ? $"the continuous backup to {_place} keeps failing: {status.Error}" : null;
         var cause = status.Error.Length > 0 ? status.Error : "the coordinator's leader has not reported; check that it runs and has BackupTo set";
-        return $"the continuous backup to {_place} has had no restorable point for {status.AgeMs / 1000} s: {cause}";
+        var lack = status.RestorableMs == 0 ? "has no verified point" : $"has had no restorable point for {status.AgeMs / 1000} s";
+        return $"the continuous backup to {_place} {lack}: {cause}";
     }
 }

@@ -345,8 +345,10 @@ public sealed class KeyedTopicTests : RuleTest
         Task<TopicSource> OpenAsync() => TopicSource.OpenAsync(Client, feed, "broker", "first");
     });
 
-    [Fact]
-    public void Skipping_records_does_not_duplicate_those_of_an_interrupted_append() => Run(async () =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Skipping_records_does_not_duplicate_those_of_an_interrupted_append(bool hasFailedBefore) => Run(async () =>
     {
         var (feed, operations) = (new KeyedTopic("feed") { Shards = 2 }, new TopicOperations(Client));
         var interrupted = new TopicAppend
@@ -356,7 +358,16 @@ public sealed class KeyedTopicTests : RuleTest
         };
         await Cluster.Client().CallAsync<TopicPublished>("topic-shard", $"feed/{feed.ShardOf("a")}", interrupted);
 
-        Assert.Equal(0ul, await operations.SeekAsync(feed.Name, "broker", 15));
+        if (hasFailedBefore)
+        {
+            var moved = new TopicSourceState { Incarnation = "first", NextOffset = 15, SkippedTo = 15, Generation = 1 };
+            var seek = new TopicSourceSeek { Name = "broker", State = moved };
+            await Cluster.Client().CallAsync<Google.Protobuf.WellKnownTypes.Empty>("topic-shard", $"feed/{1 - feed.ShardOf("a")}", seek);
+        }
+        else Assert.Equal(0ul, await operations.SeekAsync(feed.Name, "broker", 15));
+
+        // The reply of a seek that has reached every shard can be lost too.
+        await operations.SeekAsync(feed.Name, "broker", 15);
         var source = await TopicSource.OpenAsync(Client, feed, "broker", "first");
         Assert.Equal(15ul, source.NextOffset);
         await source.PublishAsync([(19, new KeyedEvent("a", new Posting("test", 1))), (20, new KeyedEvent("a", new Posting("test", 2)))]);

@@ -91,6 +91,19 @@ public sealed class ArchiveDamageTests
     }
 
     [Fact]
+    public async Task The_file_of_the_owner_is_replaced_by_a_writer_that_recognizes_its_last_point()
+    {
+        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await node.PointAsync();
+        node.Place.Files[Archive.OwnerName] = [.. "{ \"form"u8];
+
+        await Assert.ThrowsAsync<BackupException>(() => node.NewWriter(node.Place).WritePointAsync(Capabilities.Current, default));
+        await node.Writer.WritePointAsync(Capabilities.Current, default);
+
+        Assert.Equal(node.Node.Membership.ClusterId, await node.Archive.FindOwnerAsync(default));
+    }
+
+    [Fact]
     public async Task A_manual_backup_is_read_back()
     {
         await using var node = await ArchivedNode.StartAsync(partitions: 1);

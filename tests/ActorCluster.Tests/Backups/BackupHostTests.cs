@@ -13,6 +13,8 @@ public sealed class BackupHostTests : IDisposable
 {
     readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-archive-").FullName;
 
+    public BackupHostTests() => Directory.CreateDirectory(Target);
+
     string Target => Path.Combine(_folder, "archive");
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -20,13 +22,13 @@ public sealed class BackupHostTests : IDisposable
     [Fact]
     public async Task Every_node_warns_during_an_outage_and_the_backup_outlives_its_writer()
     {
-        await File.WriteAllTextAsync(Target, "a file in place of the folder");
+        var obstacle = Directory.CreateDirectory(Path.Combine(Target, "lock"));
         await using var cluster = await StartAsync(nodes: 3, TimeSpan.FromDays(1));
-        foreach (var node in cluster.Nodes) await node.WarnsAsync("has had no restorable point");
+        foreach (var node in cluster.Nodes) await node.WarnsAsync("has no verified point");
         await cluster.Nodes[0].Kv.AddAsync("during the outage");
         Assert.Contains(Ages(), seconds => seconds > 1);
 
-        File.Delete(Target);
+        obstacle.Delete();
         foreach (var node in cluster.Nodes) await node.StopsWarningAsync("continuous backup");
         var writer = cluster.Nodes.MaxBy(node => node.Membership.Coordinator?.Status.Role == RaftRole.Leader)!;
         await writer.StopAsync();
@@ -118,6 +120,51 @@ public sealed class BackupHostTests : IDisposable
         Assert.False(await client.Backups.StartEmptyAsync());
         var decision = restores ? "restore a backup" : "start without the data";
         await UntilAsync(() => client.Access.AuditAsync(), log => log.Any(entry => entry.What.StartsWith(decision, StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_cluster_without_its_folder_waits_for_the_mount_or_an_operator(bool mounts)
+    {
+        await using (var lost = await StartAsync(nodes: 1, TimeSpan.FromDays(1)))
+            await UntilAsync(() => lost.Nodes[0].Members().Backup.RestorableMs > 0);
+        Directory.Move(Target, $"{Target}-unmounted");
+
+        await using var cluster = await StartAsync(nodes: 1, TimeSpan.FromDays(1));
+        var node = cluster.Nodes[0];
+        await UntilAsync(() => Directory.Exists(Target) || node.Warnings.Any(text => text.Contains("calls fail", StringComparison.Ordinal)));
+        Assert.False(Directory.Exists(Target));
+        await node.WarnsAsync("does not exist");
+
+        if (mounts)
+        {
+            Directory.Move($"{Target}-unmounted", Target);
+            await node.WarnsAsync("has found the backup of cluster");
+            return;
+        }
+
+        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        Assert.True(await client.Backups.StartEmptyAsync());
+        Assert.Equal(17, await client.Kv.AddAsync("account", 17));
+        await UntilAsync(() => node.Members().Backup.RestorableMs > 0);
+    }
+
+    [Theory]
+    [InlineData("/mnt/mounted/shop", null)]
+    [InlineData("/mnt/mounted/hidden/shop", "does not exist")]
+    [InlineData("/backups-of-the-shop", "does not exist")]
+    [InlineData("/mnt/lost volume", "/etc/fstab lists")]
+    [InlineData("/mnt/lost volume/shop/", "/etc/fstab lists")]
+    [InlineData("/mnt/lost volumes", "does not exist")]
+    public void Only_a_mounted_volume_shows_that_a_missing_folder_is_unused(string folder, string? expected)
+    {
+        string[] fstab = ["# /backups-of-the-shop", "", "sda / ext4", "nas:/a\t/mnt/mounted/ nfs", @"nas:/b  /mnt/lost\040volume nfs nofail"];
+
+        var doubt = new MountTable(["/", "/mnt/mounted"], MountTable.MountPointsIn(fstab)).FindDoubt(folder);
+
+        if (expected is null) Assert.Null(doubt);
+        else Assert.Contains(expected, doubt, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -4,8 +4,11 @@ using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Testing.Backups;
+using Google.Protobuf;
 using Note = ActorCluster.Tests.Backups.ArchiveTests.Note;
 
 namespace ActorCluster.Tests.Backups;
@@ -43,6 +46,25 @@ public sealed class ExactRestoreTests
         var rejected = await Assert.ThrowsAsync<NotExecutedException>(() => node.Client.Backups.TakeAsync(new MemoryPlace()));
 
         Assert.Equal(ErrorCode.Restoring, rejected.Error);
+    }
+
+    [Fact]
+    public async Task An_abandoned_restore_is_a_warning_until_the_data_is_replaced()
+    {
+        await using var node = await ArchivedNode.StartAsync(configure: _ => { });
+        await CreditAsync(node, accounts: 2);
+        var early = At(await node.PointAsync());
+        await CreditAsync(node, accounts: 20);
+        await node.PointAsync();
+        Assert.False(await node.TryRestoreAsync(node.Place, new(), reports: 4));
+
+        await node.Client.Backups.AbandonRestoreAsync();
+        await node.RestartAsync();
+
+        await node.Node.WarnsAsync("was abandoned");
+        await AssertFailsAsync("--replace", node.Client.Backups.RestoreAtAsync(node.Place, early));
+        await node.Client.Backups.RestoreWithOptionsAsync(node.Place, Replace with { At = early });
+        await node.Node.StopsWarningAsync("was abandoned");
     }
 
     [Fact]
@@ -178,10 +200,44 @@ public sealed class ExactRestoreTests
         Assert.Equal(new long[] { 1 }, await TellerLoad.ReceiptsAsync(target.Client, "twice"));
     }
 
+    [Fact]
+    public async Task A_restore_over_its_source_does_not_deliver_a_message_again_unless_that_is_requested()
+    {
+        await using var node = await ArchivedNode.StartAsync();
+        await node.Client.Teller(TellerGrain.Blocked = "again").Transfer("other", 1);
+        var backup = new MemoryPlace();
+        await node.Client.Backups.TakeAsync(backup);
+        TellerGrain.Blocked = "";
+        Assert.Equal(new long[] { 1 }, await TellerLoad.ReceiptsAsync(node.Client, "again"));
+
+        await AssertFailsAsync("--redeliver", node.Client.Backups.RestoreAsync(backup));
+        await node.Client.Backups.RestoreWithOptionsAsync(backup, new() { Redeliver = true });
+
+        await UntilAsync(() => node.Client.Teller(TellerGrain.InboxOf("again")).Statement(), inbox => inbox.Ids.Length == 2);
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(7, 0)]
+    public void A_restore_counts_the_messages_whose_session_the_backup_lacks(ulong sessionId, long withNewIds)
+    {
+        var restore = new Restore(new() { Parts = { new BackupPart { LastHash = ulong.MaxValue } } }, _ => 0) { KeepsTurnIds = true };
+        var pending = new ChannelState { Pending = { Message(sequence: 1), Message(sequence: 2), Message(sequence: 1, unusedChannel: 9) } };
+        var grains = new PartState { Part = Restore.GrainsPart, State = new GrainStates { Channels = { pending } }.ToByteString() };
+
+        restore.Note(0, new() { Parts = { grains } });
+        restore.Note(0, new() { Sessions = { new SessionState { Channel = 1, SessionId = sessionId, LowestPending = 2 } } });
+
+        Assert.Equal((2, withNewIds + 1), restore.CountMessages());
+
+        static PendingMessage Message(ulong sequence, uint unusedChannel = 0) =>
+            new() { Sequence = sequence, Channel = unusedChannel, Message = new() };
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_held_copy_runs_nothing_until_it_is_released_and_a_message_keeps_its_turn_id(bool isContinuous)
+    public async Task A_held_copy_runs_nothing_until_it_is_released_and_a_message_keeps_its_ids(bool isContinuous)
     {
         TellerGrain.Blocked = "traced";
         TellerGrain.Receipts.Clear();

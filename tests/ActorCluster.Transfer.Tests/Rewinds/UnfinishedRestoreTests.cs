@@ -61,6 +61,12 @@ public sealed class UnfinishedRestoreTests : IAsyncLifetime
         Assert.Contains("No restore", (await _cluster.ActorCtlAsync("backup abandon --yes")).Output, StringComparison.Ordinal);
         var audit = (await UntilAsync(() => _cluster.ActorCtlAsync("audit"), log => log.Output.Contains("abandon", StringComparison.Ordinal))).Output;
         Assert.Contains("restore a backup of", audit, StringComparison.Ordinal);
+
+        await UntilAsync(WarnsAsync, warns => warns);
+        Assert.Equal(0, (await _cluster.ActorCtlAsync("backup accept")).Code);
+        await UntilAsync(WarnsAsync, warns => !warns);
+
+        async Task<bool> WarnsAsync() => (await Client.Admin.VitalsAsync()).Warnings.Any(warning => warning.Condition == "restore_abandoned");
     }
 
     [Fact]

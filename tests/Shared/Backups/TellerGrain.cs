@@ -34,7 +34,7 @@ public sealed class TellerGrain : Grain<TellerState>, ITeller
     public static string Blocked { get; set; } = "";
 
     /// <summary>Gets the IDs of the turns in which each inbox has got a receipt, also in vain.</summary>
-    public static ConcurrentQueue<(string Inbox, string TurnId)> Receipts { get; } = new();
+    public static ConcurrentQueue<(string Inbox, string TurnId, Guid Guid)> Receipts { get; } = new();
 
     public static string InboxOf(string account) => $"{account} inbox";
 
@@ -56,7 +56,7 @@ public sealed class TellerGrain : Grain<TellerState>, ITeller
 
     public Task Receive(long id)
     {
-        if (Identity.StartsWith("traced", StringComparison.Ordinal)) Receipts.Enqueue((Identity, Turn.Current!.Id));
+        if (Identity.StartsWith("traced", StringComparison.Ordinal)) Receipts.Enqueue((Identity, Turn.Current!.Id, Turn.Current.NewGuid()));
         if (Identity == InboxOf(Blocked)) throw new InvalidOperationException("the inbox is blocked");
         GetList<long>("ids").Add(id);
         return Task.CompletedTask;

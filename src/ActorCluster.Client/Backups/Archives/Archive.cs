@@ -78,14 +78,22 @@ sealed class Archive(IArchivePlace place)
         {
             // The mount point of a lost volume looks like an unused folder.
             if (mustExist) return $"the archive in {place} has disappeared, or this node does not share it; reconnect it, or {advice}";
-            var owner = new BackupManifest { Format = Format, ClusterId = clusterId, Version = ManifestFile.ProgramVersion };
-            await place.TryCreateAsync(OwnerName, ManifestFile.Encode(owner), ct);
+            await CreateOwnerAsync(clusterId, ct);
             return await ClaimAsync(clusterId, mustExist: true, ct);
         }
 
         if (await place.ExistsAsync(BackupClient.ManifestName, ct)) return $"{place} contains a manual backup; {advice}";
         if (ownerId == UnknownOwner) return $"{place} contains a backup, but {OwnerName} is missing or corrupt; keep it for restores, and {advice}";
         return ownerId == clusterId ? null : $"{place} belongs to cluster {ownerId}, not to this cluster {clusterId}; {advice}";
+    }
+
+    /// <summary>Replaces a missing or corrupt file of the owner, if the archive still has a point that the cluster knows as its own.</summary>
+    /// <returns>Whether the file was replaced.</returns>
+    public async Task<bool> TryRepairOwnerAsync(string clusterId, ArchivePoint known, CancellationToken ct)
+    {
+        if (await FindOwnerAsync(ct) != UnknownOwner || !known.Equals((await ReadAsync(known.Number, ct)).Point)) return false;
+        await place.DeleteAsync(OwnerName, ct);
+        return await CreateOwnerAsync(clusterId, ct);
     }
 
     /// <summary>Returns the numbers of the oldest and the newest point, or null if there is no point.</summary>
@@ -192,5 +200,11 @@ sealed class Archive(IArchivePlace place)
         if (next is null) throw new BackupException($"{damage}; 'actorctl backup verify' lists the points that remain restorable");
         return found ?? throw new BackupException(
             $"{place} has no point at or before {BackupPoint.Format(atMs)}; its oldest point is {BackupPoint.Format(next.TakenMs)}");
+    }
+
+    ValueTask<bool> CreateOwnerAsync(string clusterId, CancellationToken ct)
+    {
+        var owner = new BackupManifest { Format = Format, ClusterId = clusterId, Version = ManifestFile.ProgramVersion };
+        return place.TryCreateAsync(OwnerName, ManifestFile.Encode(owner), ct);
     }
 }

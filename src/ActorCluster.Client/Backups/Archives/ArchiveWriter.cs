@@ -118,6 +118,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
     {
         var mustExist = MustExist || RestorableMs > 0;
         if (await archive.ClaimAsync(clusterId, mustExist, ct) is not { } problem) return;
+        if (_lastFile is { } known && await archive.TryRepairOwnerAsync(clusterId, known, ct)) return;
         if (mustExist) _lostFiles = problem;
         throw new BackupException(problem);
     }

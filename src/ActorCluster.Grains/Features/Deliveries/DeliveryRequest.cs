@@ -59,7 +59,7 @@ sealed class DeliveryRequest(OutboxCommand.Deliver order, uint patienceMs)
             Message = message.Message,
             Caller = delivery.Message.Sender,
             Context = message.Context,
-            TurnId = message.TurnId,
+            Restored = message.Restored,
             UsesNumber = true,
             Repeated = delivery.IsRepeat,
             MayHaveRun = delivery.IsRepeat,

@@ -70,7 +70,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
                 call.Caller = null;
                 call.Transaction = null;
                 call.Nested = null;
-                call.TurnId = "";
+                call.Restored = null;
             }
         }
 

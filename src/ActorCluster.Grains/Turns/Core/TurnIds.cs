@@ -38,7 +38,8 @@ static class TurnIds
     {
         // A split changes the partition in the turn's ID, but not the name of its call.
         var call = turn.Request.Call is { Transaction: null } envelope ? NameOf(envelope) : null;
-        var name = $"{turn.Grain.Scope.ClusterId()}\n{turn.Grain.Kind}\n{number:x}\n{call ?? turn.Id}\n{turn.Grain.Identity}";
+        var cluster = turn.Request.Call?.Restored?.ClusterId ?? turn.Grain.Scope.ClusterId();
+        var name = $"{cluster}\n{turn.Grain.Kind}\n{number:x}\n{call ?? turn.Id}\n{turn.Grain.Identity}";
         var bytes = SHA256.HashData(Encoding.UTF8.GetBytes(name));
         bytes[6] = (byte)((bytes[6] & 0x0f) | 0x80);
         bytes[8] = (byte)((bytes[8] & 0x3f) | 0x80);
@@ -48,7 +49,7 @@ static class TurnIds
     static FormattableString Format(Turn turn, GrainRequest request, uint partition)
     {
         if (request.Call?.Transaction is { Origin.Length: > 0 } transaction) return $"{transaction.Origin}#{transaction.Path:x16}";
-        if (request.Call is { TurnId: { Length: > 0 } restored }) return $"{restored}";
+        if (request.Call?.Restored is { } restored) return $"{restored.Partition}/{restored.SessionId}/{restored.Sequence}";
         if (request.Call?.Nested is { } nested && request.Session is not { IdempotencyKey.Length: > 0 })
             return $"{NameOf(nested)}/{nested.Rejections}";
         if (request.Session is { Principal: > Principals.Node } bound) return $"{partition}/{bound.SessionId}/{bound.Sequence}/{bound.Principal:x}";
@@ -62,6 +63,7 @@ static class TurnIds
     static string? NameOf(GrainCall call) => call switch
     {
         { Nested: { } nested } => NameOf(nested),
+        { Restored: { } first } => $"{first.SessionId:x}/{first.Sequence:x}/{first.Round + call.Round:x}/{Principals.Node:x}",
 
         // A client of release 0.4.0 does not distinguish its own attempts from a new call with the same key.
         { Session.IdempotencyKey.Length: > 0, Round: 0 } => null,
