@@ -93,7 +93,7 @@ public sealed class TopicOperations(IGrainCaller caller)
         ? $"the topic retains all events only from {DateTimeOffset.FromUnixTimeMilliseconds((long)trimmedMs + 1):O} on; rewind to a later time"
         : null;
 
-    /// <summary>Returns whether a seek moves forward. A seek that is repeated after a failure must keep the direction that it had.</summary>
+    /// <summary>Returns whether a seek moves forward. A seek that is retried after a failure must keep the direction that it had.</summary>
     static bool Skips(TopicSourceState[] stored, uint generation, ulong offset)
     {
         var moved = Array.FindAll(stored, state => state.Generation == generation);

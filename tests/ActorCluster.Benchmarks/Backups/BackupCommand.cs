@@ -23,7 +23,7 @@ static class BackupCommand
             var conditions = $"{Conditions.Of(place.Root).Text}, {DiskFileSystem.Of(directory)}";
             var reports = new List<Report>();
             if (parsed.GetValue(runs) > 0)
-                reports.Add(await WriteOverhead.MeasureAsync(place, directory, parsed.GetValue(runs), conditions, progress, ct));
+                reports.AddRange(await WriteOverhead.MeasureAsync(place, directory, parsed.GetValue(runs), conditions, progress, ct));
             reports.Add(await ArchiveScaling.MeasureAsync(directory, OptionChecks.Numbers(parsed.GetValue(grains)!), conditions, ct));
             return reports;
         }, ct));
