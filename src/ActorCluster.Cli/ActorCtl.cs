@@ -200,6 +200,8 @@ public sealed class ActorCtl
 
     internal bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
+    internal TimeSpan TimeoutOf(ParseResult parsed) => TimeSpan.FromSeconds(parsed.GetValue(_timeout));
+
     internal TlsFiles? TlsOf(ParseResult parsed) => _tls.FilesOf(parsed);
 
     internal Dictionary<string, string> ViaOf(ParseResult parsed) =>

@@ -23,9 +23,10 @@ public sealed class RouteTableTests(MappedApiTests.Application application)
         ["Writer Keys"] = "ChangeKey DeleteKey GrantLease KeepLeaseAlive PutKey RevokeLease",
         ["Reader Tables"] = "GetItems GetTable ListTables",
         ["Writer Tables"] = "CreateTable DeleteItem DeleteTable PutItem UpdateItem",
-        ["Reader Kinds"] = "CallGrain CountGrains ExportGrains GetGrainState GetWorkflow GetWorkflowHistory InspectGrain ListGrainIndexes "
-            + "ListGrains ListWorkflows LocateGrain ReadGrainCollection ReadGrainState",
-        ["Writer Kinds"] = "CancelWorkflow RestartWorkflow ResumeWorkflow SignalWorkflow StartWorkflow TerminateWorkflow",
+        ["Reader Kinds"] = "CallGrain CountGrains ExportGrains GetGrainState GetWorkflow GetWorkflowHistory GetWorkflowUpdate InspectGrain "
+            + "InspectWorkflow ListGrainIndexes ListGrains ListWorkflows LocateGrain QueryWorkflow ReadGrainCollection ReadGrainState",
+        ["Writer Kinds"] = "CancelWorkflow ChangeWorkflows RemoveWorkflowSignal RestartWorkflow ResumeWorkflow RetryWorkflow SignalWorkflow "
+            + "StartWorkflow TerminateWorkflow UpdateWorkflow",
         ["Operator Cluster"] = "CancelReminder CreateToken DeactivateGrain DeleteGrainState DiscardDeadLetter FireReminder GetAuditLog "
             + "GetDeadLetter ImportGrains ListDeadLetters ListTokens OperateCluster ReplaceGrainState RetryDeadLetter RevokeToken RotateToken",
     };

@@ -16,14 +16,16 @@ sealed class JsonInput(ActorCtl ctl)
         new("json") { Description = "the value as JSON; - reads it from standard input", Arity = ArgumentArity.ZeroOrOne };
     readonly Option<string?> _file = new("--file") { Description = "file that contains the JSON", HelpName = "PATH" };
 
-    public Command AddTo(Command command)
+    /// <summary>Adds the argument and the option to a command. An optional value that is omitted is an empty object.</summary>
+    public Command AddTo(Command command, bool isOptional = false)
     {
         command.Add(_json);
         command.Add(_file);
         command.Validators.Add(result =>
         {
             var hasArgument = result.GetResult(_json) is { Tokens.Count: > 0 };
-            if (hasArgument == (result.GetResult(_file) is not null)) result.AddError("Specify the JSON either as an argument or with --file.");
+            var hasFile = result.GetResult(_file) is not null;
+            if (hasArgument == hasFile && (hasFile || !isOptional)) result.AddError("Specify the JSON either as an argument or with --file.");
         });
         return command;
     }
@@ -36,7 +38,7 @@ sealed class JsonInput(ActorCtl ctl)
         var source = file switch { null => "The argument", "-" => "Standard input", _ => $"'{file}'" };
         try
         {
-            var json = file is null ? argument! : await ReadFileAsync(file, source, ct);
+            var json = file is null ? argument ?? "{}" : await ReadFileAsync(file, source, ct);
             return JsonElement.Parse(json, Strict).GetRawText();
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)

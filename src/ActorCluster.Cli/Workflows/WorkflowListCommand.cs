@@ -13,8 +13,7 @@ sealed class WorkflowListCommand
 {
     readonly ActorCtl _ctl;
     readonly Argument<string?> _name = new("name") { Description = "name of the workflow", Arity = ArgumentArity.ZeroOrOne };
-    readonly Option<string?> _status = new("--status") { Description = $"only this status: {WorkflowKinds.Statuses}", HelpName = "STATUS" };
-    readonly Option<int?> _version = new("--version") { Description = "only this version of the workflow", HelpName = "NUMBER" };
+    readonly WorkflowFilterOptions _filter = new();
     readonly Option<int?> _limit = new("--limit") { Description = "maximum number of instances; 100 unless --all is specified", HelpName = "COUNT" };
     readonly Option<bool> _all = new("--all") { Description = "continue to the end" };
     readonly Option<string?> _after = new("--after") { Description = "continue an earlier list", HelpName = "TOKEN" };
@@ -22,10 +21,9 @@ sealed class WorkflowListCommand
     public WorkflowListCommand(ActorCtl ctl)
     {
         _ctl = ctl;
-        _status.CompletionSources.Add(Enum.GetNames<InstanceStatus>());
         Root = ctl.Command(
             "list", "lists a workflow's instances, or counts those of all workflows by status", RunAsync,
-            _name, _status, _version, _limit, _all, _after);
+            [_name, .. _filter.All, _limit, _all, _after]);
         Root.Validators.Add(result =>
         {
             if (result.GetResult(_limit)?.Tokens is [{ Value: ['-', ..] or "0" }]) result.AddError("--limit must be at least 1");
@@ -38,8 +36,9 @@ sealed class WorkflowListCommand
 
     async Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
-        if (parsed.GetValue(_name) is { } name) await ListAsync(Select(client, parsed, name, parsed.GetValue(_status)), parsed, ct);
-        else await CountAsync(client, parsed, ct);
+        var filter = _filter.Read(parsed);
+        if (parsed.GetValue(_name) is { } name) await ListAsync(filter.Select(client.ListGrains(WorkflowKinds.KindOf(name))), parsed, ct);
+        else await CountAsync(client, filter, parsed, ct);
         return ActorCtl.Done;
     }
 
@@ -50,14 +49,14 @@ sealed class WorkflowListCommand
         var listed = 0L;
         do
         {
-            var page = await query.WithState().ToPageAsync((int)Math.Min(limit - listed, GrainQuery.MaxPageSize), after, ct);
-            foreach (var instance in page.Items.Select(WorkflowView.Of))
+            var page = await WorkflowPageView.ReadAsync(query, (int)Math.Min(limit - listed, GrainQuery.MaxPageSize), after, ct);
+            foreach (var instance in page.Instances)
             {
                 var line = _ctl.IsJson(parsed) ? JsonSerializer.Serialize(instance, WorkflowView.Json) : WorkflowText.LineOf(instance);
                 await _ctl.Output.WriteLineAsync(Printable.Of(line));
             }
 
-            listed += page.Items.Count;
+            listed += page.Instances.Count;
             after = page.Next;
         }
         while (after is not null && listed < limit);
@@ -66,22 +65,20 @@ sealed class WorkflowListCommand
         else if (listed == 0) await _ctl.Errors.WriteLineAsync("No instances were found.");
     }
 
-    async Task CountAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
+    async Task CountAsync(ActorClusterClient client, WorkflowFilter filter, ParseResult parsed, CancellationToken ct)
     {
-        var statuses = parsed.GetValue(_status) is { } only ? [WorkflowKinds.ParseStatus(only).ToString()] : Enum.GetNames<InstanceStatus>();
+        var statuses = filter.Status is { } only ? [only] : Enum.GetValues<InstanceStatus>();
         var names = WorkflowKinds.NamesIn(await client.Admin.DeploymentAsync(ct: ct)).ToList();
         if (names.Count == 0) await _ctl.Errors.WriteLineAsync("No workflows were found.");
         foreach (var workflow in names)
         {
             var counts = new OrderedDictionary<string, long>(StringComparer.Ordinal);
-            foreach (var status in statuses) counts[status] = await Select(client, parsed, workflow, status).CountAsync(ct);
+            var all = client.ListGrains(WorkflowKinds.KindOf(workflow));
+            foreach (var status in statuses) counts[status.ToString()] = await (filter with { Status = status }).Select(all).CountAsync(ct);
             var found = counts.Where(count => count.Value > 0).Select(count => Invariant($"{count.Value} {count.Key}"));
             await _ctl.Output.WriteLineAsync(_ctl.IsJson(parsed)
                 ? JsonText.Of(new { workflow, counts }, indented: false)
                 : $"{workflow}: {string.Join(", ", found.DefaultIfEmpty("no instances"))}");
         }
     }
-
-    GrainQuery Select(ActorClusterClient client, ParseResult parsed, string name, string? status) =>
-        WorkflowKinds.Select(client.ListGrains(WorkflowKinds.KindOf(name)), status, parsed.GetValue(_version));
 }

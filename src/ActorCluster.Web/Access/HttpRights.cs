@@ -45,6 +45,10 @@ static class HttpRights
     public static AccessRight Workflow(RoutedRequest request) =>
         Of(request, AccessScope.Kinds, WorkflowKinds.KindOf(Uri.UnescapeDataString(request.Argument)));
 
+    /// <summary>A query changes nothing, although it is a POST.</summary>
+    public static AccessRight WorkflowQuery(RoutedRequest request) =>
+        new(AccessRole.Reader, AccessScope.Kinds, WorkflowKinds.KindOf(Uri.UnescapeDataString(request.Argument)));
+
     public static bool IsRead(string method) => HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || HttpMethods.IsOptions(method);
 
     /// <summary>Names matter only to a token with limits, so they are not decoded for other tokens.</summary>

@@ -1,8 +1,10 @@
 using System.ComponentModel;
 using System.Text.Json;
 using ActorCluster.Web.Access;
+using ActorCluster.Web.Input;
 using ActorCluster.Web.Routing;
 using ActorCluster.Web.Workflows;
+using Microsoft.AspNetCore.Mvc;
 using static ActorCluster.Web.Description.Routes;
 
 namespace ActorCluster.Web.Description;
@@ -14,7 +16,13 @@ static class WorkflowRoutes
     const string Instance = Path + "/{name}/{id}";
     const string Json = "application/json";
     const string Pages = "The response is the protobuf JSON of `History` in workflows.proto. More pages follow while the last position is below "
-        + "`state.entries`. Start over if `state.runId` or `state.restarts` changes.";
+        + "`state.entries`. Start over if `state.runId`, `state.restarts` or `state.retries` changes.";
+    const string Batches = "Each request changes one page of the instances that match the filter and to whose status the action applies. "
+        + "Check `failures`, because the response is 200 even if it lists some.";
+    const string Updates = "An empty body stands for `{}`. The response is 200 with the result, 409 if the update was rejected, and 500 if its "
+        + "handler has failed. It is 202 if the instance is paused or the deadline has passed; `Location` then leads to the outcome.";
+    const string Retries = "All other operations keep their outcomes. If the code has already compensated, the instance fails again within "
+        + "moments, and its `reason` says so.";
 
     static readonly RouteGroup Workflows =
         new("Workflows", 400, 401, 403, 404, 503, 504) { BudgetsResponses = true, NotFoundHint = "Encode a slash within an ID as %2F." };
@@ -24,18 +32,24 @@ static class WorkflowRoutes
     public static HttpResource[] Declare() =>
     [
         new HttpResource(Workflows, HttpRights.AnyToken, Path, Path + "/")
-            .Get("ListWorkflowNames", (api, request) => api.Workflows.ListNamesAsync(request.Http, request.Caller), signature =>
-                signature(() => Returns<WorkflowNamesView>()).Is("Lists the names of the deployed workflows")),
+            .Get("ListWorkflowNames", (api, request) => api.Workflows.ListNamesAsync(Read(request), request.Caller), signature => signature((
+                    [Description("Also counts the instances of each workflow by status.")] bool? counts,
+                    [AsParameters] Timed timed) => Returns<WorkflowNamesView>())
+                .Is("Lists the names of the deployed workflows")),
 
         new HttpResource(Workflows, HttpRights.Workflow, Path + "/{name}")
-            .Get("ListWorkflows", (api, request) => api.Workflows.ListAsync(Read(request)), signature => signature((
+            .Get("ListWorkflows", (api, request) => api.Workflows.ListAsync(Read(request)), signature =>
+                signature((string name, [AsParameters] Selection selection, [AsParameters] Timed timed) => Returns<WorkflowPageView>())
+                    .Is("Lists the instances of a workflow").Fails(409))
+            .Post("ChangeWorkflows", (api, request) => api.Workflows.ChangeManyAsync(Read(request)), signature => signature((
                     string name,
-                    [Description(WorkflowKinds.Statuses + ".")] string? status,
-                    [Description("Selects the instances of this version.")] int? version,
-                    [Description("The page size, from 1 to 1000. The default is 100.")] int? limit,
-                    [Description("The `next` of the previous response.")] string? after,
-                    [AsParameters] Timed timed) => Returns<WorkflowPageView>())
-                .Is("Lists the instances of a workflow").Fails(409)),
+                    [Description("cancel, terminate, resume or retry.")] string action,
+                    [Description("The reason of a termination.")] string? reason,
+                    [Description("Selects all instances. Either this or a filter is required.")] bool? all,
+                    [Description("Only lists the instances that would be changed.")] bool? dryRun,
+                    [AsParameters] Selection selection,
+                    [AsParameters] Once once) => Returns<WorkflowBatchView>())
+                .Is("Cancels, terminates, resumes or retries the instances that match a filter", Batches).Fails(409)),
 
         new HttpResource(Workflows, HttpRights.Workflow, Instance)
             .Get("GetWorkflow", (api, request) => api.Workflows.DescribeAsync(Read(request)), signature =>
@@ -50,8 +64,24 @@ static class WorkflowRoutes
                     [AsParameters] Timed timed) => Returns<JsonElement>())
                 .Is("Returns a page of an instance's history", Pages)),
 
+        new HttpResource(Workflows, HttpRights.Workflow, Instance + "/inspection")
+            .Get("InspectWorkflow", (api, request) => api.Workflows.InspectAsync(Read(request)), signature => signature((
+                    string name,
+                    string id,
+                    [Description("The number of the last signal of the previous page.")] long? after,
+                    [AsParameters] Timed timed) => Returns<JsonElement>())
+                .Is(
+                    "Returns what an instance waits for, and a page of its buffered signals",
+                    "The response is the protobuf JSON of `Inspection` in workflows.proto.")),
+
         new HttpResource(Workflows, HttpRights.Workflow, Instance + "/start")
-            .Post("StartWorkflow", (api, request) => api.Workflows.StartAsync(Read(request)), signature => signature(Change).Accepts<object>(Json)
+            .Post("StartWorkflow", (api, request) => api.Workflows.StartAsync(Read(request)), signature => signature((
+                    string name,
+                    string id,
+                    [Description("A key by which lists can find the instance.")] string? businessKey,
+                    [Description("Replaces an instance that has ended.")] bool? reuseId,
+                    [AsParameters] Once once) => Returns<JsonElement>())
+                .Accepts<object>(Json)
                 .Is("Starts an instance with the body as its input", "The same input again does nothing, and another input returns 409.")
                 .Fails(409, 413)),
 
@@ -60,10 +90,49 @@ static class WorkflowRoutes
                     string name,
                     string id,
                     [Description("The name of the signal's type.")] string signal,
+                    [Description("A correlation key. Only a wait with the same key receives the signal.")] string? key,
                     [AsParameters] Once once) => Returns<JsonElement>())
                 .Accepts<object>(Json)
                 .Is("Sends the body as a signal", "It is buffered, also before the start. The history records a value that does not fit its type.")
                 .Fails(409, 413)),
+
+        new HttpResource(Workflows, HttpRights.Workflow, Instance + "/signals/{number}")
+            .Delete("RemoveWorkflowSignal", (api, request) => api.Workflows.RemoveSignalAsync(Read(request)), signature => signature((
+                    string name,
+                    string id,
+                    [Description("The signal's number in the inspection.")] long number,
+                    [AsParameters] Once once) => Returns<JsonElement>())
+                .Is("Removes a buffered signal").Fails(409)),
+
+        new HttpResource(Workflows, HttpRights.WorkflowQuery, Instance + "/query/{query}")
+            .Post("QueryWorkflow", (api, request) => api.Workflows.QueryAsync(Read(request)), signature => signature((
+                    string name,
+                    string id,
+                    [Description("The name of the query's type.")] string query,
+                    [AsParameters] Timed timed) => Returns<JsonElement>())
+                .Accepts<object>(isOptional: true, Json)
+                .Is("Runs the body as a query, and returns its result", "It changes nothing, so a reader may call it. An empty body stands for `{}`.")
+                .Fails(409, 413)),
+
+        new HttpResource(Workflows, HttpRights.Workflow, Instance + "/update/{update}")
+            .Post("UpdateWorkflow", (api, request) => api.Workflows.UpdateAsync(Read(request)), signature => signature((
+                    string name,
+                    string id,
+                    [Description("The name of the update's type.")] string update,
+                    [Description("An update with this ID runs once. The default is the `Idempotency-Key`, or else a new ID.")] string? updateId,
+                    [AsParameters] Once once) => Returns<UpdateView>())
+                .Accepts<object>(isOptional: true, Json)
+                .Produces<UpdateView>().Produces<UpdateView>(StatusCodes.Status202Accepted)
+                .Is("Submits the body as an update, and waits for its outcome", Updates).Fails(409, 413, 500)),
+
+        new HttpResource(Workflows, HttpRights.Workflow, Instance + "/updates/{update}")
+            .Get("GetWorkflowUpdate", (api, request) => api.Workflows.ReadUpdateAsync(Read(request)), signature => signature((
+                    string name,
+                    string id,
+                    [Description("The ID of the update.")] string update,
+                    [Description("Waits until the update has an outcome, the instance is paused or the deadline has passed.")] bool? wait,
+                    [AsParameters] Timed timed) => Returns<UpdateView>())
+                .Is("Returns an update's status, and its result or error")),
 
         Forward("cancel", "CancelWorkflow", signature => signature(Change).Is("Cancels an instance, whose code can then compensate")),
 
@@ -71,6 +140,9 @@ static class WorkflowRoutes
             .Is("Ends an instance and its children without running their code")),
 
         Forward("resume", "ResumeWorkflow", signature => signature(Change).Is("Resumes a paused instance").Fails(409)),
+
+        Forward("retry", "RetryWorkflow", signature => signature(Change)
+            .Is("Runs the failed operations of a failed instance again", Retries).Fails(409)),
 
         Forward("restart", "RestartWorkflow", signature => signature(Change).Accepts<WorkflowRestart>(Json)
             .Is("Runs a paused or ended instance again from the body's `step` or `operation`").Fails(409)),
@@ -85,9 +157,18 @@ static class WorkflowRoutes
 
     static WorkflowRequest Read(RoutedRequest request) => new(request.Http, request.Path.ToString());
 
+    readonly record struct Selection(
+        [property: FromQuery(Name = "status"), Description(WorkflowKinds.Statuses + ".")] string? Status,
+        [property: FromQuery(Name = "version"), Description("Selects the instances of this version.")] int? Version,
+        [property: FromQuery(Name = "businessKey"), Description("Selects the instances with this business key.")] string? BusinessKey,
+        [property: FromQuery(Name = "startedSince"), Description($"Selects those started at or after {ZonedTime.Description}.")] string? Since,
+        [property: FromQuery(Name = "startedBefore"), Description("Selects those started before a time of the same form.")] string? Before,
+        [property: FromQuery(Name = "limit"), Description("The page size, from 1 to 1000. The default is 100.")] int? Limit,
+        [property: FromQuery(Name = "after"), Description("The `next` of the previous response.")] string? After);
+
     sealed record WorkflowTermination(string? Reason = null);
 
     sealed record WorkflowRestart(
-        [property: Description("Selects the last operation with this name.")] string? Step = null,
+        [property: Description("Selects the only operation with this name.")] string? Step = null,
         [property: Description("Selects the operation with this number instead.")] int? Operation = null);
 }

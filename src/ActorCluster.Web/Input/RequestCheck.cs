@@ -53,7 +53,7 @@ static class RequestCheck
             (_, DashboardHandler.StatePath) => ["kind", "identity"],
             (_, StatisticsHandler.GrainsPath or StatisticsHandler.HistoryPath) => ["kind", "minutes"],
             (_, DashboardHandler.OperatePath) => ["do", "member", "partition"],
-            _ => GrainQueriesHandler.ParametersOf(path) ?? WorkflowRequest.ParametersOf(path) ?? [],
+            _ => GrainQueriesHandler.ParametersOf(path) ?? WorkflowRequest.ParametersOf(method, path) ?? [],
         };
     }
 

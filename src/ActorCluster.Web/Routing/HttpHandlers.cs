@@ -32,7 +32,7 @@ sealed class HttpHandlers : IDisposable
         Queries = new GrainQueriesHandler(admin, deadlines);
         Transfer = new TransferHandler(admin, deadlines, memory.Bodies);
         Grains = new GrainsHandler(kv, admin, deadlines, memory.Bodies, time);
-        Workflows = new WorkflowsHandler(kv, admin, deadlines, memory.Bodies);
+        Workflows = new WorkflowsHandler(kv, admin, deadlines, memory.Bodies, time);
         DeadLetters = new DeadLettersHandler(new DeadLetterOperations(admin), deadlines);
         Admin = new AdminHandler(settings.NodeName, admin, settings.Guard is null ? null : new HttpGate(settings.Guard, settings.Origins));
         Dashboard = new DashboardHandler(admin, new DashboardHub(admin, time, logs.CreateLogger("dashboard")), deadlines);

@@ -1,6 +1,5 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
-using static System.FormattableString;
 
 namespace ActorCluster.Web.Workflows;
 
@@ -31,13 +30,5 @@ static class WorkflowKinds
         return name.All(char.IsAsciiLetter) && Enum.TryParse<InstanceStatus>(name, ignoreCase: true, out var status)
             ? status
             : throw new FormatException($"'{Printable.Of(text)}' is not a valid status; expected {Statuses}");
-    }
-
-    /// <summary>Selects instances. The index begins with the status, so a version alone needs the range of all statuses.</summary>
-    public static GrainQuery Select(GrainQuery instances, string? status, int? version)
-    {
-        if (!string.IsNullOrEmpty(status)) instances = instances.Where($"status = {ParseStatus(status)}");
-        else if (version is not null) instances = instances.Where($"status >= {nameof(InstanceStatus.NotStarted)}");
-        return version is null ? instances : instances.Where(Invariant($"version = {version}"));
     }
 }

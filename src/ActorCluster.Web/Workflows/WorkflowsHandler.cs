@@ -12,27 +12,23 @@ using Reply = (Google.Protobuf.ByteString? Json, ActorCluster.Protocol.Failure? 
 namespace ActorCluster.Web.Workflows;
 
 /// <summary>Serves /v1/workflows with grain queries and JSON grain calls, so this node needs none of a workflow's code.</summary>
-sealed class WorkflowsHandler(IKvOperations node, IAdminQueries admin, Deadlines deadlines, MemoryShare bodies)
+sealed partial class WorkflowsHandler(IKvOperations node, IAdminQueries admin, Deadlines deadlines, MemoryShare bodies, TimeProvider time)
 {
     public const string Path = "/v1/workflows";
 
     static Reply Starting => Rejection(ErrorCode.NotAMember, "this node is starting");
 
-    public ValueTask ListNamesAsync(HttpContext http, Caller? caller) => RespondAsync(http, async _ =>
+    public ValueTask ListNamesAsync(WorkflowRequest request, Caller? caller) => RespondAsync(request.Http, async ct =>
     {
-        if (await admin.DeploymentAsync(http.RequestAborted) is not { } report) return Starting;
+        if (await admin.DeploymentAsync(request.Http.RequestAborted) is not { } report) return Starting;
         var names = WorkflowKinds.NamesIn(report)
-            .Where(name => caller?.Refusal(GrainQueryOperations.RightOf(WorkflowKinds.KindOf(name), scans: false)) is null);
-        return (JsonOf(new WorkflowNamesView([.. names])), null);
+            .Where(name => caller?.Refusal(GrainQueryOperations.RightOf(WorkflowKinds.KindOf(name), scans: false)) is null)
+            .ToList();
+        return (JsonOf(new WorkflowNamesView(names, request.Flag("counts") ? await CountAsync(request.Http, names, ct) : null)), null);
     });
 
-    public ValueTask ListAsync(WorkflowRequest request) => RespondAsync(request.Http, ct =>
-        GrainQueryOperations.RunAsync(admin, request.Kind, async all =>
-        {
-            var query = WorkflowKinds.Select(all, request.Text("status"), request.Number("version")).WithState();
-            var page = await query.ToPageAsync(request.Number("limit") ?? GrainQuery.DefaultPageSize, request.Text("after"), ct);
-            return JsonOf(WorkflowPageView.Of(page));
-        }));
+    public ValueTask ListAsync(WorkflowRequest request) => RespondAsync(request.Http, ct => GrainQueryOperations.RunAsync(
+        admin, request.Kind, async all => JsonOf(await request.ReadPageAsync(request.Filter(time.GetUtcNow()).Select(all), ct))));
 
     public ValueTask DescribeAsync(WorkflowRequest request) =>
         RespondAsync(request.Http, ct => ReadAsync(request, "DescribeWorkflow", new { }, (view, _) => JsonOf(view), ct));
@@ -40,29 +36,63 @@ sealed class WorkflowsHandler(IKvOperations node, IAdminQueries admin, Deadlines
     public ValueTask ReadHistoryAsync(WorkflowRequest request) =>
         RespondAsync(request.Http, ct => ReadAsync(request, "ReadHistory", new { after = request.Number("after") }, (_, page) => page, ct));
 
-    public ValueTask StartAsync(WorkflowRequest request) => ChangeAsync(request, "StartWorkflow", input => new { input });
-
-    public ValueTask SignalAsync(WorkflowRequest request) => ChangeAsync(request, "SignalWorkflow", value => new { name = request.Signal, value });
-
-    /// <summary>Calls a method that changes an instance.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="method">The name of the grain's method.</param>
-    /// <param name="wrap">Builds the method's message from the body. Without it, the body is the message.</param>
-    public ValueTask ChangeAsync(WorkflowRequest request, string method, Func<string, object>? wrap = null) => RespondAsync(request.Http, async ct =>
+    public ValueTask InspectAsync(WorkflowRequest request) => RespondAsync(request.Http, ct =>
     {
-        var (body, problem) = await RequestBody.ReadAsync(request.Http, bodies, ct, mayBeEmpty: true);
-        try
-        {
-            if ((problem ?? JsonCheck.Check(body.Span, "the body")) is { } invalid) return (null, invalid);
-            if (wrap is not null && body.IsEmpty) return Rejection(ErrorCode.InvalidArgument, "the body is empty; expected a JSON value");
-            var message = wrap is null ? body : JsonOf(wrap(Encoding.UTF8.GetString(JsonCheck.WithoutPreamble(body.Span))));
-            return await CallAsync(request, method, message, onlyReads: false, ct);
-        }
-        finally
-        {
-            if (body.Length > 0) bodies.Give(body.Length);
-        }
+        var afterSignal = request.Text("after") is { Length: > 0 } after ? WorkflowRequest.Whole<long>(after, "The query parameter 'after'") : 0;
+        return ReadAsync(request, "InspectWorkflow", new { afterSignal }, (_, inspection) => inspection, ct);
     });
+
+    /// <summary>Without an option, this sends the request that nodes of release 0.4.0 serve. So does <see cref="SignalAsync"/>.</summary>
+    public ValueTask StartAsync(WorkflowRequest request) => RespondWithValueAsync(request, ifEmpty: null, (input, ct) =>
+    {
+        var (businessKey, reusesId) = (request.NonEmpty("businessKey"), request.Flag("reuseId"));
+        return businessKey is null && !reusesId
+            ? SendAsync(request, "StartWorkflow", new { input }, ct)
+            : SendAsync(request, "StartWithOptions", new { input, businessKey, reusesId }, ct);
+    });
+
+    public ValueTask SignalAsync(WorkflowRequest request) => RespondWithValueAsync(request, ifEmpty: null, (value, ct) =>
+    {
+        var signal = new { name = request.Member("signal"), value };
+        return request.NonEmpty("key") is { } key
+            ? SendAsync(request, "SignalWithKey", new { signal, key }, ct)
+            : SendAsync(request, "SignalWorkflow", signal, ct);
+    });
+
+    public ValueTask RemoveSignalAsync(WorkflowRequest request) => RespondAsync(request.Http, ct =>
+        SendAsync(request, "RemoveSignal", new { number = WorkflowRequest.Whole<long>(request.Member("number"), "The signal's number") }, ct));
+
+    /// <summary>Calls a method that changes an instance, with the body as its message.</summary>
+    public ValueTask ChangeAsync(WorkflowRequest request, string method) =>
+        RespondWithBodyAsync(request, (body, ct) => CallAsync(request, method, body, onlyReads: false, ct));
+
+    Task<Reply> SendAsync(WorkflowRequest request, string method, object message, CancellationToken ct) =>
+        CallAsync(request, method, JsonOf(message), onlyReads: false, ct);
+
+    /// <summary>Serves a request whose body is a user's JSON value.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="ifEmpty">The value that an empty body stands for, or null if the body is required.</param>
+    /// <param name="run">Takes the value and the deadline.</param>
+    ValueTask RespondWithValueAsync(WorkflowRequest request, string? ifEmpty, Func<string, CancellationToken, Task<Reply>> run) =>
+        RespondWithBodyAsync(request, (body, ct) =>
+        {
+            var value = body.IsEmpty ? ifEmpty : Encoding.UTF8.GetString(JsonCheck.WithoutPreamble(body.Span));
+            return run(value ?? throw new FormatException("the body is empty; expected a JSON value"), ct);
+        });
+
+    ValueTask RespondWithBodyAsync(WorkflowRequest request, Func<ByteString, CancellationToken, Task<Reply>> run) =>
+        RespondAsync(request.Http, async ct =>
+        {
+            var (body, problem) = await RequestBody.ReadAsync(request.Http, bodies, ct, mayBeEmpty: true);
+            try
+            {
+                return (problem ?? JsonCheck.Check(body.Span, "the body")) is { } invalid ? (null, invalid) : await run(body, ct);
+            }
+            finally
+            {
+                if (body.Length > 0) bodies.Give(body.Length);
+            }
+        });
 
     static ByteString JsonOf(object value) => UnsafeByteOperations.UnsafeWrap(JsonSerializer.SerializeToUtf8Bytes(value, WorkflowView.Json));
 
