@@ -3,17 +3,17 @@ import { h } from './dom.js';
 import { code, note } from './parts.js';
 import { instant } from './time-axis.js';
 import { count, counted, day, span, truncate } from './words.js';
-import { instanceLink, readable, titleOf, valueOf } from './workflow-parts.js';
+import { errorOf, instanceLink, join, keyOf, limitOf, readable, titleOf, valueOf } from './workflow-parts.js';
 
 /** A step can be retried thousands of times, so a row shows its first entry and this many of its last ones. */
 const maxEntries = 50;
 
 const entriesOf = row => [row.first, ...row.entries.slice(1).slice(-maxEntries)];
 const duration = (from, to) => span(Math.max(0, to - from));
-const join = (...parts) => parts.filter(Boolean).join(' · ');
 
 function typeOf(entry) {
   if (entry.type === 'OPERATION_COMPLETED' && entry.kind === 'SIGNAL') return entry.value ? 'Received' : 'Timed out';
+  if (entry.type === 'OPERATION_COMPLETED' && entry.kind === 'CONDITION' && entry.value === 'false') return 'Timed out';
   return titleOf(entry.type === 'ENDED' ? entry.status : entry.type.replace(/^(OPERATION|WORKFLOW)_/, ''));
 }
 
@@ -30,7 +30,9 @@ export function marksOf(row) {
 function outcomeOf(row) {
   if (!row.isOperation) return day(row.startMs);
   if (!row.isOpen) return join(row.outcome ? typeOf(row.outcome) : 'Abandoned', duration(row.startMs, row.endMs));
-  const dueMs = row.entries.at(-1).dueMs || row.first.dueMs;
+  const last = row.entries.at(-1);
+  if (last.type === 'PERMIT_REQUESTED') return `Waits for the limit ${last.limit.name}`;
+  const dueMs = last.dueMs || row.first.dueMs;
   return dueMs ? `Due ${day(dueMs)}` : 'Open';
 }
 
@@ -39,6 +41,10 @@ export function summaryOf(row, track) {
   const attempts = row.entries.findLast(entry => entry.attempt)?.attempt;
   const about = join(
     row.isOperation && `#${first.operation} ${first.kind.toLowerCase()}`,
+    keyOf(first),
+    first.item,
+    first.unconsumedSignals && counted(first.unconsumedSignals, 'unconsumed signal'),
+    row.isOperation && row.entries.some(entry => entry.type === 'RETRIED') && 'retried',
     attempts > 1 && counted(attempts, 'attempt'),
     first.isDiscarded && 'discarded');
   const error = outcome ? outcome.error : row.error;
@@ -53,6 +59,9 @@ function detailOf(entry) {
   const about = join(
     instant(entry.timeMs),
     `position ${entry.position}`,
+    keyOf(entry),
+    entry.item && `item ${entry.item}`,
+    entry.limit && `limit ${limitOf(entry.limit)}`,
     entry.attempt && `attempt ${entry.attempt}`,
     entry.attemptMs && `took ${duration(entry.attemptMs, entry.timeMs)}`,
     entry.dueMs && `${entry.attempt ? 'next attempt' : 'due'} ${instant(entry.dueMs)}`,
@@ -60,7 +69,7 @@ function detailOf(entry) {
   return h('div', {},
     h('h3', {}, typeOf(entry), ' ', h('span', { class: 'soft' }, about)),
     entry.value && valueOf(entry.value),
-    entry.error && code(entry.error.detail || entry.error.message));
+    entry.error && code(errorOf(entry.error)));
 }
 
 export function detailsOf(row) {

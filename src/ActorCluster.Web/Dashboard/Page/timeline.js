@@ -8,6 +8,7 @@ import { restart } from './workflow-actions.js';
 
 const pageSize = 100;
 const filters = { all: () => true, errors: row => row.error, open: row => row.isOpen };
+const textOf = row => [nameOf(row), row.first.item, row.first.key].join('\n').toLowerCase();
 
 export class Timeline {
   #form = $('#timeline form');
@@ -45,7 +46,7 @@ export class Timeline {
   #selectPage() {
     const { text, only, page } = this.#form.elements;
     const wanted = text.value.toLowerCase();
-    const rows = this.#history.rows.filter(filters[only.value]).filter(row => !wanted || nameOf(row).toLowerCase().includes(wanted));
+    const rows = this.#history.rows.filter(filters[only.value]).filter(row => !wanted || textOf(row).includes(wanted));
     const pages = Math.max(1, Math.ceil(rows.length / pageSize));
     const number = Math.min(pages, Math.max(1, Math.trunc(page.value)));
     page.max = pages;

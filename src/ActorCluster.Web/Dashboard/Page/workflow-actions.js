@@ -5,7 +5,7 @@ import { decide } from './operator.js';
 import { hashOf } from './parts.js';
 import { pathOf } from './workflow-parts.js';
 
-const line = value => h('input', { value, autocomplete: 'off', spellcheck: 'false' });
+export const line = value => h('input', { value, autocomplete: 'off', spellcheck: 'false' });
 const json = () => h('textarea', { class: 'mono', rows: 6, spellcheck: 'false' }, '{}');
 const newKey = () => crypto.getRandomValues(new Uint32Array(4)).join('-');
 
@@ -14,31 +14,52 @@ function required(input, what) {
   return input.value;
 }
 
-/** `build` returns the path and the body. Confirming again after a lost response takes effect once, unless a field was edited. */
+/** `build` returns the path, the body and the query. Confirming again after a lost response takes effect once, unless a field was edited. */
 function change(question, fields, build, done) {
   let key = newKey();
   const labels = Object.entries(fields).map(([label, field]) => h('label', { input: () => key = newKey() }, label, field));
   decide(question, () => {
-    const [path, body] = build();
-    return send('POST', path, {}, { 'Content-Type': 'application/json', 'Idempotency-Key': key }, body);
+    const [path, body, parameters] = build();
+    return send('POST', path, parameters, { 'Content-Type': 'application/json', 'Idempotency-Key': key }, body);
   }, done, labels);
 }
 
 export function start(instance) {
   const id = line(instance.id);
   const input = json();
+  const businessKey = line();
+  const reuse = h('select', {}, h('option', { value: '' }, 'keep it'), h('option', { value: 'true' }, 'replace it'));
+  const fields = { ID: id, 'Input (JSON)': input, 'Business key (optional)': businessKey, 'If an instance with this ID has ended': reuse };
   const chosen = () => ({ name: instance.name, id: required(id, 'an ID') });
-  change(`Start an instance of ${instance.name}?`, { ID: id, 'Input (JSON)': input },
-    () => [`${pathOf(chosen())}/start`, input.value],
+  change(`Start an instance of ${instance.name}?`, fields,
+    () => [`${pathOf(chosen())}/start`, input.value, { businessKey: businessKey.value, reuseId: reuse.value }],
     () => location.hash = hashOf('workflow', chosen()));
 }
 
 export function signal(instance, awaited) {
-  const name = line(awaited);
+  const name = line(awaited?.name);
   const value = json();
-  change(`Send a signal to ${instance.id}?`, { 'Signal type': name, 'Value (JSON)': value },
-    () => [`${pathOf(instance)}/signal/${segment(required(name, 'the type of the signal'))}`, value.value]);
+  const key = line(awaited?.key);
+  change(`Send a signal to ${instance.id}?`, { 'Signal type': name, 'Value (JSON)': value, 'Correlation key (optional)': key },
+    () => [`${pathOf(instance)}/signal/${segment(required(name, 'the type of the signal'))}`, value.value, { key: key.value }]);
 }
+
+export function removeSignal(instance, { number, name }) {
+  decide(`Remove signal ${number} (${name})? The workflow will not receive it.`, () => send('DELETE', `${pathOf(instance)}/signals/${number}`));
+}
+
+/** `show` receives the name of the type and the response. */
+function call(route, question, instance, show) {
+  const name = line();
+  const value = json();
+  change(question, { [`Type of the ${route}`]: name, 'Value (JSON)': value },
+    () => [`${pathOf(instance)}/${route}/${segment(required(name, `the type of the ${route}`))}`, value.value],
+    response => show(name.value, response));
+}
+
+export const query = (instance, show) => call('query', `Query ${instance.id}? This changes nothing.`, instance, show);
+
+export const update = (instance, show) => call('update', `Submit an update to ${instance.id}?`, instance, show);
 
 export function cancel(instance) {
   change(`Cancel ${instance.id}? Its code is notified, and can compensate.`, {}, () => [`${pathOf(instance)}/cancel`]);
@@ -52,6 +73,10 @@ export function terminate(instance) {
 
 export function resume(instance) {
   change(`Resume ${instance.id}? It pauses again unless the cause is fixed.`, {}, () => [`${pathOf(instance)}/resume`]);
+}
+
+export function retry(instance) {
+  change(`Retry ${instance.id}? Only its failed operations run again.`, {}, () => [`${pathOf(instance)}/retry`]);
 }
 
 export function restart(instance, operation, title) {

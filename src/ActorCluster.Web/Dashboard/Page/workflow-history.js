@@ -17,7 +17,7 @@ class Row {
   get error() { return this.entries.findLast(entry => entry.error)?.error; }
 
   /** The first attempt can begin before its operation has committed. */
-  get startMs() { return Math.min(this.first.timeMs, this.entries[1]?.attemptMs || Infinity); }
+  get startMs() { return Math.min(this.first.timeMs, this.entries.find(entry => entry.attemptMs)?.attemptMs || Infinity); }
 
   /** An open operation extends to its due time, and at least to the present. */
   get endMs() {
@@ -29,6 +29,7 @@ class Row {
     this.entries.push(entry);
     // A restart can discard a cancellation alone, which opens the operation again.
     if (entry.type.startsWith('OPERATION_') && entry.isDiscarded === this.first.isDiscarded) this.outcome = entry;
+    if (entry.type === 'ABANDONED' && !entry.isDiscarded) this.abandonedMs = entry.timeMs;
   }
 }
 
@@ -43,8 +44,8 @@ export class History {
 
   constructor(instance) { this.#instance = instance; }
 
-  /** Identifies the entries that have been read. A new run replaces them, and a restart changes them. */
-  get edition() { return `${this.state?.runId}/${this.state?.restarts.length}`; }
+  /** Identifies the entries that have been read. A new run replaces them, and a restart or a retry changes them. */
+  get edition() { return `${this.state?.runId}/${this.state?.restarts.length}/${this.state?.retries?.map(retry => retry.to)}`; }
 
   async readPage() {
     const page = await ask(`${pathOf(this.#instance)}/history`, { after: this.length });
