@@ -18,11 +18,16 @@ public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture
     {
         _node = await NodeWithTokens.StartAsync(
             more: options => options.RequestTimeout = TimeSpan.FromMinutes(1),
-            kinds: kinds => ShipmentWorkflow.AddTo(kinds.AddWorkflows(() => new Batches())));
+            kinds: kinds =>
+            {
+                ShipmentWorkflow.AddTo(kinds.AddWorkflows(() => new Batches()));
+                RentalWorkflow.AddTo(kinds);
+            });
         await using var first = await ActorClusterClient.ConnectAsync([_node.Address], new() { RequestTimeout = WaitTimeout });
         var token = await first.Access.CreateAsync("me", AccessRole.Operator);
         _client = await ActorClusterClient.ConnectAsync([_node.Address], new() { RequestTimeout = WaitTimeout, Token = token });
-        await UntilAsync(() => _client.ListGrains("workflow-shipment").GetIndexesAsync(), indexes => indexes is [{ ReadyPartitions: 1 }]);
+        foreach (var kind in new[] { "workflow-shipment", "workflow-refund" })
+            await UntilAsync(() => _client.ListGrains(kind).GetIndexesAsync(), all => all.Count > 0 && all.All(index => index.ReadyPartitions == 1));
     }
 
     public async Task DisposeAsync()
@@ -96,7 +101,7 @@ public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture
         await _client.Workflow<ShipmentWorkflow>("big").StartAsync(new Shipment("book", ShipmentWorkflow.TooManyBoxes));
         await using var reader = await SignInAsync(AccessRole.Reader, "workflow?name=shipment&id=big");
         await reader.ShowsAsync(Status, "Paused");
-        Assert.Equal(0, await reader.Page.Locator("#workflow button:visible").CountAsync());
+        Assert.Equal(["Query"], await reader.Page.Locator("#workflow button:visible").AllTextContentsAsync());
 
         await using var writer = await SignInAsync(AccessRole.Writer, "workflow?name=shipment&id=big");
         await ConfirmAsync(writer, "Resume");
@@ -120,6 +125,81 @@ public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture
         await window.Page.SelectOptionAsync("#timeline [name=only]", "errors");
         await window.ShowsAsync("#timeline .name", "Paused");
         await window.ExamineAsync("workflow-long");
+    }
+
+    [BrowserFact]
+    public async Task A_writer_updates_an_instance_and_removes_a_signal_and_a_reader_queries_it()
+    {
+        await using var window = await SignInAsync(AccessRole.Writer, "workflows?name=rental");
+        await ConfirmAsync(window, "Start an instance", "r1", $"\"{Markup}\"", Markup);
+        await window.ShowsAsync("#workflow-inspection", "The condition");
+        await ConfirmAsync(window, "Update", "Extend", """{"Days":13}""");
+        await window.ShowsAsync("dialog [role=alert]", $"has failed: No car is free for {Markup}");
+        await window.Page.Keyboard.PressAsync("Escape");
+        await ConfirmAsync(window, "Update", "Extend", """{"Days":2}""");
+        await window.ShowsAsync("#workflow-reply pre", "3");
+        await window.ShowsAsync("#workflow-cards", "\"Days\": 3");
+        await window.ShowsAsync("#workflow-inspection", "key car/1");
+        await ConfirmAsync(window, "Signal", Markup, $"\"{Markup}\"", Markup);
+        await window.ShowsAsync("#workflow-inspection", $"key {Markup} · no known wait has this name");
+        await window.ExamineAsync("workflow-inspection");
+
+        await using var reader = await SignInAsync(AccessRole.Reader, "workflow?name=rental&id=r1");
+        await ConfirmAsync(reader, "Query", "GetPrice", """{"PerDay":10000000000000001}""");
+        await reader.ShowsAsync("#workflow-reply pre", "30000000000000003");
+        Assert.Equal(["Query"], await reader.Page.Locator("#workflow button:visible").AllTextContentsAsync());
+
+        await ConfirmAsync(window, "Remove");
+        await window.ShowsAsync("#timeline-rows", "Signal removed");
+        await ConfirmAsync(window, "Signal", null, """{"By":"ann"}""");
+        await window.ShowsAsync(Status, "Completed");
+    }
+
+    [BrowserFact]
+    public async Task An_instance_shows_its_limit_and_its_checkpoint()
+    {
+        await _client.Workflow<WashWorkflow>("w1").StartAsync("north");
+        await using var window = await SignInAsync(AccessRole.Writer, "workflow?name=wash&id=w1");
+        await window.ShowsAsync("#workflow-inspection", "is soaped");
+        await window.ShowsAsync("#workflow-inspection", "The limit bay/north (1 at a time)");
+        await window.ShowsAsync("#timeline-rows", "Waits for the limit bay");
+        await window.ExamineAsync("workflow-limit");
+        await ConfirmAsync(window, "Terminate");
+        await window.ShowsAsync("#timeline-rows", "Abandoned");
+    }
+
+    [BrowserFact]
+    public async Task The_overview_needs_two_requests_and_retries_a_filtered_set()
+    {
+        foreach (var (id, customer) in new[] { ("a", Markup), ("b", Markup), ("c", "other") })
+        {
+            var run = _client.Workflow<RefundWorkflow>(id);
+            await run.StartAsync(new Refund(customer));
+            await UntilAsync(() => run.GetInfoAsync(), info => info.Status == WorkflowStatus.Failed);
+        }
+
+        await using var window = await SignInAsync(AccessRole.Writer, "workflows?name=refund");
+        await window.ShowsAsync("#workflow-counts a[href$='refund&status=Failed']", "3");
+        await window.ShowsAsync("#instances h2", "All instances");
+        const string requests = "() => performance.getEntriesByType('resource').filter(({ name }) => /v1.(workflows|kinds)/.test(name)).length";
+        await window.Page.WaitForFunctionAsync($"({requests})() >= 2");
+        Assert.Equal(2, await window.Page.EvaluateAsync<int>(requests));
+        Assert.Equal(0, await window.Page.Locator("#batch-actions button").CountAsync());
+
+        await window.SubmitAsync("#filter-instances", Markup);
+        await window.Page.ClickAsync("#batch-actions :text-is('Retry all matching')");
+        await window.ShowsAsync("dialog", "Retry 2 instances of refund: a and b?");
+        await window.Page.ClickAsync("dialog[open] button");
+        await window.ShowsAsync("#batch-report", "succeeded for 2 instances, and failed for 0");
+        await window.ExamineAsync("workflows-batch");
+
+        await window.SubmitAsync("#find-instance", "c");
+        await window.ShowsAsync(Status, "Failed");
+        await ConfirmAsync(window, "Retry");
+        await window.ShowsAsync(Status, "Completed");
+        await ExpandAsync(window, "pay");
+        await window.ShowsAsync("#timeline [open]", "No reply.");
+        await window.ExamineAsync("workflow-retried");
     }
 
     static Task ExpandAsync(BrowserWindow window, string name) => window.Page.ClickAsync($"#timeline .name:text-is('{name}')");

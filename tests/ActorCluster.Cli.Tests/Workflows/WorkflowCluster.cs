@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 namespace ActorCluster.Cli.Tests.Workflows;
 
 /// <summary>Two nodes that require tokens. The tests connect to the one that has no workflows.</summary>
-public sealed class WorkflowCluster : IAsyncLifetime
+public class WorkflowCluster : IAsyncLifetime
 {
     readonly string _secret = Path.GetTempFileName();
     readonly string[] _addresses = Ports.TakeAddresses(2);
@@ -23,10 +23,12 @@ public sealed class WorkflowCluster : IAsyncLifetime
 
     public ActorClusterClient Client { get; private set; } = null!;
 
+    protected virtual string[] Names => ["label", "shipment"];
+
     public async Task InitializeAsync()
     {
         await File.WriteAllTextAsync(_secret, new string('s', 40));
-        _hosts = await Task.WhenAll(StartAsync(0, null), StartAsync(1, ShipmentWorkflow.AddTo));
+        _hosts = await Task.WhenAll(StartAsync(0, null), StartAsync(1, AddWorkflows));
         await using var first = await ActorClusterClient.ConnectAsync([Address], new() { RequestTimeout = WaitTimeout });
         var token = await first.Access.CreateAsync("operator", AccessRole.Operator);
         Client = await ActorClusterClient.ConnectAsync([Address], new() { RequestTimeout = WaitTimeout, Token = token });
@@ -34,10 +36,11 @@ public sealed class WorkflowCluster : IAsyncLifetime
         Tokens["writer"] = await Client.Access.CreateAsync("writer", AccessRole.Writer);
         Tokens["labels"] = await Client.Access.CreateAsync("labels", AccessRole.Writer, new AccessLimits { Kinds = { "workflow-label" } });
         Http.BaseAddress = new Uri($"http://{_http[0]}");
-        foreach (var kind in new[] { "workflow-label", "workflow-shipment" })
+        foreach (var kind in Names.Select(name => $"workflow-{name}"))
         {
             await UntilAsync(() => Client.Admin.DeploymentAsync(Address), report => report.Kinds.Any(k => k.Kind == kind && k.Nodes.Count > 0));
-            await UntilAsync(() => Client.ListGrains(kind).GetIndexesAsync(), all => all is [var index] && index.ReadyPartitions == index.Partitions);
+            await UntilAsync(
+                () => Client.ListGrains(kind).GetIndexesAsync(), all => all.Count > 0 && all.All(index => index.ReadyPartitions == index.Partitions));
         }
     }
 
@@ -50,8 +53,12 @@ public sealed class WorkflowCluster : IAsyncLifetime
         File.Delete(_secret);
     }
 
-    public Task UntilStatusAsync(string id, WorkflowStatus status) =>
-        UntilAsync(() => Client.Workflow("shipment", id).GetInfoAsync(), info => info.Status == status);
+    public Task UntilStatusAsync(string id, WorkflowStatus status) => UntilStatusAsync("shipment", id, status);
+
+    public Task UntilStatusAsync(string name, string id, WorkflowStatus status) =>
+        UntilAsync(() => Client.Workflow(name, id).GetInfoAsync(), info => info.Status == status);
+
+    protected virtual void AddWorkflows(GrainKinds kinds) => ShipmentWorkflow.AddTo(kinds);
 
     async Task<IHost> StartAsync(int index, Action<GrainKinds>? kinds)
     {
