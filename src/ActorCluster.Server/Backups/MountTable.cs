@@ -24,10 +24,13 @@ sealed record MountTable(IReadOnlyList<string> Mounted, IReadOnlyList<string> Ex
         if (Expected.Except(Mounted).FirstOrDefault(point => $"{folder}/".StartsWith($"{point}/", StringComparison.Ordinal)) is { } missing)
             return $"{Fstab} lists {missing}, which is not mounted; mount it";
 
-        // Directly within a mounted volume, nothing can be hidden. The root is always mounted.
-        var isOnVolume = Path.GetDirectoryName(folder) is { } parent and not "/" && Mounted.Contains(parent);
-        return isOnVolume || Directory.Exists(folder)
+        // A mount point without its volume is an empty folder, and a container without it has no such folder at all.
+        var nearest = new DirectoryInfo(folder);
+        while (!nearest.Exists && nearest.Parent is { } parent) nearest = parent;
+        var isOnVolume = Path.GetDirectoryName(folder) is { } above and not "/" && Mounted.Contains(above);
+        var mayLackVolume = nearest.FullName == "/" || (nearest.Exists && !nearest.EnumerateFileSystemInfos().Any());
+        return isOnVolume || Directory.Exists(folder) || !mayLackVolume
             ? null
-            : $"{folder} does not exist; mount its volume, or create the folder if this is the first cluster that uses it";
+            : $"{folder} does not exist, and its volume seems to be missing; mount it, or create the folder if this is the first cluster that uses it";
     }
 }

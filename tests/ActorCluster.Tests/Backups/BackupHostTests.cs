@@ -79,14 +79,14 @@ public sealed class BackupHostTests : IDisposable
         await using var cluster = await InProcessCluster.StartAsync(1, configure: options => Configure(options, TimeSpan.FromDays(1)));
         await UntilAsync(() => cluster.Nodes[0].Members().Backup.RestorableMs > 0);
         await cluster.Nodes[0].StopAsync();
-        Directory.Move(Target, $"{Target}-unmounted");
+        Directory.Move(Target, $"{_folder}-unmounted");
 
         var node = cluster.Nodes[0] = await cluster.StartNodeAsync(0);
 
         await node.WarnsAsync("has disappeared");
         await node.Kv.AddAsync("key");
         Assert.False(Directory.Exists(Target));
-        Directory.Move($"{Target}-unmounted", Target);
+        Directory.Move($"{_folder}-unmounted", Target);
         await node.StopsWarningAsync("continuous backup");
     }
 
@@ -129,7 +129,7 @@ public sealed class BackupHostTests : IDisposable
     {
         await using (var lost = await StartAsync(nodes: 1, TimeSpan.FromDays(1)))
             await UntilAsync(() => lost.Nodes[0].Members().Backup.RestorableMs > 0);
-        Directory.Move(Target, $"{Target}-unmounted");
+        Directory.Move(Target, $"{_folder}-unmounted");
 
         await using var cluster = await StartAsync(nodes: 1, TimeSpan.FromDays(1));
         var node = cluster.Nodes[0];
@@ -139,24 +139,28 @@ public sealed class BackupHostTests : IDisposable
 
         if (mounts)
         {
-            Directory.Move($"{Target}-unmounted", Target);
+            Directory.Move($"{_folder}-unmounted", Target);
             await node.WarnsAsync("has found the backup of cluster");
             return;
         }
 
+        Directory.Delete($"{_folder}-unmounted", recursive: true);
         await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
         Assert.True(await client.Backups.StartEmptyAsync());
         Assert.Equal(17, await client.Kv.AddAsync("account", 17));
         await UntilAsync(() => node.Members().Backup.RestorableMs > 0);
     }
 
+    [Fact]
+    public void A_first_start_creates_a_folder_next_to_other_files() =>
+        Assert.Null(new MountTable(["/"], []).FindDoubt(Path.Combine(_folder, "backups", "shop")));
+
     [Theory]
     [InlineData("/mnt/mounted/shop", null)]
-    [InlineData("/mnt/mounted/hidden/shop", "does not exist")]
+    [InlineData("/no-such-volume/shop", "does not exist")]
     [InlineData("/backups-of-the-shop", "does not exist")]
     [InlineData("/mnt/lost volume", "/etc/fstab lists")]
     [InlineData("/mnt/lost volume/shop/", "/etc/fstab lists")]
-    [InlineData("/mnt/lost volumes", "does not exist")]
     public void Only_a_mounted_volume_shows_that_a_missing_folder_is_unused(string folder, string? expected)
     {
         string[] fstab = ["# /backups-of-the-shop", "", "sda / ext4", "nas:/a\t/mnt/mounted/ nfs", @"nas:/b  /mnt/lost\040volume nfs nofail"];
