@@ -5,6 +5,8 @@ using ActorCluster.Grains;
 
 /*record Purchase*/
 
+/*record GetLines*/
+
 public interface ICards
 {
     Task ChargeAsync(long cents, string idempotencyKey, CancellationToken ct);
