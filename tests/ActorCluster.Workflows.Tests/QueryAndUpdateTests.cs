@@ -80,6 +80,28 @@ public sealed class QueryAndUpdateTests : WorkflowTest
     }
 
     [Fact]
+    public async Task An_update_that_a_restart_discards_fails_instead_of_waiting_forever()
+    {
+        await StartAsync(async (flow, input) =>
+        {
+            flow.OnUpdate(async (Add _) =>
+            {
+                await flow.WaitUntil(() => false);
+                return 0;
+            });
+            await flow.Delay(TimeSpan.FromSeconds(10));
+            await SleepAsync(1);
+            return input;
+        });
+        var paused = await Assert.ThrowsAsync<WorkflowUpdateException>(() => Run.UpdateAsync(new Add("book"), id: "first"));
+
+        await Run.RestartAsync(operation: 1);
+
+        var failed = await Assert.ThrowsAsync<WorkflowUpdateException>(() => Run.UpdateAsync(new Add("book"), id: "first"));
+        Assert.Equal((false, true), (paused.Error is not null, failed.Error is not null));
+    }
+
+    [Fact]
     public async Task A_condition_times_out_and_a_status_has_a_limit()
     {
         await StartAsync(async (flow, _) =>

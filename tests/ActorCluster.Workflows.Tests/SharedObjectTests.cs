@@ -50,6 +50,7 @@ public sealed class SharedObjectTests : WorkflowTest
     [Fact]
     public async Task A_retry_does_not_see_the_changes_of_a_failed_attempt()
     {
+        Options.ReplaysAfterEveryOperation = false;
         var result = await ResultOfAsync(async (flow, _) =>
         {
             var order = new Order();
@@ -66,14 +67,35 @@ public sealed class SharedObjectTests : WorkflowTest
         Assert.Equal(["0", "0", "0"], [.. Effects, result]);
     }
 
-    [Fact]
-    public async Task A_step_can_declare_that_its_changes_are_not_needed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_step_can_declare_that_its_changes_are_not_needed(bool replays)
     {
+        Options.ReplaysAfterEveryOperation = replays;
+
         var result = await ResultOfAsync(async (flow, _) =>
         {
             var order = new Order();
             var number = await flow.Step("save", async _ => (await SaveAsync(order)).Number, new() { DiscardsChanges = true });
-            return $"{number}";
+            var seen = await flow.Step("ship", _ => NoteAsync($"{order.Number}"));
+            await flow.Delay(Day);
+            return $"{number} {seen}";
+        });
+
+        Assert.Equal("4711 0", result);
+    }
+
+    [Fact]
+    public async Task Without_a_replay_the_code_sees_what_a_step_has_changed()
+    {
+        Options.ReplaysAfterEveryOperation = false;
+
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            await flow.Step("save", _ => SaveAsync(order));
+            return $"{order.Number}";
         });
 
         Assert.Equal("4711", result);
@@ -82,6 +104,7 @@ public sealed class SharedObjectTests : WorkflowTest
     [Fact]
     public async Task A_change_that_workflow_code_makes_while_a_step_runs_is_not_the_step_s()
     {
+        Options.ReplaysAfterEveryOperation = false;
         var result = await ResultOfAsync(async (flow, _) =>
         {
             var order = new Order();
@@ -89,6 +112,7 @@ public sealed class SharedObjectTests : WorkflowTest
             await flow.Delay(TimeSpan.FromSeconds(10));
             order.IsPaid = true;
             await slow;
+            await flow.Delay(Day);
             return $"{order.IsPaid}";
         });
 

@@ -56,7 +56,7 @@ public sealed record StepOptions
         return (long)Math.Max(RetryDelay.TotalMilliseconds, Math.Min(doubled, MaxRetryDelay.TotalMilliseconds));
     }
 
-    /// <summary>All steps take permits in one order, so they cannot deadlock. A rate comes last, because its permit is used at once.</summary>
+    /// <summary>All steps take permits in one order, so they cannot deadlock. A rate comes last, because its permit cannot wait.</summary>
     static LimitRule[] RulesOf(IReadOnlyList<WorkflowLimit> limits)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limits.Count, WorkflowLimits.LimitsPerStep, nameof(Limits));

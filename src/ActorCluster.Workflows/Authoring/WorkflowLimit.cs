@@ -23,7 +23,7 @@ public sealed record WorkflowLimit
     /// <summary>Gets the key, or null.</summary>
     public string? Key { get; }
 
-    /// <summary>Gets how many attempts can run at once. By default, any number can.</summary>
+    /// <summary>Gets how many attempts can run concurrently. By default, any number can.</summary>
     public int? Concurrency { get; init => field = Positive(value, nameof(Concurrency)); }
 
     /// <summary>Gets how many attempts are admitted in any <see cref="Period"/>. By default, any number is.</summary>

@@ -11,7 +11,7 @@ sealed class ChangeWatch(WorkflowData data, IReadOnlyList<Variable> variables, D
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>Notes the changes so far, because workflow code is about to run, whose own changes a replay repeats.</summary>
+    /// <summary>Notes the changes so far, because workflow code is about to run, whose own changes a replay reproduces.</summary>
     public void Suspend(DataHasher current)
     {
         lock (_gate)

@@ -1,6 +1,6 @@
 namespace ActorCluster.Workflows;
 
-/// <summary>Tracks what the steps and calls of one execution share with its code, because a replay does not repeat their changes.</summary>
+/// <summary>Tracks what the steps and calls of one execution share with its code, because a replay does not reproduce their changes.</summary>
 sealed class SharedData(Workflow workflow)
 {
     readonly WorkflowData _data = new(workflow);

@@ -28,7 +28,7 @@ public sealed record WorkflowFilter
         if (Status is not null && Version is { } version) query = query.Where(state => state.Version == version);
         if (StartedFrom?.ToUnixTimeMilliseconds() is { } fromMs) query = query.Where(state => state.StartedMs >= fromMs);
         if (StartedBefore?.ToUnixTimeMilliseconds() is { } beforeMs) query = query.Where(state => state.StartedMs > 0 && state.StartedMs < beforeMs);
-        return query.Where(found => !found.State.HasExpired && (Version is null || found.State.Version == Version))
+        return query.Where(found => !found.State.IsOnlyRemembered && (Version is null || found.State.Version == Version))
             .Select(found => new WorkflowInfo(name, found.Identity, found.State));
     }
 }

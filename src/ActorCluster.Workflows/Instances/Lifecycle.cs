@@ -45,6 +45,7 @@ sealed class Lifecycle(WorkflowGrain grain)
     public void Restart(Entry scheduled)
     {
         Journal.StopFrom(scheduled.Position, terminates: false, discards: true);
+        grain.Updates.FailFrom(scheduled.Position);
         State.Restarts.Add(new Restart { Operation = scheduled.Operation, From = scheduled.Position, To = State.Entries });
         if (State.CancelPosition > scheduled.Position) State.CancelPosition = 0;
         State.IsCancelRequested = State.CancelPosition > 0;
@@ -71,7 +72,7 @@ sealed class Lifecycle(WorkflowGrain grain)
         }
 
         var reason = WorkflowError.Of(
-            $"The retry has run nothing, because the code has reacted to each failure, or fails by itself. Restart it from a step. {fault}");
+            $"The retry has run nothing, because the code has reacted to each failure, or throws again. Restart it from a step. {fault}");
         var error = new Error(Journal.At(State.EndPosition).Error) { Message = reason.Message };
         End(new Entry { Type = EntryType.Ended, Status = Status.Failed, Error = error });
     }

@@ -71,6 +71,13 @@ sealed class UpdateStore(
         Finish(outcome.Key, new UpdateState { Status = status, Value = outcome.Value, Error = outcome.Error?.Clone() });
     }
 
+    /// <summary>Fails the running updates that a restart from a position discards, because their callers would wait forever.</summary>
+    public void FailFrom(int position)
+    {
+        var discarded = grain.Journal.All().Skip(position - 1).Where(entry => entry is { Type: EntryType.Scheduled, Kind: OperationKind.Update });
+        foreach (var update in discarded.ToList()) Record(new Entry { Type = EntryType.OperationFailed, Key = update.Key, Error = Unfinished });
+    }
+
     public void Clear()
     {
         requests.Clear();

@@ -30,7 +30,7 @@ sealed class BlockingWatch : IDisposable
 
     public void Dispose()
     {
-        // A lock is no option, because waiting for it could be interrupted.
+        // This spins, because the wait for a lock could be interrupted.
         while (Interlocked.CompareExchange(ref _phase, Phase.Ended, Phase.Running) == Phase.Checking) Thread.Yield();
         if (_checks >= ChecksPerLimit) ClearInterruption();
         _timer.Dispose();

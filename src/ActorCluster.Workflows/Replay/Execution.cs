@@ -216,7 +216,7 @@ sealed partial class Execution
         // The old value does no harm if the code has replaced it with the operation's result.
         var stale = unchanged.Where(old => Variable.IsSame(old.Variable.Value, old.Value)).Select(old => $"'{old.Variable.Name}'").ToList();
         if (stale.Count == 0) return;
-        Stop($"the {operation} has changed {string.Join(" and ", stale)}, which a replay cannot repeat. Return the changed value and assign the "
+        Stop($"the {operation} has changed {string.Join(" and ", stale)}, which a replay cannot reproduce. Return the changed value and assign the "
             + $"result, or set {nameof(StepOptions)}.{nameof(StepOptions.DiscardsChanges)} if no later code needs the change");
     }
 

@@ -10,13 +10,17 @@ sealed class Replays(HostedWorkflow code, bool checksEveryOperation, int replaye
     const int ShortHistory = 200;
 
     /// <summary>Returns whether a new execution must apply the next entries.</summary>
-    public bool AreNeededFor(Progress progress)
+    public bool AreNeededFor(Progress progress, Execution execution)
     {
         var isChecked = checksEveryOperation && (progress.State.Entries <= ShortHistory || progress.State.Entries >= 2 * replayed);
-        if (!progress.Entries.Any(entry => entry.Position > replayed && ((isChecked && entry.IsOutcome) || MayLeaveChanges(entry)))) return false;
+        var unseen = progress.Entries.Where(entry => entry.Position > replayed);
+        if (!unseen.Any(entry => (isChecked && entry.IsOutcome) || MayLeaveChanges(entry) || DiscardsChanges(entry, execution))) return false;
         replayed = progress.State.Entries;
         return true;
     }
+
+    static bool DiscardsChanges(Entry entry, Execution execution) => entry.Changed.Count > 0
+        && execution.Open.Any(operation => operation.Number == entry.Operation && operation.Body?.Options.DiscardsChanges == true);
 
     /// <summary>Later code must not see what a failed attempt has done to the workflow's variables, or has added to its unit of work.</summary>
     bool MayLeaveChanges(Entry entry) => entry.IsFailureOfAttempt && (entry.Changed.Count > 0 || code.HasScopedState());

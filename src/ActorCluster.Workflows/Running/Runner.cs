@@ -89,7 +89,7 @@ sealed class Runner(WorkflowGrain grain)
                 return false; // The reminder starts the next runner.
             }
 
-            if (replays.AreNeededFor(progress))
+            if (replays.AreNeededFor(progress, execution))
             {
                 attempts.TakeFrom(execution);
                 execution = NewExecution(work, code, attempts, progress.State);

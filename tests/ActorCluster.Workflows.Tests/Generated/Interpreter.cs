@@ -7,6 +7,8 @@ namespace ActorCluster.Workflows.Tests.Generated;
 sealed class Interpreter(WorkflowContext flow, string run, Witness witness, TimeProvider time, GrainCluster cluster)
 {
     static readonly StepOptions Quick = new() { RetryDelay = TimeSpan.FromMilliseconds(50), MaxAttempts = 3 };
+    static readonly StepOptions Limited = Quick with { Limits = [new("pool") { Concurrency = 2 }, new("provider") { Rate = 20 }] };
+    static readonly StepOptions Watched = Quick with { HeartbeatTimeout = TimeSpan.FromMinutes(1) };
 
     int _resumptions;
 
@@ -18,6 +20,8 @@ sealed class Interpreter(WorkflowContext flow, string run, Witness witness, Time
     }
 
     static string Join(IEnumerable<string> results) => $"({string.Join(' ', results)})";
+
+    static StepOptions OptionsOf(string path) => path[^1] switch { '1' => Limited, '2' => Watched, _ => Quick };
 
     async Task<string> RunAsync(Statement statement)
     {
@@ -64,7 +68,7 @@ sealed class Interpreter(WorkflowContext flow, string run, Witness witness, Time
         witness.See($"the step of {step.IdempotencyKey}", path);
         await Task.Delay(TimeSpan.FromMilliseconds(cluster.Random.Next(300)), time, step.CancellationToken);
         return step.Attempt > failures ? witness.NewNonce() : throw new ArgumentException("The step fails.");
-    }, Quick);
+    }, OptionsOf(path));
 
     async Task<TimeSpan> DelayAsync()
     {

@@ -12,8 +12,6 @@ namespace ActorCluster.Workflows.Tests.Generated;
 /// </summary>
 sealed class Scenario
 {
-    static readonly WorkflowOptions Tight = new() { MaxRunners = 3, MaxSteps = 3, MaxRecoveries = 1_000 };
-
     readonly ulong _seed;
     readonly Statement[] _runs;
     GrainCluster? _cluster;
@@ -50,7 +48,7 @@ sealed class Scenario
     }
 
     GrainKinds Kinds(TimeProvider time) => new GrainKinds().Add<LedgerGrain>("ledger").AddWorkflows(
-        Tight,
+        new WorkflowOptions { MaxRunners = 3, MaxSteps = 3, MaxRecoveries = 1_000, ReplaysAfterEveryOperation = _seed % 3 == 0 },
         () => new Scripted((flow, input) => flow.Id == "canceled" ? CountAsync(flow) : MainAsync(flow, input, time)),
         () => new ScriptedChild((flow, path) => InterpretAsync(flow, "child", Statements.First(statement => statement.Path == path), time)));
 
