@@ -88,7 +88,8 @@ static class WorkflowText
         if (entry.Limit is { } limit) yield return LimitOf(limit);
         if (entry.Attempt > 0) yield return Invariant($"attempt {entry.Attempt}");
         if (entry.DueMs > 0) yield return $"due {At(entry.DueMs)}";
-        if (entry is { Type: EntryType.OperationCompleted, Kind: OperationKind.Signal, Value: "" }) yield return "timed out";
+        if (entry is { Type: EntryType.OperationCompleted, Kind: OperationKind.Signal or OperationKind.Condition, Value: "" })
+            yield return "timed out";
         if (entry.Value.Length > 0) yield return Excerpt(Readable(entry.Value));
         if (entry.UnconsumedSignals > 0) yield return Invariant($"{entry.UnconsumedSignals} unconsumed signal(s)");
         if (entry.Error is not { } error) yield break;

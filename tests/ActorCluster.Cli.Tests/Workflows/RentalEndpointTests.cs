@@ -186,10 +186,10 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
         await PostAsync($"/rental/bigger/start?businessKey={text}", "\"ann\"").ReturnsAsync(400, "2000");
     }
 
-    static string?[] Texts(JsonElement page, string array, string property) =>
-        [.. page.GetProperty(array).EnumerateArray().Select(item => item.GetProperty(property).GetString())];
+    static string[] Texts(JsonElement page, string array, string property) =>
+        [.. page.GetProperty(array).EnumerateArray().Select(item => item.GetProperty(property).GetString()!)];
 
-    async Task<string?[]> IdsAsync(string path) => [.. Texts(await ReadAsync(path), "instances", "id").Order(StringComparer.Ordinal)];
+    async Task<string[]> IdsAsync(string path) => [.. Texts(await ReadAsync(path), "instances", "id").Order(StringComparer.Ordinal)];
 
     async Task<JsonElement> ReadAsync(string path)
     {

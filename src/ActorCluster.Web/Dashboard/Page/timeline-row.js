@@ -13,7 +13,7 @@ const duration = (from, to) => span(Math.max(0, to - from));
 
 function typeOf(entry) {
   if (entry.type === 'OPERATION_COMPLETED' && entry.kind === 'SIGNAL') return entry.value ? 'Received' : 'Timed out';
-  if (entry.type === 'OPERATION_COMPLETED' && entry.kind === 'CONDITION' && entry.value === 'false') return 'Timed out';
+  if (entry.type === 'OPERATION_COMPLETED' && entry.kind === 'CONDITION' && !entry.value) return 'Timed out';
   return titleOf(entry.type === 'ENDED' ? entry.status : entry.type.replace(/^(OPERATION|WORKFLOW)_/, ''));
 }
 
