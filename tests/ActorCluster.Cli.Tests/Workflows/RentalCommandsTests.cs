@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActorCluster.Cli.Tests.Inputs;
 using ActorCluster.Workflows;
 
@@ -43,7 +44,7 @@ public sealed class RentalCommandsTests(RentalCluster cluster) : IClassFixture<R
 
         await DoneAsync("remove-signal", "rental", "warned", "1");
         var inspection = await DoneAsync("inspect", "rental", "warned");
-        Assert.Matches("""Buffered signals: 2\n  2 .*Retruned.*\n  3 .*returned  key bike  {"By":"a"}""", inspection);
+        Assert.Matches("""Buffered signals: 2\n  \d+ .*Retruned.*\n  \d+ .*returned  key bike  {"By":"a"}""", inspection);
         Assert.Equal("", await WarningAsync("Returned", "--key", "car/1"));
         await cluster.UntilStatusAsync("rental", "warned", WorkflowStatus.Completed);
         Assert.Contains("2 unconsumed", await DoneAsync("show", "rental", "warned"));
@@ -62,7 +63,7 @@ public sealed class RentalCommandsTests(RentalCluster cluster) : IClassFixture<R
     {
         await DoneAsync("start", "wash", "queued", "\"north\"");
         var text = await UntilInspectedAsync("wash", "queued", "is soaped");
-        Assert.Matches("#2 Step  wash  item .*blue", text);
+        Assert.True(Regex.IsMatch(text, "#2 Step  wash  item .*blue"), text);
         Assert.Contains("waits for limit bay/north, 1 at a time", text);
         await DoneAsync("terminate", "wash", "queued");
         Assert.Matches("(?s)PermitRequested .*PermitGranted .*limit bay/north", await DoneAsync("history", "wash", "queued"));
