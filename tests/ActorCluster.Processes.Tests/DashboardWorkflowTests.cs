@@ -158,7 +158,7 @@ public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture
     [BrowserFact]
     public async Task An_instance_shows_its_limit_and_its_checkpoint()
     {
-        await _client.Workflow<WashWorkflow>("w1").StartAsync("north");
+        await _client.Workflow<WashWorkflow>("w1").StartAsync("north red blue");
         await using var window = await SignInAsync(AccessRole.Writer, "workflow?name=wash&id=w1");
         await window.ShowsAsync("#workflow-inspection", "is soaped");
         await window.ShowsAsync("#workflow-inspection", "The limit bay/north (1 at a time)");

@@ -87,8 +87,10 @@ public sealed class WashWorkflow : Workflow<string, int>
 {
     public override async Task<int> RunAsync(WorkflowContext flow, string input)
     {
-        var options = new StepOptions { Limits = [new WorkflowLimit("bay", input) { Concurrency = 1 }] };
-        string[] cars = ["red", "blue"];
+        // An item shows only values that the history has, so the cars follow the bay in the input.
+        var words = input.Split(' ');
+        var options = new StepOptions { Limits = [new WorkflowLimit("bay", words[0]) { Concurrency = 1 }] };
+        var cars = words[1..];
         await Task.WhenAll(cars.Select(car => flow.Step("wash", step => WashAsync(step, car), options)));
         return cars.Length;
     }

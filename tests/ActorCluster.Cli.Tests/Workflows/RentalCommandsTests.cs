@@ -61,7 +61,7 @@ public sealed class RentalCommandsTests(RentalCluster cluster) : IClassFixture<R
     [Fact]
     public async Task An_inspection_shows_items_limits_and_checkpoints()
     {
-        await DoneAsync("start", "wash", "queued", "\"north\"");
+        await DoneAsync("start", "wash", "queued", "\"north red blue\"");
         var text = await UntilInspectedAsync("wash", "queued", "is soaped");
         Assert.True(Regex.IsMatch(text, "#2 Step  wash  item .*blue"), text);
         Assert.Contains("waits for limit bay/north, 1 at a time", text);

@@ -70,7 +70,7 @@ public sealed class RentalEndpointTests(RentalCluster cluster) : IClassFixture<R
 
         await SendAsync($"DELETE /v1/workflows/rental/keys/signals/{first}", null, "reader").ReturnsAsync(403);
         await SendAsync($"DELETE /v1/workflows/rental/keys/signals/{first}", null, "writer").ReturnsAsync(200);
-        Assert.Contains("no buffered signal", (await SendAsync($"DELETE /v1/workflows/rental/keys/signals/{first}", null, "writer")).Body);
+        await SendAsync($"DELETE /v1/workflows/rental/keys/signals/{first}", null, "writer").ReturnsAsync(404);
         await PostAsync("/rental/keys/signal/Returned?key=car%2F1", """{"By":"a"}""").ReturnsAsync(200);
         await cluster.UntilStatusAsync("rental", "keys", WorkflowStatus.Completed);
         await GetAsync("/rental/keys").ReturnsAsync(200, "\"unconsumedSignals\":1");
