@@ -31,6 +31,6 @@ sealed record MountTable(IReadOnlyList<string> Mounted, IReadOnlyList<string> Ex
         var mayLackVolume = nearest.FullName == "/" || (nearest.Exists && !nearest.EnumerateFileSystemInfos().Any());
         return isOnVolume || Directory.Exists(folder) || !mayLackVolume
             ? null
-            : $"{folder} does not exist, and its volume seems to be missing; mount it, or create the folder if this is the first cluster that uses it";
+            : $"{folder} does not exist, and its volume seems to be missing; mount it, or create the folder if no cluster has used it yet";
     }
 }
