@@ -152,7 +152,7 @@ public sealed class WarningsTests
             "grains_not_indexed", "activations_full", "clock_wrong", "clocks_disagree", "nearly_full", "time_ahead",
             "join_rejected", "log_long", "memory_full", "native_library_missing", "open_files", "peer_quarantined", "peer_unreachable",
             "restore_unfinished", "seeds_unreadable", "snapshot_failing", "suspect", "time_zone_missing", "udp_unavailable", "unserved_grains",
-            "topic_keys_parked", "topic_nearly_full", "grain_crashes", "diskless_majority", "deliveries_held",
+            "topic_keys_parked", "topic_nearly_full", "grain_crashes", "diskless_majority", "deliveries_held", "restore_abandoned",
         ];
         string[] expected = [.. inactive.Select(condition => $"{condition}\"}} 0"), "partition_full\"} 1"];
         Assert.Equal(expected.Order(StringComparer.Ordinal), measured.Order(StringComparer.Ordinal));

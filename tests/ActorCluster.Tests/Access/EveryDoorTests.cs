@@ -32,7 +32,8 @@ public sealed partial class EveryDoorTests(TokensCluster cluster)
         ];
 
     /// <summary>The POST routes open to readers. A grain decides which of its methods are read-only, and every role may sign in.</summary>
-    static readonly HashSet<string> ForReaders = ["POST /v1/grains/{kind}/{identity}/{method}", "POST /v1/session"];
+    static readonly HashSet<string> ForReaders =
+        ["POST /v1/grains/{kind}/{identity}/{method}", "POST /v1/session", "POST /v1/workflows/{name}/{id}/query/{query}"];
 
     static readonly HashSet<string> ForOperators =
     [
