@@ -118,7 +118,7 @@ sealed partial class MembershipActor
         _store.SetClusterId(reply.ClusterId);
         _forming.Joined(reply.ClusterId);
         Belong(reply.ClusterId);
-        Act(context, _gossip.Receive(reply.Table, _clock.NowMs));
+        Queue(_gossip.Receive(reply.Table, _clock.NowMs));
     }
 
     /// <summary>

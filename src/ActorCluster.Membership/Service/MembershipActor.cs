@@ -31,6 +31,9 @@ sealed partial class MembershipActor : IActor
     readonly QuarantineList _quarantine;
     readonly CoordinatorDriver _coordinator;
     readonly QuietCluster _quiet = new();
+
+    /// <summary>The gossip of the current message. It reports this node's view, so it must wait until readers have that view.</summary>
+    readonly List<SendGossip> _unsent = [];
     FormingNode _forming;
     NodeInfo _self;
     ITimer? _timer;
@@ -82,7 +85,7 @@ sealed partial class MembershipActor : IActor
             case RemoveRequest remove: OnRemoveRequest(context, remove); break;
             case HistoryRequest history: OnHistoryRequest(context, history); break;
             case GetTopology: OnGetTopology(context); break;
-            case Answered answered: OnAnswered(context, answered); break;
+            case Answered answered: OnAnswered(answered); break;
             case Observed observed: _table.Observe(observed.Subject, observed.Incarnation, observed.Reachability, observed.Evidence); break;
             case ViewApplied applied: OnViewApplied(context, applied.View); break;
             case AnnounceStop: OnStop(context); break;
@@ -188,13 +191,13 @@ sealed partial class MembershipActor : IActor
         if (_gossipedAt is not { } last || now - last >= _quiet.GossipIntervalMs(_options.Gossip.IntervalMs))
         {
             _gossipedAt = now;
-            Act(context, _gossip.Tick(now));
-            ContactStrangers(context, now);
+            Queue(_gossip.Tick(now));
+            ContactStrangers(now);
         }
 
         if (_isRecalled) return;
         _coordinator.Tick(context, now, _table, IsInContact(now));
-        if (_coordinator.IsLeader) Act(context, _gossip.RollCall(now, CoordinatorDriver.ContactMs));
+        if (_coordinator.IsLeader) Queue(_gossip.RollCall(now, CoordinatorDriver.ContactMs));
     }
 
     /// <summary>
@@ -223,7 +226,7 @@ sealed partial class MembershipActor : IActor
     /// Looks for the cluster at the seeds and at the initial members' addresses: frequently while this node hears from no member, and occasionally
     /// otherwise.
     /// </summary>
-    void ContactStrangers(IContext context, long now)
+    void ContactStrangers(long now)
     {
         var alone = !_table.Members.Any(m => m.Uid != _table.Self && _gossip.HeardWithin(m.Uid, now, CoordinatorDriver.ContactMs));
         if (alone) _ = _service.Seeds.LookAgainAsync();
@@ -233,7 +236,7 @@ sealed partial class MembershipActor : IActor
         var addresses = _service.Seeds.Addresses.Concat(_forming.Formed?.Members.Select(m => m.Address) ?? [])
             .Where(a => a != _self.Address && !_quarantine.Holds(a) && (alone || _table.Snapshot.FindByAddress(a) is not { IsActive: true }))
             .Distinct(StringComparer.Ordinal);
-        foreach (var address in addresses) Act(context, _gossip.Contact(address));
+        foreach (var address in addresses) Queue(_gossip.Contact(address));
     }
 
     void OnGossip(IContext context, GossipMessage gossip)
@@ -242,7 +245,7 @@ sealed partial class MembershipActor : IActor
         var isOurs = string.Equals(gossip.ClusterId, _table.ClusterId, StringComparison.Ordinal);
         if (isOurs) _service.Directory.Learn(gossip.Sender);
         Confirm(context, gossip);
-        Act(context, _gossip.Receive(gossip, _clock.NowMs));
+        Queue(_gossip.Receive(gossip, _clock.NowMs));
         if (isOurs) OthersHave(gossip.View);
         if (gossip.Hop is 1 or 2) _stop?.Waiting.Remove(gossip.Sender.Uid); // A response shows that the peer knows this node is stopping.
     }
@@ -260,12 +263,12 @@ sealed partial class MembershipActor : IActor
                     new SuspectedByOther(new NodeUid(observation.Subject), observation.Incarnation, new NodeUid(observation.Observer)));
     }
 
-    void OnAnswered(IContext context, Answered answered)
+    void OnAnswered(Answered answered)
     {
         _gossip.Heard(answered.Subject, answered.Incarnation, _clock.NowMs);
         if (_table.Find(answered.Subject) is { } member
             && (member.State == MemberState.Unreachable || member.Suspected || member.Incarnation < answered.Incarnation))
-            Act(context, _gossip.Question(member));
+            Queue(_gossip.Question(member));
     }
 
     void OnViewApplied(IContext context, CommittedView view)
@@ -300,11 +303,7 @@ sealed partial class MembershipActor : IActor
         context.Send(stop.Asker, new StopAnnounced());
     }
 
-    void Act(IContext context, IReadOnlyList<GossipOutput> outputs)
-    {
-        foreach (var output in outputs)
-            if (output is SendGossip send) _links.Send(send.Address, send.Message);
-    }
+    void Queue(IReadOnlyList<GossipOutput> outputs) => _unsent.AddRange(outputs.OfType<SendGossip>());
 
     /// <summary>Runs after every message and publishes any changes to readers, the probe actor, peers and the event stream.</summary>
     void Publish(IContext context)
@@ -315,8 +314,7 @@ sealed partial class MembershipActor : IActor
         {
             _published = snapshot;
             _service.Directory.Learn([.. snapshot.Members.Values.Where(m => m.State != MemberState.Removed).Select(m => m.Node)]);
-            if (_probe is not null) context.Send(_probe, new WatchMembers(snapshot, _self.Incarnation));
-            if (_table.ClusterId.Length > 0) Act(context, _gossip.Disseminate(_clock.NowMs));
+            if (_table.ClusterId.Length > 0) Queue(_gossip.Disseminate(_clock.NowMs));
         }
 
         var events = new List<MembershipEvent>(_table.DrainEvents());
@@ -325,6 +323,9 @@ sealed partial class MembershipActor : IActor
         if (changed || events.Count > 0) _quiet.Disturb();
         if (changed || _wasRecalled != _isRecalled) _service.Publish(snapshot, _isRecalled);
         _wasRecalled = _isRecalled;
+        if (changed && _probe is not null) context.Send(_probe, new WatchMembers(snapshot, _self.Incarnation));
+        foreach (var send in _unsent) _links.Send(send.Address, send.Message);
+        _unsent.Clear();
         foreach (var happened in events)
         {
             _service.Publish(happened);
