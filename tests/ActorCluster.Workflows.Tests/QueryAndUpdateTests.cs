@@ -102,6 +102,21 @@ public sealed class QueryAndUpdateTests : WorkflowTest
     }
 
     [Fact]
+    public async Task An_asynchronous_validator_is_rejected_because_it_could_not_stop_an_update()
+    {
+        await StartAsync(async (flow, input) =>
+        {
+#pragma warning disable ACTOR070, MA0147 // The test needs the mistake that these report.
+            flow.OnUpdate((Add _) => Task.FromResult(0), validate: async _ => await Task.Yield());
+#pragma warning restore ACTOR070, MA0147
+            await flow.Delay(Day);
+            return input;
+        });
+
+        await AssertStopsAsync(WorkflowStatus.Failed, "The validator is asynchronous");
+    }
+
+    [Fact]
     public async Task A_condition_times_out_and_a_status_has_a_limit()
     {
         await StartAsync(async (flow, _) =>

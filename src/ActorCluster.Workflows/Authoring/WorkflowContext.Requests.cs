@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace ActorCluster.Workflows;
 
 // Lets callers read and change a running workflow.
@@ -33,10 +35,13 @@ public sealed partial class WorkflowContext
     /// run ends before its handler.
     /// </param>
     /// <param name="validate">Throws to reject an update, which then does not enter the history. It must change nothing.</param>
+    /// <exception cref="ArgumentException">The validator is asynchronous.</exception>
     public void OnUpdate<TUpdate, TResult>(Func<TUpdate, Task<TResult>> handler, Action<TUpdate>? validate = null)
         where TUpdate : class, IWorkflowUpdate<TResult>
     {
         _execution.CheckAccess();
+        if (validate?.Method.IsDefined(typeof(AsyncStateMachineAttribute), inherit: false) == true)
+            throw new ArgumentException("The validator is asynchronous, so it cannot reject an update. Await in the handler.", nameof(validate));
         _execution.Updates.Set(new Handler(typeof(TUpdate), RunAsync, update => validate?.Invoke((TUpdate)update)));
 
         async Task<string> RunAsync(object update) => Payload.Write(await handler((TUpdate)update), "result");
