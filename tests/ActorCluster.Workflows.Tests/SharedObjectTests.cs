@@ -33,6 +33,26 @@ public sealed class SharedObjectTests : WorkflowTest
         await AssertStopsAsync(WorkflowStatus.Paused, "the step 'save' has changed 'lines'");
     }
 
+    [Theory]
+    [InlineData("queue")]
+    [InlineData("linked")]
+    public async Task A_step_that_only_reorders_a_collection_is_found(string kind)
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            var (queue, linked) = (new Queue<int>([1, 2]), new LinkedList<int>([1, 2]));
+            await flow.Step("rotate", _ =>
+            {
+                if (kind == "queue") queue.Enqueue(queue.Dequeue());
+                if (kind == "linked") (linked.First!.Value, linked.Last!.Value) = (2, 1);
+                return Task.CompletedTask;
+            });
+            return $"{queue.Peek()} {linked.First?.Value}";
+        });
+
+        await AssertStopsAsync(WorkflowStatus.Paused, $"has changed '{kind}'");
+    }
+
     [Fact]
     public async Task A_step_can_change_an_object_that_its_result_replaces()
     {

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Numerics;
 using System.Reflection;
@@ -34,6 +35,12 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
         typeof(byte[]), typeof(ReadOnlyMemory<byte>), typeof(Memory<byte>),
     ];
 
+    static readonly Type[] Sequences =
+    [
+        typeof(Queue<>), typeof(Stack<>), typeof(LinkedList<>), typeof(ConcurrentQueue<>), typeof(ConcurrentStack<>), typeof(ImmutableQueue<>),
+        typeof(ImmutableStack<>),
+    ];
+
     public static DataShape Of(Type type) => Known.GetOrAdd(type, static type =>
     {
         var kind = KindOf(type);
@@ -63,7 +70,7 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
         if (IsService(type)) return DataKind.Opaque;
         var isPair = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>);
         if (isPair || type.IsAssignableTo(typeof(ITuple))) return DataKind.Object;
-        if (IsCollection(type)) return type.IsAssignableTo(typeof(IList)) ? DataKind.Sequence : DataKind.Set;
+        if (IsCollection(type)) return IsOrdered(type) ? DataKind.Sequence : DataKind.Set;
         return IsOfFramework(type) ? DataKind.Opaque : DataKind.Object;
     }
 
@@ -71,6 +78,11 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
     static bool IsCollection(Type? type) => type is not null
         && type.IsAssignableTo(typeof(IEnumerable))
         && (type.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true || IsCollection(type.BaseType));
+
+    /// <summary>Another collection, such as the keys of a dictionary, may have the order of a hash table.</summary>
+    static bool IsOrdered(Type? type) => type is not null
+        && (type.IsAssignableTo(typeof(IList)) || (type.IsGenericType && Sequences.Contains(type.GetGenericTypeDefinition()))
+            || IsOrdered(type.BaseType));
 
     static bool IsService(Type type) =>
         type.IsAssignableTo(typeof(IDisposable))
