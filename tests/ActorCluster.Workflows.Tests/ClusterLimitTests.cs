@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Simulation.Grains;
 
@@ -24,6 +25,24 @@ public sealed class ClusterLimitTests : WorkflowTest
         Assert.Equal(40, await CountAsync("main", WorkflowStatus.Completed));
         Assert.Equal([(0, 2), (0, 2)], _tenants.Values);
         Assert.Equal(0, await Test.ListGrains("workflows-limit").CountAsync());
+    }
+
+    /// <summary>WAITING_WORKFLOWS sets the number of instances.</summary>
+    [Fact]
+    public async Task Many_instances_wait_for_one_key_without_activations_and_all_finish()
+    {
+        var count = int.Parse(Environment.GetEnvironmentVariable("WAITING_WORKFLOWS") ?? "300", CultureInfo.InvariantCulture);
+        var options = new StepOptions { Limits = [new("provider") { Concurrency = 5 }] };
+        var gate = new TaskCompletionSource<string>();
+        Code = (flow, _) => flow.Step("work", _ => gate.Task, options);
+        for (var id = 0; id < count; id++) await Test.Workflow<Scripted>($"{id}").StartAsync("");
+
+        Advance(90);
+        Assert.Equal(5, await Test.ListGrains("workflow-main").Active().CountAsync());
+        gate.SetResult("done");
+        Advance(600);
+
+        Assert.Equal(count, await CountAsync("main", WorkflowStatus.Completed));
     }
 
     [Fact]

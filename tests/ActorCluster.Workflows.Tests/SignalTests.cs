@@ -66,6 +66,23 @@ public sealed class SignalTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_wait_that_has_lost_a_race_gets_its_signal_when_the_code_awaits_it_again()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            var approval = flow.WaitForSignal<Approved>();
+            await await Task.WhenAny(approval, flow.Delay(Day));
+            await flow.Delay(Day);
+            return (await approval).By;
+        });
+        Test.Advance(1.5 * Day);
+
+        await Run.SignalAsync(new Approved("ann"));
+
+        Assert.Equal("ann", await Run.GetResultAsync());
+    }
+
+    [Fact]
     public async Task A_wait_that_the_code_only_polls_gets_its_signal()
     {
         await StartAsync(async (flow, _) =>
