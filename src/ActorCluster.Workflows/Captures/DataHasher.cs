@@ -1,4 +1,5 @@
 using System.Collections;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Workflows;
 
@@ -12,14 +13,6 @@ sealed class DataHasher(ForeignObjects foreign)
 
     readonly Dictionary<object, ulong> _known = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Returns the FNV-1a hash of the UTF-16 code units.</summary>
-    public static ulong OfText(string text)
-    {
-        var hash = 0xcbf29ce484222325;
-        foreach (var unit in text) hash = (hash ^ unit) * 0x100000001b3;
-        return hash;
-    }
-
     /// <summary>Combines two hashes, such that their order matters.</summary>
     public static ulong Combine(ulong first, ulong second)
     {
@@ -32,7 +25,7 @@ sealed class DataHasher(ForeignObjects foreign)
     {
         if (value is null || depth > MaxDepth) return 0;
         var shape = DataShape.Of(value.GetType());
-        if (shape.Kind == DataKind.Value) return OfText(DataShape.TextOf(value));
+        if (shape.Kind == DataKind.Value) return StableHash.Of(DataShape.TextOf(value));
         if (shape.Kind == DataKind.Opaque || foreign.Contains(value)) return 0;
 
         // An object that contains itself finds the 0.

@@ -1,4 +1,5 @@
 using System.Reflection;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Workflows;
 
@@ -33,7 +34,7 @@ sealed class Items(ulong build)
     {
         foreach (var (name, value) in ValuesOf(operation))
         {
-            if (hasher.Of(value) is > 0 and var hash) operation.ItemHash += DataHasher.Combine(DataHasher.OfText(name), hash);
+            if (hasher.Of(value) is > 0 and var hash) operation.ItemHash += DataHasher.Combine(StableHash.Of(name), hash);
         }
 
         operation.CodeHash = (uint)DataHasher.Combine(build, SiteOf(operation.Body?.Code.Method));

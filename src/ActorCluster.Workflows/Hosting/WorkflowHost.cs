@@ -20,7 +20,7 @@ sealed record HostedWorkflow(WorkflowType Type, Func<IServiceProvider, Workflow>
     /// <summary>Gets the services of its constructor that are not singletons.</summary>
     public Lazy<IReadOnlyList<(Type Service, bool IsScoped)>> PerScope { get; init; } = new([]);
 
-    public bool HasScopedState() => PerScope.Value.Count > 0;
+    public bool HasServicesPerScope => PerScope.Value.Count > 0;
 }
 
 /// <summary>What the instances on one node share. This class is thread-safe.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Workflows;
 
@@ -40,7 +41,7 @@ sealed record WorkflowType(Type Class, string Name, int Version, Payload Input, 
         .Where(name => name.Name?.Split('.')[0] is not ("System" or "Microsoft"))
         .Select(LoadIfDeployed)
         .Append(assembly)
-        .Aggregate(0UL, (hash, part) => DataHasher.Combine(hash, DataHasher.OfText($"{part?.ManifestModule.ModuleVersionId}")));
+        .Aggregate(0UL, (hash, part) => DataHasher.Combine(hash, StableHash.Of($"{part?.ManifestModule.ModuleVersionId}")));
 
     static Assembly? LoadIfDeployed(AssemblyName name)
     {

@@ -23,5 +23,5 @@ sealed class Replays(HostedWorkflow code, bool checksEveryOperation, int replaye
         && execution.Open.Any(operation => operation.Number == entry.Operation && operation.Body?.Options.DiscardsChanges == true);
 
     /// <summary>Later code must not see what a failed attempt has done to the workflow's variables, or has added to its unit of work.</summary>
-    bool MayLeaveChanges(Entry entry) => entry.IsFailureOfAttempt && (entry.Changed.Count > 0 || code.HasScopedState());
+    bool MayLeaveChanges(Entry entry) => entry.IsFailureOfAttempt && (entry.Changed.Count > 0 || code.HasServicesPerScope);
 }

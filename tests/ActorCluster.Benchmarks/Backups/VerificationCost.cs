@@ -4,7 +4,7 @@ using ActorCluster.Client.Backups;
 namespace ActorCluster.Benchmarks.Backups;
 
 /// <summary>
-/// Isolates the cost of verification, which a node cannot turn off. This process repeats it on the archive that a load has left, while the nodes
+/// Isolates the cost of verification, which a node cannot turn off. This process replays it on the archive that a load has left, while the nodes
 /// are idle. The load saturates the processors, so a share of the nodes' CPU time is a share of their throughput.
 /// </summary>
 static class VerificationCost
