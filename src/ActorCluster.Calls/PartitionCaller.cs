@@ -89,20 +89,20 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     {
         var scope = CallScope.Leave();
         var hold = scope?.Hold;
-        request = request with { Turn = scope?.Owner as ICallingTurn };
+        var turn = scope?.Owner as ICallingTurn;
         if (request is not { Effect: not Effect.None, OnlyReads: false }) scope = null;
         scope?.BeginRequest();
-        var untimed = request.IsGrainCall ? null : request.Turn;
+        var untimed = request.IsGrainCall ? null : turn;
         untimed?.CountUntimedRequest(1);
         var mayHaveWritten = true;
         try
         {
             var (answer, failure) = hold is not null && await hold.PassAsync().ConfigureAwait(false) is { } held
                 ? (null, held)
-                : await RunAsync(request, ct).ConfigureAwait(false);
+                : await RunAsync(request, ct, turn).ConfigureAwait(false);
             mayHaveWritten = failure is null ? answer!.GrainReply is not { WroteNothing: true } : failure.Outcome != OutcomeKind.NotExecuted;
             if (mayHaveWritten && scope is not null && request is { Effect: Effect.Once, IsGrainCall: false })
-                request.Turn?.Nested?.NoteUnprotectedWrite();
+                turn?.Nested?.NoteUnprotectedWrite();
             return (answer, failure);
         }
         finally
@@ -128,7 +128,8 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
 
     /// <summary>Finds the request's partition, takes a sequence number if the request must take effect once, and sends its attempts.</summary>
     /// <remarks>With <c>endsCall</c>, it releases the in-flight count itself, which saves the caller an async method.</remarks>
-    async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAsync(PartitionRequest request, CancellationToken ct, bool endsCall = false)
+    async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAsync(
+        PartitionRequest request, CancellationToken ct, ICallingTurn? turn = null, bool endsCall = false)
     {
         try
         {
@@ -156,8 +157,9 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                     var response = await first.Response.ConfigureAwait(false);
                     if (first.To is not null && ResultOf(response) is (var result, null)) return (result, null);
 
+                    first = first with { Response = new(response) };
                     var (answer, failure, mayHaveHappened) =
-                        await RetryAsync(request, partition, session, ticket, first with { Response = new(response) }, ct).ConfigureAwait(false);
+                        await RetryAsync(request, turn, partition, session, ticket, first, ct).ConfigureAwait(false);
                     if (session is null || failure?.Code != ErrorCode.SessionExpired) return (answer, failure);
                     session.Expired(ticket.Session);
 
@@ -213,7 +215,8 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <summary>Handles a failed first attempt, and sends further ones until there is a response or the deadline passes.</summary>
     /// <returns>The response or the failure, and whether an attempt may have taken effect.</returns>
     async ValueTask<(LinkMessage? Answer, Failure? Failure, bool MayHaveHappened)> RetryAsync(
-        PartitionRequest request, uint partition, PartitionSession? session, SessionTicket ticket, SentAttempt first, CancellationToken ct)
+        PartitionRequest request, ICallingTurn? turn, uint partition, PartitionSession? session, SessionTicket ticket, SentAttempt first,
+        CancellationToken ct)
     {
         var mayHaveHappened = false;
         var pause = options.MinRetryPause;
@@ -258,7 +261,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             }
 
             mayHaveHappened |= request.Effect is not (Effect.None or Effect.Harmless) && failure.Outcome == OutcomeKind.Unknown;
-            if (IsOverload(failure)) request.Turn?.NoteOverload();
+            if (IsOverload(failure)) turn?.NoteOverload();
             // An attempt that the deadline interrupted is less informative than the previous one, and so is a timeout after overload.
             var isInterrupted = answer is null && ct.IsCancellationRequested;
             if (last is null || !(isInterrupted || (IsOverload(last) && failure.Code == ErrorCode.DeadlineExceeded))) last = failure;

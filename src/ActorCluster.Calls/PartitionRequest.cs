@@ -18,9 +18,6 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>Gets how long a node may take to respond to a long-polling request, or null to use the caller's options.</summary>
     public TimeSpan? AttemptTimeout { get; init; }
 
-    /// <summary>Gets the turn whose handler makes the request, or null.</summary>
-    internal ICallingTurn? Turn { get; init; }
-
     /// <summary>
     /// Gets a function that returns the requests that remove the cause of a rejection, or null if there are none. After them, this request is retried
     /// with the same sequence number, because an attempt with an unknown outcome may still arrive after the cause is gone.
@@ -31,7 +28,7 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     internal long? Ends { get; init; }
 
     /// <summary>When this token ends a grain call whose attempt has no response yet, the node is asked to cancel the call.</summary>
-    internal CancellationToken CanceledBy { get; init; }
+    internal CancellationToken CanceledBy { get; set; }
 
     /// <summary>Ends the retries before the deadline, unless an attempt may have reached its handler.</summary>
     internal CancellationToken AcceptedBy { get; init; }

@@ -286,7 +286,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         GrainTarget target, string method, ByteString bytes, CallSource source, Action<GrainCall>? add, CancellationToken ct)
     {
         var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, source.Grain, source.Chain, add);
-        if (ct.CanBeCanceled) request = request with { CanceledBy = ct };
+        request.CanceledBy = ct;
         // A long poll takes no sequence number, because it would stall its session's window.
         if (StreamCall.IsWait(bytes)) request = request with { Effect = Effect.Harmless };
         if (target.IdempotencyKey.Length == 0) return request;

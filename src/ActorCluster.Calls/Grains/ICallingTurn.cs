@@ -13,7 +13,7 @@ interface ICallingTurn
 
     GrainRef Grain { get; }
 
-    /// <summary>Gets the turns that wait for the call, outermost first.</summary>
+    /// <summary>Gets the turns that wait for the call, outermost first. All calls of the turn share them, so they must not be changed.</summary>
     TurnRef[] Chain { get; }
 
     /// <summary>Gets the token that the handler sees, which the turn's caller can cancel.</summary>

@@ -37,6 +37,6 @@ sealed class CarriedRead
             reads.Replies.Add(new NestedRead { ReplyType = read._replyType, Reply = read._reply });
         }
 
-        request.ReadReplies = reads.ToByteString();
+        request.ReadReplies = reads.Serialize();
     }
 }

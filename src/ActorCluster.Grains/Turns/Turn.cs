@@ -121,7 +121,7 @@ public sealed class Turn : ICallingTurn
 
     GrainRef ICallingTurn.Grain => new() { Kind = Grain.Kind, Identity = Grain.Identity };
 
-    TurnRef[] ICallingTurn.Chain => _request.Call is { } call ? [.. call.Chain.AsSpan(), Reference] : [Reference];
+    TurnRef[] ICallingTurn.Chain => field ??= _request.Call is { } call ? [.. call.Chain.AsSpan(), Reference] : [Reference];
 
     CancellationToken ICallingTurn.Expired => Expired;
 
