@@ -38,12 +38,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             (letter.Message as CheckedCall)?.Reply?.CompleteWithoutContext(Gone(letter.Pid));
             (letter.Message as WorkerPool.Call)?.Fail(ErrorCode.NodeStopping, "the node is stopping");
         });
-        _dispatcher.Register(
-            handlers,
-            LinkMessage.ContentOneofCase.GrainRequest,
-            (from, message) => CallAsync(message, from),
-            reply => new LinkMessage { GrainReply = reply },
-            forClients: true);
+        handlers.Answer(LinkMessage.ContentOneofCase.GrainRequest, RespondAsync, forClients: true);
         _dispatcher.Register(
             handlers,
             LinkMessage.ContentOneofCase.Locate,
@@ -58,6 +53,27 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     /// <param name="cancellation">Cancels a local call of a stateless worker.</param>
     internal ValueTask<GrainReply> CallAsync(LinkMessage question, LinkPeer? from = null, CancellationToken cancellation = default)
     {
+        var call = question.GrainRequest.Call;
+        var reply = StartAsync(question, from, cancellation, out var records);
+        return records is null ? reply : CompleteAsync(records, call, reply);
+
+        static async ValueTask<GrainReply> CompleteAsync(NestedRecords records, GrainCall call, ValueTask<GrainReply> reply) =>
+            NestedReplies.Complete(records, call.Nested, await reply);
+    }
+
+    /// <summary>Does what <see cref="CallAsync"/> does for a request on a link, without a second method that suspends.</summary>
+    async ValueTask<LinkMessage> RespondAsync(LinkPeer from, LinkMessage question)
+    {
+        var call = question.GrainRequest.Call;
+        var reply = await StartAsync(question, from, CancellationToken.None, out var records);
+        if (records is not null) reply = NestedReplies.Complete(records, call.Nested, reply);
+        return new LinkMessage { GrainReply = reply };
+    }
+
+    /// <summary>Starts an attempt. If it sets <paramref name="records"/>, the reply must pass <see cref="NestedReplies.Complete"/>.</summary>
+    ValueTask<GrainReply> StartAsync(LinkMessage question, LinkPeer? from, CancellationToken cancellation, out NestedRecords? records)
+    {
+        records = null;
         var request = question.GrainRequest;
         if (from is not null && request.Call is { } call)
         {
@@ -90,22 +106,16 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         }
 
         if (!isReplicated) return ExecuteAsync(question, from, calls: null, cancellation);
-        return _records.Covers(request) ? ExecuteNestedAsync(question, from, cancellation) : ExecuteReplicatedAsync(question, from, cancellation);
-    }
+        if (_records.Covers(request))
+        {
+            var applied = _records.Of(request);
+            if (_records.Begin(applied, request.Call!) is { } first) return new(first);
+            records = applied;
+        }
 
-    async ValueTask<GrainReply> ExecuteNestedAsync(LinkMessage question, LinkPeer? from, CancellationToken cancellation)
-    {
-        var call = question.GrainRequest.Call;
-        var records = _records.Of(question.GrainRequest);
-        if (_records.Begin(records, call) is { } first) return first;
-        var reply = await ExecuteReplicatedAsync(question, from, cancellation);
-        return records is null ? reply : NestedReplies.Complete(records, call.Nested, reply);
+        if (from is not null && IsRetryUnderOverload(request)) return ExecuteOverloadedAsync(question, from);
+        return ExecuteAsync(question, from, CallsOf(request.Kind), cancellation);
     }
-
-    ValueTask<GrainReply> ExecuteReplicatedAsync(LinkMessage question, LinkPeer? from, CancellationToken cancellation) =>
-        from is not null && IsRetryUnderOverload(question.GrainRequest)
-            ? ExecuteOverloadedAsync(question, from)
-            : ExecuteAsync(question, from, CallsOf(question.GrainRequest.Kind), cancellation);
 
     /// <summary>Executes one attempt of a call that has started a transaction on this node. The call is counted already.</summary>
     internal ValueTask<GrainReply> CallInTransactionAsync(CallGrain request) =>
