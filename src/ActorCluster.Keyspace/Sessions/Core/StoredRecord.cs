@@ -16,6 +16,7 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
     /// <summary>The approximate memory of the index entry of a read.</summary>
     const int ReadOverheadBytes = 100;
 
+    readonly int _readCount = PackedNumbers.Count(request.ReadRequests);
     volatile byte[] _content = Serialize(request, reply);
 
     public NestedKey Key { get; } = NestedKey.OfRequest(request);
@@ -30,8 +31,8 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
 
     public long StoredMs => storedMs;
 
-    /// <summary>Gets the requests of the reads that it carries.</summary>
-    public ulong[] Reads { get; } = PackedNumbers.Unpack(request.ReadRequests);
+    /// <summary>Gets the requests of the reads that it carries. Few records are ever asked for them, so they stay in the content.</summary>
+    public ulong[] Reads => _readCount == 0 ? [] : PackedNumbers.Unpack(PackedReads());
 
     /// <summary>Gets or sets the previous record of the same handler at the same target.</summary>
     public StoredRecord? Previous { get; set; }
@@ -41,7 +42,7 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
     /// <summary>Gets the serialized <see cref="NestedRecord"/>, which must not be changed.</summary>
     public byte[] Content => _content;
 
-    public long Bytes => OverheadBytes + (ReadOverheadBytes * Reads.Length) + _content.Length;
+    public long Bytes => OverheadBytes + (ReadOverheadBytes * _readCount) + _content.Length;
 
     public NestedRecord Parse() => NestedRecord.Parser.ParseFrom(_content);
 
@@ -51,7 +52,25 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
 
     public void Replace(CommandReply final) => _content = Serialize(Parse().Request, final);
 
-    static byte[] Serialize(NestedRequest request, CommandReply reply) => new NestedRecord { Request = request, Reply = reply }.ToByteArray();
+    ByteString PackedReads()
+    {
+        var request = FieldOf(_content, NestedRecord.RequestFieldNumber);
+        return UnsafeByteOperations.UnsafeWrap(FieldOf(request, NestedRequest.ReadRequestsFieldNumber));
+    }
+
+    static ReadOnlyMemory<byte> FieldOf(ReadOnlyMemory<byte> message, int number)
+    {
+        var fields = new WireFields(message.Span);
+        return fields.MoveTo(number) ? message[fields.Value] : default;
+    }
+
+    static byte[] Serialize(NestedRequest request, CommandReply reply)
+    {
+        var record = new NestedRecord { Request = request, Reply = reply };
+        var content = new byte[record.CalculateSize()];
+        record.WriteTo(content.AsSpan());
+        return content;
+    }
 }
 
 /// <summary>Identifies one request, or all requests to one grain, in all runs of a handler.</summary>
