@@ -361,7 +361,8 @@ public class ClusterTests
     [Fact]
     public async Task B53_An_idle_grain_is_unloaded_and_reactivated_with_its_state_and_a_higher_epoch()
     {
-        await using var cluster = await TestCluster.StartAsync(grains: new GrainOptions { Idle = TimeSpan.FromMilliseconds(100) });
+        var (time, idle) = (new JumpingTime(), TimeSpan.FromMinutes(1));
+        await using var cluster = await TestCluster.StartAsync(grains: new GrainOptions { Idle = idle }, time: time);
         var leader = cluster.LeaderOf("x");
         var passivated = new TaskCompletionSource<GrainEvent>(TaskCreationOptions.RunContinuationsAsynchronously);
         leader.System.EventStream.Subscribe<GrainEvent>(e =>
@@ -369,7 +370,13 @@ public class ClusterTests
             if (e.What == GrainEventKind.Passivated) passivated.TrySetResult(e);
         });
         await cluster.Nodes[0].Runtime.Grains.CallAsync<CounterValue>("counter", "x", new CounterAdd { Amount = 7 }, TestCluster.Soon());
-        var before = await passivated.Task.WaitAsync(TestCluster.Soon());
+        await UntilAsync(() =>
+        {
+            // A sweep can come before the turn has ended.
+            if (!passivated.Task.IsCompleted) time.Jump(idle / 4);
+            return passivated.Task.IsCompleted;
+        });
+        var before = await passivated.Task;
         Assert.Equal("x", before.Identity);
 
         Assert.Equal(
