@@ -111,7 +111,9 @@ sealed class BrokerFaultScenario(Processes processes)
         await processes.UntilAsync(async () => (warning = await WarningAsync(client) ?? "").Contains(problem, StringComparison.Ordinal));
         var words = warning.Split("actorctl topics seek ")[1].Split(' ');
         var offset = ulong.Parse(words[2], CultureInfo.InvariantCulture);
-        await new TopicOperations(client).SeekAsync(words[0], words[1], offset, incarnation: words.ElementAtOrDefault(4), processes.Timeout);
+        var incarnation = words is [.., "--incarnation", var named] ? named : null;
+        uint? generation = words is [.., "--generation", var number] ? uint.Parse(number, CultureInfo.InvariantCulture) : null;
+        await new TopicOperations(client).SeekAsync(words[0], words[1], offset, incarnation, generation, processes.Timeout);
         return warning;
     }
 

@@ -138,6 +138,7 @@ sealed class JetStreamReader(INatsJSStream stream, TopicSource source, ICheckpoi
             resume = Math.Min(resume, later.Info.Delivered.StreamSeq + 1);
         }
 
-        return Stop($"The broker has lost its messages from {resume} on, and reuses their sequence numbers.", $"{resume}");
+        return Stop(
+            $"The broker has lost its messages from {resume} on, and reuses their sequence numbers.", $"{resume} --generation {source.Generation}");
     }
 }

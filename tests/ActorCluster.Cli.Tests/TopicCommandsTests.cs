@@ -54,6 +54,8 @@ public sealed class TopicCommandsTests
         var feed = new KeyedTopic("feed") { Shards = 2 };
         await (await TopicSource.OpenAsync(grains, feed, "broker", "first")).PublishAsync([(7, new KeyedEvent("ann", new CounterAdd()))]);
         Assert.Contains("no source named 'brokr'", await RunAsync(ActorCtl.Failed, "seek", "feed", "brokr", "3"));
+        Assert.Contains("--generation 0", await RunAsync(ActorCtl.Failed, "seek", "feed", "broker", "3"));
+        Assert.Contains("--generation 0", await RunAsync(ActorCtl.Failed, "seek", "feed", "broker", "3", "--generation", "1"));
         Assert.Contains("from 8 to 3", await RunAsync(ActorCtl.Done, "seek", "feed", "broker", "3", "--incarnation", "second"));
         Assert.Equal(3ul, (await TopicSource.OpenAsync(grains, feed, "broker", "second")).NextOffset);
         await UntilAsync(

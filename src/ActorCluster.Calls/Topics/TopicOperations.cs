@@ -64,10 +64,14 @@ public sealed class TopicOperations(IGrainCaller caller)
     /// <param name="source">The source's name.</param>
     /// <param name="offset">The offset of the next record to publish.</param>
     /// <param name="incarnation">The new incarnation of a source that was recreated, or null to keep the stored one.</param>
+    /// <param name="generation">
+    /// The source's current <see cref="TopicSource.Generation"/>. A lower offset requires it, so that a repeated call cannot publish records twice.
+    /// </param>
     /// <param name="ct">Cancels the call.</param>
     /// <returns>The previous offset.</returns>
-    /// <exception cref="ArgumentException">The topic has no such source.</exception>
-    public async Task<ulong> SeekAsync(string topic, string source, ulong offset, string? incarnation = null, CancellationToken ct = default)
+    /// <exception cref="ArgumentException">The topic has no such source, or the generation is missing or outdated.</exception>
+    public async Task<ulong> SeekAsync(
+        string topic, string source, ulong offset, string? incarnation = null, uint? generation = null, CancellationToken ct = default)
     {
         var status = await GetStatusAsync(topic, ct).ConfigureAwait(false);
         var get = new TopicSourceGet { Name = source, AnyIncarnation = true };
@@ -79,6 +83,18 @@ public sealed class TopicOperations(IGrainCaller caller)
         var previous = stored.Min(state => state.NextOffset);
         var moved = new TopicSourceState { Incarnation = incarnation ?? newest.Incarnation, Generation = newest.Generation + 1 };
         var skips = Skips(stored, newest.Generation, offset);
+
+        // Consumers cannot continue after a seek that has reached only some shards, so it is always safe to finish it.
+        var isInterrupted = Array.Exists(stored, state => state.Generation != newest.Generation);
+        var republishes = offset < previous && moved.Incarnation == newest.Incarnation;
+        if (!isInterrupted && (republishes || generation is not null) && generation != newest.Generation)
+        {
+            throw new ArgumentException(
+                $"source '{source}' is at offset {previous} of generation {newest.Generation}, so an earlier seek may have taken effect; "
+                + $"to publish records again, pass that generation (--generation {newest.Generation})",
+                nameof(generation));
+        }
+
         await Task.WhenAll(stored.Select((state, shard) =>
         {
             // An interrupted append leaves some shards ahead. Skipping records must not make those publish others again.

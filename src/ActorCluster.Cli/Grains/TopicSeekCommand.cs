@@ -12,12 +12,13 @@ sealed class TopicSeekCommand
     readonly Argument<string> _source = new("source") { Description = "name of the source" };
     readonly Argument<ulong> _offset = new("offset") { Description = "offset of the next record to ingest" };
     readonly Option<string?> _incarnation = new("--incarnation") { Description = "the new incarnation of a recreated source", HelpName = "TEXT" };
+    readonly Option<uint?> _generation = new("--generation") { Description = "the current generation, to move the offset backward", HelpName = "N" };
 
     public TopicSeekCommand(ActorCtl ctl)
     {
         _ctl = ctl;
-        Root = ctl.Command(
-            "seek", "moves a source's offset, which skips records or ingests them again", RunAsync, _topic, _source, _offset, _incarnation);
+        const string description = "moves a source's offset, which skips records or ingests them again";
+        Root = ctl.Command("seek", description, RunAsync, _topic, _source, _offset, _incarnation, _generation);
     }
 
     public Command Root { get; }
@@ -26,7 +27,12 @@ sealed class TopicSeekCommand
     {
         var offset = parsed.GetValue(_offset);
         var previous = await new TopicOperations(client).SeekAsync(
-            parsed.GetRequiredValue(_topic), parsed.GetRequiredValue(_source), offset, parsed.GetValue(_incarnation), ct);
+            parsed.GetRequiredValue(_topic),
+            parsed.GetRequiredValue(_source),
+            offset,
+            parsed.GetValue(_incarnation),
+            parsed.GetValue(_generation),
+            ct);
         return _ctl.Say(parsed, Invariant($"Moved the offset from {previous} to {offset}."));
     }
 }

@@ -346,6 +346,27 @@ public sealed class KeyedTopicTests : RuleTest
     });
 
     [Theory]
+    [InlineData(20ul, null, null)]
+    [InlineData(3ul, null, 0u)]
+    [InlineData(3ul, "second", null)]
+    public void A_seek_that_is_repeated_after_the_consumers_have_continued_is_rejected(ulong offset, string? incarnation, uint? generation) =>
+        Run(async () =>
+        {
+            var (operations, posting) = (new TopicOperations(Client), new KeyedEvent("a", new Posting("test", 1)));
+            await (await TopicSource.OpenAsync(Client, Topic, "broker", "first")).PublishAsync([(7, posting)]);
+            await SeekAsync();
+            await (await OpenAsync()).PublishAsync([(offset, posting)]);
+
+            var rejection = await Assert.ThrowsAsync<ArgumentException>(SeekAsync);
+
+            Assert.Contains("--generation 1", rejection.Message, StringComparison.Ordinal);
+            Assert.Equal(offset + 1, (await OpenAsync()).NextOffset);
+
+            Task SeekAsync() => operations.SeekAsync(Topic.Name, "broker", offset, incarnation, generation);
+            Task<TopicSource> OpenAsync() => TopicSource.OpenAsync(Client, Topic, "broker", incarnation ?? "first");
+        });
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void Skipping_records_does_not_duplicate_those_of_an_interrupted_append(bool hasFailedBefore) => Run(async () =>
@@ -381,7 +402,7 @@ public sealed class KeyedTopicTests : RuleTest
         Run(async () =>
         {
             await (await TopicSource.OpenAsync(Client, Topic, "broker", "first")).PublishAsync([(7, new KeyedEvent("a", new Posting("test", 1)))]);
-            await AssertRefusedAsync("capability level 8", () => new TopicOperations(Client).SeekAsync(Topic.Name, "broker", 3));
+            await AssertRefusedAsync("capability level 8", () => new TopicOperations(Client).SeekAsync(Topic.Name, "broker", 30));
         });
     }
 
