@@ -61,12 +61,20 @@ sealed class GrainRestoreCommand
         bool HasValue(Symbol symbol) => result.GetResult(symbol.Name)?.Tokens.Any(token => !string.IsNullOrWhiteSpace(token.Value)) == true;
     }
 
+    /// <summary>These built-in kinds are in the middle of exchanges with other grains, which a rewind would not undo.</summary>
+    static string? WhyUnsafe(string kind) => kind switch
+    {
+        TopicShards.Kind or TopicShards.CatalogKind =>
+            "keyed topics would lose events and reuse their positions. To deliver events again, run actorctl topics rewind.",
+        "topic" => "its topics would lose events and subscribers, and reuse their positions. Rewind the subscribers' kinds instead.",
+        "workflows-limit" => "the steps that wait for a limit would wait forever. Rewind the workflows instead, and their limits follow.",
+        _ => null,
+    };
+
     async Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
         var request = RequestOf(parsed);
-        if (request.Kind is TopicShards.Kind or TopicShards.CatalogKind)
-            throw new BackupException($"The kind '{request.Kind}' stores keyed topics, which would lose events and reuse their positions. "
-                + "To deliver events again, run actorctl topics rewind.");
+        if (WhyUnsafe(request.Kind) is { } reason) throw new BackupException($"The kind '{request.Kind}' cannot be rewound, because {reason}");
         request = request with { IsWorkflow = await IsWorkflowAsync(client, request.Kind, ct) };
         var members = await client.Admin.MembersAsync(ct);
         if (members.Capability < Capabilities.GrainChanges) throw new BackupException("Some nodes cannot rewind grains. Finish the upgrade.");

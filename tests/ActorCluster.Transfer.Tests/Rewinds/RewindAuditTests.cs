@@ -46,13 +46,15 @@ public sealed class RewindAuditTests
     }
 
     [Fact]
-    public async Task The_grains_of_keyed_topics_are_not_rewound()
+    public async Task The_grains_of_topics_and_limits_are_not_rewound()
     {
         await using var cluster = await DeployedCluster.StartAsync();
         var at = await cluster.BackedUpAsync();
 
         foreach (var kind in (string[])["topic-shard", "topic-catalog"])
             Shows(await cluster.RunAsync($"restore {kind} --all --at {at}"), 1, "actorctl topics rewind");
+        foreach (var kind in (string[])[ActorCluster.Grains.TopicGrain.KindName, "workflows-limit"])
+            Shows(await cluster.RunAsync($"restore {kind} --all --at {at}"), 1, "cannot be rewound");
     }
 
     [Fact]
