@@ -3,16 +3,17 @@ using ActorCluster.Client.Backups;
 using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Membership;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster;
 
 /// <summary>Compares this node's location with what the cluster remembers in its <see cref="ArchivePart"/>.</summary>
-sealed class ArchiveRegistry(Archive archive, string setting, MembershipHost member, PartitionCaller caller)
+sealed partial class ArchiveRegistry(Archive archive, ActorClusterOptions options, MembershipHost member, PartitionCaller caller, ILogger logger)
 {
     readonly CoordinatorLeader _leader = new(member.Membership, member.Links, caller.Time);
 
     /// <summary>The setting identifies the location, because a relative path is another folder on each node.</summary>
-    readonly string _place = CloudPlaces.WithoutSecrets(setting).TrimEnd('/', '\\');
+    readonly string _place = CloudPlaces.WithoutSecrets(options.BackupTo!).TrimEnd('/', '\\');
 
     /// <summary>Gets whether the cluster has begun an archive at this node's location.</summary>
     public bool IsKnown => State?.Places.Contains(_place) == true;
@@ -51,6 +52,14 @@ sealed class ArchiveRegistry(Archive archive, string setting, MembershipHost mem
 
         if (await archive.ClaimAsync(clusterId, mustExist: false, ct) is { } problem) throw new BackupException(problem);
         await CommitAsync(new ArchiveFound { OwnPlace = _place }, ct);
+        WarnIfLocal();
+    }
+
+    void WarnIfLocal()
+    {
+        if (archive.Place is not BackupFolder folder) return;
+        var data = options.DataDirectory is { Length: > 0 } and not ActorClusterOptions.InMemory ? Path.GetFullPath(options.DataDirectory) : null;
+        if (MountTable.Read().FindLocalVolume($"{folder}", data) is { } volume) LogLocal(options.Name, $"{folder}", volume);
     }
 
     async Task<bool> HasStartedEmptyAsync(CancellationToken ct) =>
@@ -61,4 +70,10 @@ sealed class ArchiveRegistry(Archive archive, string setting, MembershipHost mem
         if ((await _leader.CommitAsync(ArchivePart.PartName, found, ct)).Failure is { } failure)
             throw new BackupException($"the coordinator did not record the location: {failure.Message}");
     }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Name}: a new backup begins in {Folder}, which is on {Volume}. If another volume belongs there, mount it, and check whether "
+            + "it holds the backup of a lost cluster")]
+    partial void LogLocal(string name, string folder, string volume);
 }

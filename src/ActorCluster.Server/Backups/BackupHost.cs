@@ -32,7 +32,7 @@ sealed class BackupHost
     {
         var archive = new Archive(BackupTarget.Open(options.BackupTo!));
         Monitor = new BackupMonitor(options.Name, $"{archive.Place}", options.BackupInterval, state, caller.Time);
-        var registry = new ArchiveRegistry(archive, options.BackupTo!, member, caller);
+        var registry = new ArchiveRegistry(archive, options, member, caller, logger);
         _services = new BackupServices(options, member, state, caller, archive, registry, Monitor, versions, logger);
         member.Warnings!.Watch(Monitor.Conditions);
         _running = Task.WhenAll(Task.Run(WriteAsync), Task.Run(CheckAsync));

@@ -49,6 +49,16 @@ sealed class BackupMonitor : IDisposable
         new("restore_required", _ => RequiredRestore()),
     ];
 
+    /// <summary>Without a verified point, the age must not look recent after a restart, so damage counts from the archive's oldest point.</summary>
+    public static ulong AgeMsOf(BackupStatus status, DateTimeOffset now, TimeSpan uptime)
+    {
+        var uptimeMs = (ulong)uptime.TotalMilliseconds;
+        if (status.RestorableMs > 0) return Since(status.RestorableMs);
+        return status is { IsDamaged: true, OldestMs: > 0 } ? Math.Max(uptimeMs, Since(status.OldestMs)) : uptimeMs;
+
+        ulong Since(ulong timeMs) => (ulong)Math.Max(0, now.ToUnixTimeMilliseconds() - (long)timeMs);
+    }
+
     public void CountDamage() => _damaged.Add(1);
 
     /// <summary>Takes the result of this node's own look at the location.</summary>
@@ -61,9 +71,7 @@ sealed class BackupMonitor : IDisposable
     public BackupStatus Status()
     {
         var status = new BackupStatus(_state.Backup ?? new()) { Place = _place };
-        status.AgeMs = status.RestorableMs == 0
-            ? (ulong)_time.GetElapsedTime(_started).TotalMilliseconds
-            : (ulong)Math.Max(0, _time.GetUtcNow().ToUnixTimeMilliseconds() - (long)status.RestorableMs);
+        status.AgeMs = AgeMsOf(status, _time.GetUtcNow(), _time.GetElapsedTime(_started));
         return status;
     }
 

@@ -33,4 +33,16 @@ sealed record MountTable(IReadOnlyList<string> Mounted, IReadOnlyList<string> Ex
             ? null
             : $"{folder} does not exist, and its volume seems to be missing; mount it, or create the folder if no cluster has used it yet";
     }
+
+    /// <summary>Returns why a folder may be lost together with this machine, or null. An empty mount point without its volume is one.</summary>
+    public string? FindLocalVolume(string folder, string? dataDirectory)
+    {
+        var volume = VolumeOf(folder);
+        if (dataDirectory is not null && volume == VolumeOf(dataDirectory)) return "the volume of the data directory";
+        return volume == "/" ? "the root volume" : null;
+    }
+
+    string? VolumeOf(string fullPath) => Mounted
+        .Where(point => $"{fullPath}/".StartsWith(Path.EndsInDirectorySeparator(point) ? point : $"{point}/", StringComparison.Ordinal))
+        .MaxBy(point => point.Length);
 }

@@ -172,6 +172,22 @@ public sealed class BackupHostTests : IDisposable
     }
 
     [Theory]
+    [InlineData("/mnt/backups", "/data/node", null)]
+    [InlineData("/mnt/backups/shop", null, null)]
+    [InlineData("/mnt/backups-2", "/data/node", "the root volume")]
+    [InlineData("/data/backups", "/data/node", "the volume of the data directory")]
+    public void A_folder_on_a_volume_of_the_node_is_named(string folder, string? data, string? expected) =>
+        Assert.Equal(expected, new MountTable(["/", "/data", "/mnt/backups"], []).FindLocalVolume(folder, data));
+
+    [Fact]
+    public void The_age_of_a_damaged_backup_does_not_begin_again_with_a_restart()
+    {
+        var damaged = new Protocol.Backup.BackupStatus { IsDamaged = true, OldestMs = 1_000 };
+
+        Assert.Equal(99_000ul, BackupMonitor.AgeMsOf(damaged, DateTimeOffset.FromUnixTimeSeconds(100), uptime: TimeSpan.FromSeconds(2)));
+    }
+
+    [Theory]
     [InlineData("backups")]
     [InlineData("./none")]
     [InlineData("/mnt/2026-03-01T14:05/price$list")]
