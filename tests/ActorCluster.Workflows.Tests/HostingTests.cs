@@ -66,6 +66,28 @@ public sealed class HostingTests
     }
 
     [Fact]
+    public async Task Another_reference_to_a_replaced_object_lacks_the_step_s_change_and_causes_a_warning()
+    {
+        using var host = await StartAsync(async (flow, _) =>
+        {
+            List<int> lines = [];
+            var alias = lines;
+            lines = await flow.Step("add", _ =>
+            {
+                lines.Add(1);
+                return Task.FromResult(lines);
+            });
+            return await flow.Step("count", _ => Task.FromResult($"{lines.Count} {alias.Count}"));
+        });
+
+        await RunOf(host).StartAsync("");
+
+        Assert.Equal("1 0", await RunOf(host).GetResultAsync(Soon));
+        Assert.Single(_log, line => line.Contains("another reference to the earlier object of 'lines'", StringComparison.Ordinal));
+        await host.StopAsync(Soon);
+    }
+
+    [Fact]
     public async Task A_paused_instance_shows_in_health_although_the_clock_of_the_application_is_frozen()
     {
         using var host = await StartAsync((_, _) => new TaskCompletionSource<string>().Task, time: new FakeTimeProvider());

@@ -7,11 +7,15 @@ namespace ActorCluster.Workflows;
 /// Computes hashes of data that are the same in every process. It reads each object once, so it is valid only until the data changes.
 /// </summary>
 /// <param name="foreign">The objects that are not the workflow's data.</param>
-sealed class DataHasher(ForeignObjects foreign)
+/// <param name="classes">The classes that are data, although they look like services.</param>
+sealed class DataHasher(ForeignObjects foreign, DataClasses classes)
 {
     const int MaxDepth = 128;
 
     readonly Dictionary<object, ulong> _known = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Gets the objects that it has read.</summary>
+    public IEnumerable<object> Objects => _known.Keys;
 
     /// <summary>Combines two hashes, such that their order matters.</summary>
     public static ulong Combine(ulong first, ulong second)
@@ -27,6 +31,7 @@ sealed class DataHasher(ForeignObjects foreign)
         var shape = DataShape.Of(value.GetType());
         if (shape.Kind == DataKind.Value) return StableHash.Of(DataShape.TextOf(value));
         if (shape.Kind == DataKind.Opaque || foreign.Contains(value)) return 0;
+        if (shape.IsLikeService && !classes.Contains(value.GetType())) return 0;
 
         // An object that contains itself finds the 0.
         if (!_known.TryAdd(value, 0)) return _known[value];

@@ -41,11 +41,17 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
         typeof(ImmutableStack<>),
     ];
 
+    /// <summary>Gets whether it is disposable or has asynchronous methods, so that it is data only among the <see cref="DataClasses"/>.</summary>
+    public bool IsLikeService { get; private init; }
+
     public static DataShape Of(Type type) => Known.GetOrAdd(type, static type =>
     {
         var kind = KindOf(type);
         var fields = kind == DataKind.Object ? UsedMembers.AllFields(type).Where(field => !field.IsDefined(typeof(NonSerializedAttribute))) : [];
-        return new DataShape(kind, [.. fields.OrderBy(field => field.Name, StringComparer.Ordinal)]);
+        return new DataShape(kind, [.. fields.OrderBy(field => field.Name, StringComparer.Ordinal)])
+        {
+            IsLikeService = kind != DataKind.Value && HasServiceMethods(type),
+        };
     });
 
     public static bool IsOfFramework(Type type) => type.Namespace?.Split('.')[0] is "System" or "Microsoft";
@@ -85,10 +91,13 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
             || IsOrdered(type.BaseType));
 
     static bool IsService(Type type) =>
+        type.Assembly == typeof(Workflow).Assembly
+        || (type.BaseType is { } parent && parent.Assembly != type.Assembly && IsServiceBase(parent))
+        || (IsOfFramework(type) && HasServiceMethods(type));
+
+    static bool HasServiceMethods(Type type) =>
         type.IsAssignableTo(typeof(IDisposable))
         || type.IsAssignableTo(typeof(IAsyncDisposable))
-        || type.Assembly == typeof(Workflow).Assembly
-        || (type.BaseType is { } parent && parent.Assembly != type.Assembly && IsServiceBase(parent))
         || Array.Exists(type.GetMethods(BindingFlags.Instance | BindingFlags.Public), method => IsTask(method.ReturnType));
 
     static bool IsServiceBase(Type type) => type == typeof(TimeProvider) || type == typeof(MulticastDelegate) || type == typeof(Exception);

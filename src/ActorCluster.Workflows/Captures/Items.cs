@@ -76,6 +76,7 @@ sealed class Items(ulong build)
         if (value is null) return [];
         var shape = DataShape.Of(value.GetType());
         if (shape.Kind == DataKind.Value) return [(name, value)];
+        if (shape.IsLikeService) return [];
         return shape.Fields.OrderBy(field => field.MetadataToken)
             .Select(field => new Variable(value, field))
             .Where(field => field.Value is { } part && DataShape.Of(part.GetType()).Kind == DataKind.Value)

@@ -6,6 +6,10 @@ sealed class SharedData(Workflow workflow)
     readonly WorkflowData _data = new(workflow);
     readonly List<ChangeWatch> _watches = [];
 
+    public DataClasses Classes => _data.Classes;
+
+    public ReplacedObjects Replaced { get; } = new();
+
     public DataHasher NewHasher() => _data.NewHasher();
 
     public List<Variable> VariablesOf(Delegate code) => _data.VariablesOf(code);

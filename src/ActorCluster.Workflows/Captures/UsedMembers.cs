@@ -38,6 +38,13 @@ static class UsedMembers
         }
     }
 
+    public static Type? OutermostOf(MemberInfo member) => member.DeclaringType switch
+    {
+        { DeclaringType: not null } nested => OutermostOf(nested),
+        { IsGenericType: true } generic => generic.GetGenericTypeDefinition(),
+        var type => type,
+    };
+
     static MemberInfo? Resolve(Instruction instruction)
     {
         try
@@ -49,11 +56,4 @@ static class UsedMembers
             return null; // It belongs to an optional library that is not deployed, so no code can use it.
         }
     }
-
-    static Type? OutermostOf(MemberInfo member) => member.DeclaringType switch
-    {
-        { DeclaringType: not null } nested => OutermostOf(nested),
-        { IsGenericType: true } generic => generic.GetGenericTypeDefinition(),
-        var type => type,
-    };
 }

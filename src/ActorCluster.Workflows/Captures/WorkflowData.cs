@@ -25,7 +25,9 @@ sealed class WorkflowData(Workflow workflow)
     readonly (FieldInfo Field, object? Value)[] _constructed =
         [.. UsedMembers.AllFields(workflow.GetType()).Select(field => (field, field.GetValue(workflow)))];
 
-    public DataHasher NewHasher() => new(_foreign);
+    public DataClasses Classes { get; } = new();
+
+    public DataHasher NewHasher() => new(_foreign, Classes);
 
     public List<Variable> VariablesOf(Delegate code)
     {

@@ -9,6 +9,8 @@ abstract class Payload
 {
     static readonly ConcurrentDictionary<Type, Payload> Known = new();
 
+    public abstract Type Declared { get; }
+
     public static Payload Of(Type type) => Known.GetOrAdd(type, Create);
 
     public static string Write<T>(T value, string what) => Of(typeof(T)).WriteValue(value, what);
@@ -36,6 +38,8 @@ abstract class Payload
     {
         readonly GrainFormat<T> _format = GrainFormat.VersionedJson<T>();
 
+        public override Type Declared => typeof(T);
+
         public override object? Read(string json) => _format.Read(ByteString.CopyFromUtf8(json));
 
         protected override string Serialize(object? value) => _format.Write((T)value!).ToStringUtf8();
@@ -47,6 +51,8 @@ abstract class Payload
     sealed class OfProtobuf(MessageDescriptor type) : Payload
     {
         const string Null = "null";
+
+        public override Type Declared => type.ClrType;
 
         public override object? Read(string json) => json == Null ? null : JsonParser.Default.Parse(json, type);
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorCluster.Workflows;
 
@@ -15,6 +16,7 @@ sealed partial class Execution
     readonly InstanceState _state;
     readonly ReplayScheduler _scheduler;
     readonly WorkflowContext _context;
+    readonly ILogger _logger;
     readonly SortedList<int, Operation> _open = [];
     readonly Dictionary<string, int> _occurrences = new(StringComparer.Ordinal);
     readonly Dictionary<string, bool> _patches = new(StringComparer.Ordinal);
@@ -42,6 +44,7 @@ sealed partial class Execution
         Items = new Items(type.Build);
         _create = create;
         _state = state;
+        _logger = logger;
         _scheduler = new ReplayScheduler(() => Stop(ForeignAwait));
         _context = new WorkflowContext(this, id, logger);
     }
@@ -86,6 +89,9 @@ sealed partial class Execution
 
     public bool HasStopped => Ending is not null || Fault is not null;
 
+    /// <summary>Gets whether its next entries could depend on a step's change that the code has seen through another reference.</summary>
+    public bool MustBeReplayed => Fault is null && _shared?.Replaced is { HaveChanges: true } replaced && (replaced.AreChangesUsed || Ending is not null);
+
     /// <summary>Returns the first entry of an open operation, or null while the journal does not know it.</summary>
     public Entry? ScheduledOf(int operation) => _open[operation].Scheduled;
 
@@ -116,6 +122,9 @@ sealed partial class Execution
         if (token.IsCancellationRequested) return Task.FromCanceled<T>(token);
         operation.IsShielded = cancellation is { CanBeCanceled: false };
         if (_staysCanceled && !operation.IsShielded) return Task.FromCanceled<T>(Cancellation);
+
+        Shared.Classes.AddStored(typeof(T));
+        if (operation.Body is { } body) Shared.Classes.AddCreatedNear(body.Code.Method);
 
         var result = new TaskCompletionSource<T>();
         var registration = token.UnsafeRegister(_ => Cancel(operation), null);
@@ -165,6 +174,7 @@ sealed partial class Execution
     {
         var workflow = _create();
         _shared = new SharedData(workflow);
+        _shared.Classes.AddStored(Type.Input.Declared);
         _main = workflow.InvokeAsync(_context, Type.Input.Read(started.Value));
     }
 
@@ -210,11 +220,18 @@ sealed partial class Execution
         }
 
         _lastOutcome = outcome.Describe();
-        var unchanged = operation.VariablesThatMiss(outcome).Select(variable => (Variable: variable, variable.Value)).ToList();
-        Run(outcome, () => operation.Complete?.Invoke(outcome));
+        var changed = operation.ChangedVariables(outcome).Select(variable => (Variable: variable, variable.Value)).ToList();
+        RunCode(outcome, () => operation.Complete?.Invoke(outcome));
+        var kept = changed.FindAll(old => Variable.IsSame(old.Variable.Value, old.Value));
+        foreach (var (variable, value) in changed.Where(old => !Variable.IsSame(old.Variable.Value, old.Value)))
+        {
+            if (value is not (null or ValueType or string)) Shared.Replaced.Add(value, variable, operation);
+        }
+
+        EndRun();
 
         // The old value does no harm if the code has replaced it with the operation's result.
-        var stale = unchanged.Where(old => Variable.IsSame(old.Variable.Value, old.Value)).Select(old => $"'{old.Variable.Name}'").ToList();
+        var stale = operation.HasRunHere ? [] : kept.ConvertAll(old => $"'{old.Variable.Name}'");
         if (stale.Count == 0) return;
         Stop($"the {operation} has changed {string.Join(" and ", stale)}, which a replay cannot reproduce. Return the changed value and assign the "
             + $"result, or set {nameof(StepOptions)}.{nameof(StepOptions.DiscardsChanges)} if no later code needs the change");
@@ -235,6 +252,12 @@ sealed partial class Execution
 
     void Run(Entry cause, Action code)
     {
+        RunCode(cause, code);
+        EndRun();
+    }
+
+    void RunCode(Entry cause, Action code)
+    {
         NowMs = Math.Max(NowMs, cause.TimeMs);
         Items.NoteVisible(cause);
         _shared?.SuspendWatches();
@@ -249,7 +272,10 @@ sealed partial class Execution
             // A constructor, a deserializer or a condition has thrown. The exceptions of the code itself are in its task.
             Stop($"the code cannot continue: {e.GetType().Name}: {e.Message}");
         }
+    }
 
+    void EndRun()
+    {
         if (_shared is { } shared) IdentifyBegun(shared);
         if (_main is { IsCompleted: true } main) Ending ??= EndingOf(main);
         if (Ending is null && _open.Count == _runningUpdates) Stop(ForeignAwait);
@@ -272,6 +298,7 @@ sealed partial class Execution
         }
 
         _begun.Clear();
+        shared.Replaced.Check(hasher.Objects, Type.Name, _context.Id, Position > _state.Processed ? _logger : NullLogger.Instance);
     }
 
     Entry EndingOf(Task<string> main)

@@ -55,6 +55,9 @@ sealed class Operation(OperationKind kind, string name)
     /// <summary>Gets or sets the attempt that runs, or whose result has yet to be recorded.</summary>
     public IAttempt? Attempt { get; set; }
 
+    /// <summary>Gets whether its attempt has used the variables of this execution.</summary>
+    public bool HasRunHere => Attempt is Attempt local && local.Operation == this;
+
     public bool IsShielded { get; set; }
 
     public bool IsCanceled { get; set; }
@@ -130,13 +133,11 @@ sealed class Operation(OperationKind kind, string name)
         AwaitsPermit = false;
     }
 
-    /// <summary>Returns the variables that a successful attempt has changed in another execution, and that lack that change in this one.</summary>
-    public IEnumerable<Variable> VariablesThatMiss(Entry outcome)
-    {
-        var hasRunHere = Attempt is Attempt local && local.Operation == this;
-        if (outcome.Type != EntryType.OperationCompleted || hasRunHere || Body?.Options.DiscardsChanges == true) return [];
-        return Variables.Where(variable => outcome.Changed.Contains(variable.Name));
-    }
+    /// <summary>Returns the variables that a successful attempt has changed, unless the code has declared that it needs no such change.</summary>
+    public IEnumerable<Variable> ChangedVariables(Entry outcome) =>
+        outcome is { Type: EntryType.OperationCompleted, Changed.Count: > 0 } && Body?.Options.DiscardsChanges != true
+            ? Variables.Where(variable => outcome.Changed.Contains(variable.Name))
+            : [];
 
     /// <summary>Returns when a delay or a wait ends, or null if no time ends the operation.</summary>
     public long? DeadlineMs(long nowMs)

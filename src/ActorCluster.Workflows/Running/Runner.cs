@@ -89,7 +89,9 @@ sealed class Runner(WorkflowGrain grain)
                 return false; // The reminder starts the next runner.
             }
 
-            if (replays.AreNeededFor(progress, execution))
+            var mustReplay = replays.AreNeededFor(progress, execution);
+            foreach (var entry in mustReplay ? [] : progress.Entries) execution.Apply(entry);
+            if (mustReplay || execution.MustBeReplayed)
             {
                 attempts.TakeFrom(execution);
                 execution = NewExecution(work, code, attempts, progress.State);
@@ -97,7 +99,6 @@ sealed class Runner(WorkflowGrain grain)
                 continue;
             }
 
-            foreach (var entry in progress.Entries) execution.Apply(entry);
             var isUpToDate = execution.Position == progress.State.Entries && !execution.HasStopped;
             if (isUpToDate) attempts.Update(execution, progress);
             if (isUpToDate && progress.Update is { } update) execution.Validate(update);

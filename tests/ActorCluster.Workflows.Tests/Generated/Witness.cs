@@ -16,6 +16,8 @@ sealed class Witness
     /// <summary>Returns a value that no other attempt returns, so that an outcome that was seen and then lost cannot come back the same.</summary>
     public string NewNonce() => $"nonce {++_nonces}";
 
+    public bool HasSeen(string what) => _seen.ContainsKey(what);
+
     /// <summary>Requires that something always has the same value.</summary>
     public void See(string what, string value)
     {

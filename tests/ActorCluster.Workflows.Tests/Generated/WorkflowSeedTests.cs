@@ -17,7 +17,7 @@ public sealed class WorkflowSeedTests
 
     public enum PlantedFault { LosesReminders, LosesMessages, ChangesOutcomes, ChangesSignals }
 
-    static IEnumerable<ulong> Seeds => Enumerable.Range(Setting("WORKFLOW_FROM", 1), Setting("WORKFLOW_SEEDS", 8)).Select(seed => (ulong)seed);
+    static IEnumerable<ulong> Seeds => SeedsOr(usual: 8);
 
     [Fact]
     public void A_workflow_has_the_same_result_if_its_node_is_killed_after_every_entry()
@@ -53,6 +53,9 @@ public sealed class WorkflowSeedTests
 
         static bool HasEveryForm(Scenario candidate) => !Enum.GetValues<Form>().Except(candidate.Statements.Select(each => each.Form)).Any();
     }
+
+    internal static IEnumerable<ulong> SeedsOr(int usual) =>
+        Enumerable.Range(Setting("WORKFLOW_FROM", 1), Setting("WORKFLOW_SEEDS", usual)).Select(seed => (ulong)seed);
 
     static int Setting(string name, int usual) =>
         Environment.GetEnvironmentVariable(name) is { } value ? int.Parse(value, CultureInfo.InvariantCulture) : usual;
