@@ -14,10 +14,11 @@ sealed class CrashMarks
 
     const int Marks = 16 * 1024;
     const int Counts = (ICrashRecord.Length - Marks) / 2;
-    const int MaxProbes = 64;
 
     readonly ICrashRecord _record;
-    readonly ulong[] _marks = new ulong[Marks];
+
+    /// <summary>The mark that was freed last is used next, so that the marks in use stay within a few cache lines.</summary>
+    readonly Stack<int> _free = new(Enumerable.Range(0, Marks).Reverse());
     readonly ConcurrentDictionary<ulong, (int Crashes, int Position)> _suspects = new();
 
     /// <summary>Turns the marks that the previous process has left into counts.</summary>
@@ -51,15 +52,11 @@ sealed class CrashMarks
     /// <summary>Marks work as in progress, and returns its mark.</summary>
     public int Begin(ulong work)
     {
-        for (var probe = 0UL; probe < MaxProbes; probe++)
-        {
-            var mark = (int)((work + probe) % Marks);
-            if (Interlocked.CompareExchange(ref _marks[mark], work, 0) != 0) continue;
-            _record[mark] = work;
-            return mark;
-        }
-
-        return NoMark;
+        int mark;
+        lock (_free)
+            if (!_free.TryPop(out mark)) return NoMark;
+        _record[mark] = work;
+        return mark;
     }
 
     /// <summary>Notes that work has run to its end without ending the process.</summary>
@@ -72,7 +69,7 @@ sealed class CrashMarks
     {
         if (mark == NoMark) return;
         _record[mark] = 0;
-        Volatile.Write(ref _marks[mark], 0);
+        lock (_free) _free.Push(mark);
     }
 
     /// <summary>Removes all marks and counts from the record.</summary>
