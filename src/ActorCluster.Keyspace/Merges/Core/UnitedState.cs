@@ -98,7 +98,7 @@ public static class UnitedState
 
             foreach (var record in NestedRecords.Unite(a.Nested, b.Nested))
             {
-                chunk.Nested.Add(record);
+                chunk.Nested.Add(record.ToByteString());
                 yield return record.CalculateSize();
             }
 
@@ -150,7 +150,7 @@ public static class UnitedState
                 content.Sessions.AddRange(chunk.Sessions);
                 content._items.AddRange(chunk.Items);
                 content._answered.AddRange(chunk.Answered);
-                content.Nested.AddRange(chunk.Nested);
+                content.Nested.AddRange(chunk.Nested.Select(NestedRecords.Parse));
                 content._leases.AddRange(chunk.Leases);
                 content.Leased.AddRange(chunk.LeasedKeys);
                 content._parts.AddRange(chunk.Parts);

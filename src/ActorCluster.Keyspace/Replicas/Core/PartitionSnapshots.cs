@@ -266,7 +266,7 @@ public static class PartitionSnapshots
         IRowFiles? itemFiles,
         HashRange range,
         OrderedStore<AnsweredRequest>.View answered,
-        IEnumerable<NestedRecord> nested,
+        IEnumerable<ByteString> nested,
         IEnumerable<LeaseState> leases,
         LeasedView leased,
         CapturedPart[] parts,
@@ -333,7 +333,7 @@ public static class PartitionSnapshots
                 foreach (var record in nested)
                 {
                     chunk.Nested.Add(record);
-                    yield return record.CalculateSize();
+                    yield return record.Length;
                 }
 
                 foreach (var lease in leases)

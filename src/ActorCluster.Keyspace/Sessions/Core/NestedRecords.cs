@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
 
 namespace ActorCluster.Keyspace;
 
@@ -32,6 +33,19 @@ sealed class NestedRecords
     public int Count => _oldest.Count;
 
     public long Bytes { get; private set; }
+
+    /// <exception cref="InvalidDataException">The bytes are not a record.</exception>
+    public static NestedRecord Parse(ByteString captured)
+    {
+        try
+        {
+            return NestedRecord.Parser.ParseFrom(captured);
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            throw new InvalidDataException("partition snapshot: the record of a nested call is invalid", e);
+        }
+    }
 
     /// <summary>Returns the records of two partitions, oldest first. A split has copied records to both, and only their owner updates them.</summary>
     public static IEnumerable<NestedRecord> Unite(IEnumerable<NestedRecord> lower, IEnumerable<NestedRecord> upper) => lower.Concat(upper)
@@ -90,24 +104,32 @@ sealed class NestedRecords
         while (_oldest.TryPeek(out var oldest) && HasExpired(oldest)) RemoveOldest();
     }
 
-    /// <summary>Returns the present records. Any thread may enumerate them later.</summary>
-    public IEnumerable<NestedRecord> Capture() => _oldest
-        .Select(record => (record.Content, AgeMs: (ulong)(_nowMs - record.StoredMs)))
-        .ToArray()
-        .Select(captured =>
-        {
-            var record = NestedRecord.Parser.ParseFrom(captured.Content);
-            record.AgeMs = captured.AgeMs;
-            return record;
-        });
+    /// <summary>Returns the present records, each a serialized <see cref="NestedRecord"/>. Any thread may enumerate them later.</summary>
+    public IEnumerable<ByteString> Capture()
+    {
+        var captured = new List<(byte[] Content, ulong AgeMs)>(_oldest.Count);
+        foreach (var record in _oldest) captured.Add((record.Content, (ulong)(_nowMs - record.StoredMs)));
+        return captured.Select(record => WithAge(record.Content, record.AgeMs));
+    }
 
     /// <summary>Adds a record of a snapshot as the newest one.</summary>
-    /// <exception cref="InvalidDataException">The record is incomplete or a duplicate.</exception>
-    public void Restore(NestedRecord record)
+    /// <exception cref="InvalidDataException">The record is invalid, incomplete or a duplicate.</exception>
+    public void Restore(ByteString captured)
     {
+        var record = Parse(captured);
         if (record is not { Request: not null, Reply: not null } || Find(record.Request) is not null)
             throw new InvalidDataException("partition snapshot: the record of a nested call is incomplete or a duplicate");
         Add(new StoredRecord(record.Request, record.Reply, _nowMs - (long)record.AgeMs));
+    }
+
+    /// <summary>The age is the last field, and protobuf messages concatenate.</summary>
+    static ByteString WithAge(byte[] content, ulong ageMs)
+    {
+        var age = new NestedRecord { AgeMs = ageMs };
+        var bytes = new byte[content.Length + age.CalculateSize()];
+        content.CopyTo(bytes, 0);
+        age.WriteTo(bytes.AsSpan(content.Length));
+        return UnsafeByteOperations.UnsafeWrap(bytes);
     }
 
     bool HasExpired(StoredRecord record) => _nowMs - record.StoredMs >= record.KeepMs + (long)MarginMs;
