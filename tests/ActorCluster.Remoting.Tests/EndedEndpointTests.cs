@@ -16,6 +16,25 @@ public sealed class EndedEndpointTests
     public async Task Such_a_request_is_undelivered_if_the_endpoint_has_ended_because_it_could_not_connect() =>
         Assert.IsAssignableFrom<DeadLetterException>(await RequestThroughEndedEndpointAsync(failsToConnectFirst: true));
 
+    [Fact]
+    public async Task A_client_gets_responses_again_after_one_of_its_two_connections_to_a_node_has_ended()
+    {
+        await using var node = await TestNode.StartAsync(config => config.WithClientFilter(_ => true));
+        await using var relay = new Relay(node.System.GetAddress().Port);
+        await using var client = await TestNode.StartClientAsync();
+        var echo = node.Of(node.SpawnEcho().Id);
+        var (inbox, ends) = (node.SpawnInbox("inbox", out _), node.Events<EndpointTerminatedEvent>());
+        Assert.Equal(1, await client.AskAsync(echo, 1));
+        client.System.Root.Send(PID.FromAddress(relay.Address, "inbox"), new Int64Value());
+        await inbox.ReadAsync(TestNode.Soon());
+
+        relay.Swallow();
+        relay.Cut();
+
+        await ends.ReadAsync(TestNode.Soon());
+        for (var number = 2; number < 10; number++) Assert.Equal(number, await client.AskUntilAnsweredAsync(echo, number));
+    }
+
     static async Task<Exception?> RequestThroughEndedEndpointAsync(bool failsToConnectFirst)
     {
         var address = Ports.TakeAddress();

@@ -1,0 +1,26 @@
+using System.Reflection;
+using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Proto.Remote;
+
+/// <summary>
+/// Finds the endpoint through which a client gets its responses. In Proto.Remote 1.8, all streams of a client share it, and the first one that ends
+/// disposes it. Any other stream then gets no response again, and its writer spins on a processor.
+/// </summary>
+static class ClientEndpoints
+{
+    const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    // No public member leads to the endpoint. With a version that lacks these, streams are not watched.
+    static readonly FieldInfo? Manager = Array.Find(typeof(RemotingGrpcService).GetFields(Hidden), field => field.FieldType == typeof(EndpointManager));
+    static readonly MethodInfo? Find = typeof(EndpointManager).GetMethod("GetClientEndpoint", Hidden, [typeof(string)]);
+
+    /// <summary>Returns a task that completes when a stream that has been accepted can deliver no more responses, or null.</summary>
+    public static Task? EndOf(ServerCallContext stream, string systemId)
+    {
+        if (stream.GetHttpContext().RequestServices.GetService<Remoting.RemotingBase>() is not RemotingGrpcService service) return null;
+        if (Manager?.GetValue(service) is not { } manager || Find?.Invoke(manager, [systemId]) is not IRemoteEndpoint endpoint) return null;
+        return endpoint is BlockedEndpoint ? Task.CompletedTask : endpoint.Outgoing.Reader.Completion;
+    }
+}
