@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using static ActorCluster.Calls.Tests.Serialization.Trip;
 
 namespace ActorCluster.Calls.Tests.Serialization;
@@ -32,6 +33,17 @@ public class ValueTests
         Survives<ICollection<string>>(new HashSet<string>(["a"], StringComparer.InvariantCultureIgnoreCase));
         Survives(new Holder<ImmutableDictionary<string, int>>(map.ToImmutableDictionary(map.Comparer)));
         Assert.Equal(1, Copy(map.ToFrozenDictionary(map.Comparer))["A/B"]);
+    }
+
+    [Fact]
+    public void A_JSON_node_that_ignores_case_still_does_so()
+    {
+        var bound = JsonSerializer.Deserialize<JsonObject>("""{"Lines":[{"Sku":"book"}]}""", JsonSerializerOptions.Web)!;
+        var holder = new Holder<object>(bound["Lines"]!);
+
+        Assert.Equal("book", (string?)Copy(bound)["lines"]?[0]?["sku"]);
+        Assert.Equal("book", (string?)((JsonNode)ReadState<Holder<object>>(Change<Holder<object>>("{}", _ => holder)).Value)[0]?["sku"]);
+        Assert.Null(Copy(JsonNode.Parse(bound.ToJsonString()))!["lines"]);
     }
 
     [Fact]

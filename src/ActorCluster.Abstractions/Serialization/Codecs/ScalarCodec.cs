@@ -63,6 +63,10 @@ abstract class ScalarCodec(Type type) : Codec(type)
 /// <inheritdoc cref="ScalarCodec"/>
 sealed class ScalarCodec<T> : ScalarCodec
 {
+    const string IgnoreCase = nameof(StringComparer.OrdinalIgnoreCase);
+
+    static readonly bool IsNode = typeof(T).IsAssignableTo(typeof(JsonNode));
+
     readonly CodecCatalog _catalog;
     readonly JsonConverter<T> _converter;
     readonly bool _isBuiltIn;
@@ -111,6 +115,7 @@ sealed class ScalarCodec<T> : ScalarCodec
         else if (_keepsIdentity && !writer.VisitWithNote(value, value is byte[] { Length: > 0 } ? Identity.Preferred : Identity.None, out _))
             return;
         else if (!_keepsIdentity && value is not ValueType) writer.Findings.Add(value);
+        if (!writer.Findings.IsOutputOnly && LosesIgnoreCase(value)) writer.Note(Metadata.ComparerNote, IgnoreCase);
         if (_quoted is not null && (_writesNumberAsString || !IsFinite(value))) JsonSerializer.Serialize(writer.Json, (T)value, _quoted);
         else _converter.Write(writer.Json, (T)value, _catalog.Options);
     }
@@ -135,6 +140,7 @@ sealed class ScalarCodec<T> : ScalarCodec
             if (typeof(T) == typeof(long) && kind == JsonValueKind.Number && json.TryGetInt64(out var large)) return large;
             if (typeof(T) == typeof(decimal) && kind == JsonValueKind.Number && json.TryGetDecimal(out var exact)) return exact;
             if (_quoted is not null && kind == JsonValueKind.String) return json.Deserialize(_quoted);
+            if (IsNode && reader.Note(Metadata.ComparerNote) == IgnoreCase) return json.Deserialize<T>(JsonSerializerOptions.Web);
         }
 
         if (!_keepsIdentity || reader.Note(Metadata.SharedNote) is not { } shared) return Convert(json);
@@ -142,6 +148,10 @@ sealed class ScalarCodec<T> : ScalarCodec
         reader.AddShared(shared, json, bytes);
         return bytes;
     }
+
+    /// <summary>The nodes that ASP.NET Core binds from a request ignore the case of names.</summary>
+    bool LosesIgnoreCase(object value) => IsNode && _isBuiltIn && !_catalog.Options.PropertyNameCaseInsensitive
+        && value is JsonNode { Options.PropertyNameCaseInsensitive: true } and not JsonValue;
 
     object? Convert(JsonElement json)
     {
