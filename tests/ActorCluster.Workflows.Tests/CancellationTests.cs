@@ -103,6 +103,25 @@ public sealed class CancellationTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_cancellation_that_stays_in_effect_is_not_lost_in_ContinueAsNew()
+    {
+        using var test = GrainTest.OfKinds((kinds, _) => kinds.AddWorkflows(() => new Mailing(async (flow, input) =>
+        {
+            await Note(flow, "bill");
+            await Task.WhenAny(flow.WaitForSignal<Approved>(), flow.Delay(Day));
+            return await flow.ContinueAsNew(Scripted.Types, input);
+        })));
+        var run = test.Workflow<Mailing>("a");
+        await run.StartAsync("");
+        test.Advance(TimeSpan.FromMinutes(1));
+
+        await run.CancelAsync();
+
+        test.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal((WorkflowStatus.Canceled, 1), ((await run.GetInfoAsync()).Status, Effects.Count));
+    }
+
+    [Fact]
     public async Task A_cancellation_that_stays_in_effect_stops_a_fan_out_but_not_its_compensation()
     {
         using var test = GrainTest.OfKinds((kinds, node) => kinds.AddWorkflows(() => new Mailing((flow, _) => MailAsync(flow, node.Time))));

@@ -27,6 +27,20 @@ public sealed class ClusterLimitTests : WorkflowTest
         Assert.Equal(0, await Test.ListGrains("workflows-limit").CountAsync());
     }
 
+    [Fact]
+    public async Task The_queue_of_one_key_does_not_hold_the_permits_that_all_keys_share()
+    {
+        Code = (flow, tenant) => flow.Step(
+            "work", _ => WorkAsync(tenant), new() { Limits = [new("provider") { Concurrency = 2 }, new("tenant", tenant) { Concurrency = 1 }] });
+        for (var id = 0; id < 6; id++) await Test.Workflow<Scripted>($"{id}").StartAsync("busy");
+        Advance(1);
+
+        await Run.StartAsync("quiet");
+
+        Advance(2);
+        Assert.Equal((1, 1), _tenants.GetValueOrDefault("quiet"));
+    }
+
     /// <summary>WAITING_WORKFLOWS sets the number of instances.</summary>
     [Fact]
     public async Task Many_instances_wait_for_one_key_without_activations_and_all_finish()

@@ -102,6 +102,75 @@ public sealed class QueryAndUpdateTests : WorkflowTest
     }
 
     [Fact]
+    public async Task An_update_that_a_restart_discards_no_longer_reports_its_success()
+    {
+        await StartAsync(async (flow, input) =>
+        {
+            var added = 0;
+            flow.OnUpdate((Add _) => Task.FromResult(++added));
+            await Note(flow, "open");
+            await flow.WaitUntil(() => added > 0);
+            return input;
+        });
+        Advance(1);
+        Assert.Equal(1, await Run.UpdateAsync(new Add("book"), id: "first"));
+        await Run.GetResultAsync();
+
+        await Run.RestartAsync("open");
+
+        var failed = await Assert.ThrowsAsync<WorkflowUpdateException>(() => Run.UpdateAsync(new Add("book"), id: "first"));
+        Assert.Contains("A restart has discarded", failed.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_update_whose_handler_a_retry_continues_reports_its_result()
+    {
+        await StartAsync(async (flow, input) =>
+        {
+            var added = 0;
+            flow.OnUpdate(async (Add _) =>
+            {
+                await flow.Delay(TimeSpan.FromSeconds(20));
+                return ++added;
+            });
+            await flow.Delay(TimeSpan.FromSeconds(10));
+            await flow.Step("ship", _ => Effects.Count > 0 ? Task.CompletedTask : throw new TimeoutException(), NoRetries);
+            await flow.WaitUntil(() => added > 0);
+            return $"{added}";
+        });
+        await Assert.ThrowsAsync<WorkflowUpdateException>(() => Run.UpdateAsync(new Add("book"), id: "first"));
+        Effects.Add("repaired");
+
+        await Run.RetryAsync();
+
+        Assert.Equal("1", await Run.GetResultAsync());
+        Assert.Equal(1, await Run.UpdateAsync(new Add("book"), id: "first"));
+    }
+
+    [Fact]
+    public async Task A_validator_sees_the_time_of_its_update_and_leaves_no_change()
+    {
+        Options.ReplaysAfterEveryOperation = false;
+        await StartAsync(async (flow, input) =>
+        {
+            var (added, deadline) = (0, flow.Now.AddMinutes(1));
+            flow.OnUpdate((Add _) => Task.FromResult(++added), validate: add =>
+            {
+                added += 100;
+                ArgumentException.ThrowIfNullOrEmpty(add.Sku);
+                ArgumentOutOfRangeException.ThrowIfGreaterThan(flow.Now, deadline);
+            });
+            await flow.Step("wait", _ => SleepAsync(3_600));
+            return input;
+        });
+
+        await Assert.ThrowsAsync<WorkflowUpdateException>(() => Run.UpdateAsync(new Add("")));
+        Assert.Equal(1, await Run.UpdateAsync(new Add("book")));
+        Advance(120);
+        await Assert.ThrowsAsync<WorkflowUpdateException>(() => Run.UpdateAsync(new Add("pen")));
+    }
+
+    [Fact]
     public async Task An_asynchronous_validator_is_rejected_because_it_could_not_stop_an_update()
     {
         await StartAsync(async (flow, input) =>

@@ -68,4 +68,19 @@ public sealed class RetryTests : WorkflowTest
         WorkflowOperationKind.Call => flow.Call("ship", async grains => $"{await grains.Ledger(item).Add(item == "2" && !_isFixed ? "" : item)}"),
         _ => flow.Child<ScriptedChild>().RunAsync(item),
     };
+
+    [Fact]
+    public async Task A_failure_that_has_canceled_a_child_cannot_be_retried()
+    {
+        ChildCode = async (flow, _) => (await flow.WaitForSignal<Approved>()).By;
+        await StartAsync(async (flow, input) =>
+        {
+            var child = flow.Child<ScriptedChild>().RunAsync(input);
+            await flow.Step("ship", _ => Task.FromException(new TimeoutException()), NoRetries);
+            return await child;
+        });
+        await AssertStopsAsync(WorkflowStatus.Failed);
+
+        await AssertRefusedAsync("restart it from operation 1", () => Run.RetryAsync());
+    }
 }

@@ -56,7 +56,10 @@ public sealed record StepOptions
         return (long)Math.Max(RetryDelay.TotalMilliseconds, Math.Min(doubled, MaxRetryDelay.TotalMilliseconds));
     }
 
-    /// <summary>All steps take permits in one order, so they cannot deadlock. A rate comes last, because its permit cannot wait.</summary>
+    /// <summary>
+    /// All steps take permits in one order, so they cannot deadlock. A limit with a key comes first, so that the queue of one key does not hold the
+    /// permits that all keys share. A rate comes last, because its permit cannot wait.
+    /// </summary>
     static LimitRule[] RulesOf(IReadOnlyList<WorkflowLimit> limits)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limits.Count, WorkflowLimits.LimitsPerStep, nameof(Limits));
@@ -65,7 +68,7 @@ public sealed record StepOptions
         if (limits.DistinctBy(limit => (limit.Name, limit.Key)).Count() < limits.Count)
             throw new ArgumentException("Two limits have the same name and key. One limit can have both a Concurrency and a Rate.", nameof(limits));
         var rules = limits.Select(limit => limit.ToRule());
-        return [.. rules.OrderBy(rule => rule.Concurrency == 0).ThenBy(LimitGrain.IdentityOf, StringComparer.Ordinal)];
+        return [.. rules.OrderBy(rule => rule.Concurrency == 0).ThenBy(rule => rule.Key.Length == 0).ThenBy(LimitGrain.IdentityOf, StringComparer.Ordinal)];
     }
 
     static TimeSpan Checked(TimeSpan value, string name) => value >= TimeSpan.Zero && value <= Longest

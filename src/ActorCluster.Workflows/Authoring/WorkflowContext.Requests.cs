@@ -34,7 +34,7 @@ public sealed partial class WorkflowContext
     /// Is workflow code, which can change variables and await operations. Its result or its exception goes to the caller. An update fails if the
     /// run ends before its handler.
     /// </param>
-    /// <param name="validate">Throws to reject an update, which then does not enter the history. It must change nothing.</param>
+    /// <param name="validate">Throws to reject an update, which then does not enter the history. Its changes are discarded.</param>
     /// <exception cref="ArgumentException">The validator is asynchronous.</exception>
     public void OnUpdate<TUpdate, TResult>(Func<TUpdate, Task<TResult>> handler, Action<TUpdate>? validate = null)
         where TUpdate : class, IWorkflowUpdate<TResult>
@@ -42,7 +42,7 @@ public sealed partial class WorkflowContext
         _execution.CheckAccess();
         if (validate?.Method.IsDefined(typeof(AsyncStateMachineAttribute), inherit: false) == true)
             throw new ArgumentException("The validator is asynchronous, so it cannot reject an update. Await in the handler.", nameof(validate));
-        _execution.Updates.Set(new Handler(typeof(TUpdate), RunAsync, update => validate?.Invoke((TUpdate)update)));
+        _execution.Updates.Set(new Handler(typeof(TUpdate), RunAsync, validate is null ? null : update => validate((TUpdate)update)));
 
         async Task<string> RunAsync(object update) => Payload.Write(await handler((TUpdate)update), "result");
     }

@@ -143,8 +143,9 @@ public sealed partial class WorkflowContext
     /// <param name="input">The input of the next run.</param>
     public Task<TResult> ContinueAsNew<TInput, TResult>(Workflow<TInput, TResult> workflow, TInput input)
     {
-        _execution.ContinueAsNew(Payload.Write(input, "input"));
-        return new TaskCompletionSource<TResult>().Task;
+        return _execution.TryContinueAsNew(Payload.Write(input, "input"))
+            ? new TaskCompletionSource<TResult>().Task
+            : Task.FromCanceled<TResult>(_execution.Cancellation);
     }
 
     /// <summary>Returns false for a run that passed this point before a change was deployed, and true for all others.</summary>

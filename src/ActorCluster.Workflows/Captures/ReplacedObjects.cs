@@ -10,16 +10,16 @@ sealed partial class ReplacedObjects
 {
     readonly Dictionary<object, (string Step, string Variable, bool HasChange)> _objects = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Gets whether any of them has a change that a replay would not reproduce.</summary>
-    public bool HaveChanges { get; private set; }
+    /// <summary>Whether any of them has a change that a replay would not reproduce, and whether an operation has captured one.</summary>
+    bool _haveChanges;
+    bool _areChangesUsed;
 
-    /// <summary>Gets whether an operation has captured such a change.</summary>
-    public bool AreChangesUsed { get; private set; }
+    public bool NeedReplay(bool hasEnded) => _areChangesUsed || (_haveChanges && hasEnded);
 
     public void Add(object replaced, Variable variable, Operation step)
     {
         _objects[replaced] = (step.ToString(), variable.Name, step.HasRunHere);
-        HaveChanges |= step.HasRunHere;
+        _haveChanges |= step.HasRunHere;
     }
 
     /// <summary>Looks for the objects among those that new operations have captured.</summary>
@@ -29,7 +29,7 @@ sealed partial class ReplacedObjects
         foreach (var value in captured)
         {
             if (!_objects.Remove(value, out var replaced)) continue;
-            AreChangesUsed |= replaced.HasChange;
+            _areChangesUsed |= replaced.HasChange;
             if (!replaced.HasChange) LogOutdated(logger, workflow, id, replaced.Variable, replaced.Step);
         }
     }

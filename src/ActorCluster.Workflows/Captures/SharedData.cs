@@ -22,6 +22,9 @@ sealed class SharedData(Workflow workflow)
         return _watches[^1];
     }
 
+    /// <summary>Starts to watch code that runs while no other workflow code does.</summary>
+    public ChangeWatch Watch(Delegate code) => new(_data, VariablesOf(code), NewHasher());
+
     /// <summary>Prepares for workflow code to run.</summary>
     public void SuspendWatches()
     {

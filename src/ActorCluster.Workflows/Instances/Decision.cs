@@ -17,7 +17,7 @@ sealed class Decision
         _nowMs = grain.NowMs;
         if (execution.Ending is not null)
         {
-            Add(Open.Where(operation => operation.Handler is not null).Select(update => OutcomeOf(update) ?? Unfinished(update)));
+            Add(execution.EndingUpdates.Select(update => OutcomeOf(update) ?? Unfinished(update)));
             return;
         }
 

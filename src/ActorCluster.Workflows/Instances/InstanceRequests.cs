@@ -88,6 +88,8 @@ sealed class InstanceRequests(WorkflowGrain grain)
         if (State.Status == Status.NotStarted) throw grain.NotFound();
         if (State.Status != Status.Failed) throw grain.Conflict($"has the status {State.Status}; only a failed instance can be retried");
         if (State.Retries.Count == WorkflowLimits.Restarts) throw grain.Conflict($"has reached the limit of {WorkflowLimits.Restarts} retries");
+        if (grain.Lifecycle.FindCanceledChild() is { } child)
+            throw grain.Conflict($"has canceled the {child.Describe()} when it failed; restart it from operation {child.Operation} or earlier");
         grain.Lifecycle.Retry();
     }
 

@@ -33,7 +33,8 @@ sealed class InternalRequests(WorkflowGrain grain)
     {
         var parent = new Parent(CallingInstance()) { Ticket = ticket };
         var isChild = parent.Equals(State.Parent);
-        if (isChild && State.Status == Status.Failed && State.Retries.Count < WorkflowLimits.Restarts) grain.Lifecycle.Retry();
+        var hasFailed = isChild && State.Status == Status.Failed;
+        if (hasFailed && State.Retries.Count < WorkflowLimits.Restarts && grain.Lifecycle.FindCanceledChild() is null) grain.Lifecycle.Retry();
         else if (isChild && State.HasEnded) grain.Lifecycle.Report(parent, grain.Journal.At(State.EndPosition));
         else if (!isChild) grain.Lifecycle.Report(parent, new Entry { Error = WorkflowError.Of("Its retention has expired.") });
         ForgetIfExpired();

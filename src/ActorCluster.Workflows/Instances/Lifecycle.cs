@@ -52,6 +52,19 @@ sealed class Lifecycle(WorkflowGrain grain)
         Run(new Entry { Type = EntryType.Restarted, Kind = scheduled.Kind, Name = scheduled.Name });
     }
 
+    /// <summary>Returns the first child that the end of the run has canceled, or null. A retry would take its outcome for that of its work.</summary>
+    public Entry? FindCanceledChild()
+    {
+        var open = new SortedDictionary<int, Entry>();
+        foreach (var entry in Journal.All().Take(State.EndPosition).Where(entry => entry.Kind == OperationKind.Child && !State.Discards(entry)))
+        {
+            if (entry.Type == EntryType.Scheduled) open[entry.Operation] = entry;
+            if (entry.IsOutcome || entry.Type == EntryType.CancelSent) open.Remove(entry.Operation);
+        }
+
+        return open.Values.FirstOrDefault();
+    }
+
     /// <summary>Discards all failures at first. The runner then finds out whether the rest of the history replays without them.</summary>
     public void Retry()
     {

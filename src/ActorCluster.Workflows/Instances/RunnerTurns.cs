@@ -58,8 +58,7 @@ sealed class RunnerTurns(WorkflowGrain grain)
         State.BusinessKey = execution.BusinessKey ?? State.BusinessKey;
 
         // The callers of updates get their outcomes before the run ends.
-        if (execution.Ending is not { } ending || execution.Open.Any(operation => operation.Kind == OperationKind.Update))
-            return ProgressOf([.. entries, .. Continue(execution)]);
+        if (execution.Ending is not { } ending || execution.EndingUpdates.Any()) return ProgressOf([.. entries, .. Continue(execution)]);
 
         foreach (var abandoned in Abandon(execution)) grain.Journal.Append(abandoned);
         State.Processed = execution.Position;
@@ -70,7 +69,8 @@ sealed class RunnerTurns(WorkflowGrain grain)
 
     /// <summary>Returns the entries of the work that the end of a run cancels, and first of that which would otherwise leave no trace.</summary>
     static IEnumerable<Entry> Abandon(Execution execution) => execution.Open
-        .Where(operation => operation is { Kind: OperationKind.Step or OperationKind.Call or OperationKind.Child, IsCanceled: false })
+        .Where(operation => operation.Kind is OperationKind.Step or OperationKind.Call or OperationKind.Child or OperationKind.Update)
+        .Where(operation => !operation.IsCanceled)
         .OrderBy(operation => operation.Scheduled is not null)
         .Take(WorkflowLimits.BatchEntries)
         .Select(operation => new Entry(operation.NewEntry(EntryType.Abandoned))

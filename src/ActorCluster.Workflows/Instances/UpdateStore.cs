@@ -19,6 +19,11 @@ sealed class UpdateStore(
 
     public static Error Unfinished => WorkflowError.Of("The run has ended before the update's handler. What the handler has done is not undone.");
 
+    static Error Suspended => WorkflowError.Of(
+        $"{Unfinished.Message} A retry or a restart of the instance can continue the handler, so send the update again only with the same ID.");
+
+    static Error Discarded => WorkflowError.Of("A restart has discarded the update. To apply it again, send it with a new ID.");
+
     public Pending? Oldest => State.PendingUpdates == 0 ? null : requests.Select(row => new Pending(row.Key, row.Value.Clone())).First();
 
     InstanceState State => grain.State;
@@ -45,7 +50,7 @@ sealed class UpdateStore(
     public UpdateState Read(string id)
     {
         if (!states.TryGetValue(id, out var stored)) return new UpdateState();
-        if (stored.Status == UpdateStatus.Running && State.HasEnded) return new UpdateState { Status = UpdateStatus.Failed, Error = Unfinished };
+        if (stored.Status == UpdateStatus.Running && State.HasEnded) return new UpdateState { Status = UpdateStatus.Failed, Error = Suspended };
         return new UpdateState(stored) { Hash = ByteString.Empty, IsPaused = State.Status == Status.Paused };
     }
 
@@ -71,11 +76,19 @@ sealed class UpdateStore(
         Finish(outcome.Key, new UpdateState { Status = status, Value = outcome.Value, Error = outcome.Error?.Clone() });
     }
 
-    /// <summary>Fails the running updates that a restart from a position discards, because their callers would wait forever.</summary>
+    /// <summary>Fails the updates that a restart from a position discards. Their callers would wait forever, or get an outdated success.</summary>
     public void FailFrom(int position)
     {
         var discarded = grain.Journal.All().Skip(position - 1).Where(entry => entry is { Type: EntryType.Scheduled, Kind: OperationKind.Update });
-        foreach (var update in discarded.ToList()) Record(new Entry { Type = EntryType.OperationFailed, Key = update.Key, Error = Unfinished });
+        foreach (var id in discarded.Select(update => update.Key).ToList())
+        {
+            if (!states.TryGetValue(id, out var known)) continue;
+            var failed = new UpdateState { Status = UpdateStatus.Failed, Error = Discarded, Hash = known.Hash };
+            if (known.Status == UpdateStatus.Running) Finish(id, failed);
+            if (known.Status != UpdateStatus.Completed) continue;
+            State.UpdateBytes += failed.CalculateSize() - known.CalculateSize();
+            states[id] = failed;
+        }
     }
 
     public void Clear()

@@ -5,6 +5,7 @@ sealed partial class Execution
 {
     /// <summary>Whether a query or a validator runs, which the journal does not record.</summary>
     bool _isReading;
+    bool _hasValidatorChanged;
     int _runningUpdates;
 
     public Handlers Queries => field ??= new Handlers("query");
@@ -18,6 +19,12 @@ sealed partial class Execution
     public string? BusinessKey { get; set; }
 
     public Verdict? Verdict { get; private set; }
+
+    /// <summary>
+    /// Gets the updates that need an outcome before the run ends. An unfinished one gets none if a retry or a restart can continue its handler.
+    /// </summary>
+    public IEnumerable<Operation> EndingUpdates =>
+        Open.Where(operation => operation.Handler is { } handler && (handler.IsCompleted || Ending?.Type == EntryType.Started));
 
     /// <summary>Returns the result of a query, or throws what its handler throws.</summary>
     public string Query(SignalWorkflow query)
@@ -36,17 +43,33 @@ sealed partial class Execution
                 throw new InvalidOperationException($"The workflow already runs {_runningUpdates} updates, which is the limit.");
             var handler = Updates.Get(request.Update.Name);
             var (value, json) = handler.Read(request.Update, "update");
-            Read(() =>
-            {
-                handler.Validate?.Invoke(value);
-                return "";
-            });
+            if (handler.Validate is { } validate) RunValidator(validate, value, request.Update.TimeMs);
             var accepted = new Operation(OperationKind.Update, SignalTypes.NameOf(handler.Request)) { Number = _operations + 1, Key = request.Id };
             Verdict = new Verdict(request.Id, Position, new Entry(accepted.NewEntry(EntryType.Scheduled)) { Value = json }, Rejection: null);
         }
         catch (Exception e)
         {
             Verdict = new Verdict(request.Id, Position, Accepted: null, WorkflowError.Of(e));
+        }
+    }
+
+    /// <summary>The validator sees the time at which the update has arrived.</summary>
+    void RunValidator(Action<object> validate, object update, long arrivedMs)
+    {
+        var (changes, beforeMs) = (Shared.Watch(validate), NowMs);
+        NowMs = Math.Max(NowMs, arrivedMs);
+        try
+        {
+            Read(() =>
+            {
+                validate(update);
+                return "";
+            });
+        }
+        finally
+        {
+            NowMs = beforeMs;
+            _hasValidatorChanged |= changes.End().Count > 0;
         }
     }
 

@@ -89,8 +89,8 @@ sealed partial class Execution
 
     public bool HasStopped => Ending is not null || Fault is not null;
 
-    /// <summary>Gets whether its next entries could depend on a step's change that the code has seen through another reference.</summary>
-    public bool MustBeReplayed => Fault is null && _shared?.Replaced is { HaveChanges: true } replaced && (replaced.AreChangesUsed || Ending is not null);
+    /// <summary>Gets whether its next entries could depend on a change by a step or a validator, which a replay would not see.</summary>
+    public bool MustBeReplayed => Fault is null && (_hasValidatorChanged || _shared?.Replaced.NeedReplay(hasEnded: Ending is not null) == true);
 
     /// <summary>Returns the first entry of an open operation, or null while the journal does not know it.</summary>
     public Entry? ScheduledOf(int operation) => _open[operation].Scheduled;
@@ -155,10 +155,13 @@ sealed partial class Execution
         return _patches[name] = isRecorded || !hasPassed;
     }
 
-    public void ContinueAsNew(string input)
+    /// <summary>Returns false if a cancellation is in effect, which a new run would forget.</summary>
+    public bool TryContinueAsNew(string input)
     {
         CheckAccess();
+        if (_staysCanceled) return false;
         Ending ??= new Entry { Type = EntryType.Started, Value = input };
+        return true;
     }
 
     /// <exception cref="InvalidOperationException">The caller is not workflow code. The instance pauses even if that is caught.</exception>
