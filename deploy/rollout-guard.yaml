@@ -21,10 +21,16 @@ spec:
       expression: >-
         !has(oldObject.metadata.deletionTimestamp)
         && oldObject.status.?conditions.orValue([]).exists(condition, condition.type == 'Ready' && condition.status == 'True')
-    - name: isWhole
-      expression: params.status.?readyReplicas.orValue(0) >= params.spec.replicas
+    - name: isRunning
+      expression: >-
+        !has(oldObject.metadata.deletionTimestamp)
+        && oldObject.status.?containerStatuses.orValue([]).exists(container, container.?state.running.hasValue())
+    - name: areOthersReady
+      expression: "params.status.?readyReplicas.orValue(0) >= params.spec.replicas - (variables.isReady ? 0 : 1)"
   validations:
-    - expression: "!variables.isMember || !variables.isReady || variables.isWhole || has(params.metadata.deletionTimestamp)"
+    # A node without a majority is not ready either, so any running pod is spared.
+    - expression: >-
+        !variables.isMember || !(variables.isReady || variables.isRunning) || variables.areOthersReady || has(params.metadata.deletionTimestamp)
       message: the rollout waits until all pods are ready, because stopping a second node would make partitions unavailable
 ---
 apiVersion: admissionregistration.k8s.io/v1

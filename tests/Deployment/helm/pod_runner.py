@@ -85,7 +85,8 @@ class RunningPod:
                 container.refresh(self.pod)
                 if "readinessProbe" in spec and time.monotonic() > next_probe:
                     next_probe = time.monotonic() + spec["readinessProbe"]["periodSeconds"]
-                    self.report("Running", all(self.probe(spec, kind) for kind in ("startupProbe", "livenessProbe", "readinessProbe")))
+                    is_ready = all(self.probe(spec, kind) for kind in ("startupProbe", "livenessProbe", "readinessProbe"))
+                    self.report("Running", is_ready, is_running=True)
                 time.sleep(POLL_SECONDS)
             if "deletionTimestamp" in self.pod["metadata"]:
                 process.terminate()
@@ -103,9 +104,11 @@ class RunningPod:
         except OSError:
             return False
 
-    def report(self, phase, is_ready):
-        if self.status == (phase, is_ready) or not self.is_wanted():
+    def report(self, phase, is_ready, is_running=False):
+        if self.status == (phase, is_ready, is_running) or not self.is_wanted():
             return
-        self.status = (phase, is_ready)
+        self.status = (phase, is_ready, is_running)
+        [spec] = self.pod["spec"]["containers"]
+        container = {"name": spec["name"], "ready": is_ready, "state": {"running" if is_running else "waiting": {}}}
         ready = {"type": "Ready", "status": str(is_ready), "lastTransitionTime": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
-        self.plane.call("PATCH", f"{self.path}/status", {"status": {"phase": phase, "conditions": [ready]}})
+        self.plane.call("PATCH", f"{self.path}/status", {"status": {"phase": phase, "conditions": [ready], "containerStatuses": [container]}})

@@ -92,6 +92,21 @@ def restart_with_a_pod_down(release, runner):
     passed("a rollout waited for a pod that was down at its start, and for one that failed in its middle, and then continued")
 
 
+def spare_a_pod_without_a_majority(release, runner):
+    """Such a pod is not ready, but the others need it as soon as one of them returns."""
+    def deletion(pod):
+        controller = "system:serviceaccount:kube-system:statefulset-controller"
+        return "kubectl", "-n", release.namespace, "--as", controller, "delete", "pod", pod, "--dry-run=server"
+
+    runner.powered_off |= {"roll-0", "roll-2"}
+    wait_for("no pod is ready", lambda: not release.stateful_set()["status"].get("readyReplicas"))
+    rejected("the rollout waits", *deletion("roll-1"))
+    run(*deletion("roll-2"))
+    runner.powered_off.clear()
+    release.wait_until_ready(3)
+    passed("a rollout cannot stop a pod that is not ready only because the others are down")
+
+
 def check_rollout(plane, runner):
     release = Release(plane, "roll", "rollout")
     run(*release.install_command("zones.source=none", "settings.Partitions=2", chart=previous_chart(plane.folder)))
@@ -100,5 +115,6 @@ def check_rollout(plane, runner):
     upgrade_with_the_highest_pod_down(release, runner)
     grow_volumes(release)
     restart_with_a_pod_down(release, runner)
+    spare_a_pod_without_a_majority(release, runner)
     run("helm", "uninstall", "roll", "-n", release.namespace)
     release.wait_until_deleted()
