@@ -10,7 +10,7 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(
         WorkflowRules.Nondeterministic, WorkflowRules.SharedWithStep, WorkflowRules.UnreachableClause, WorkflowRules.LostInRace,
-        WorkflowRules.Discarded);
+        WorkflowRules.Discarded, WorkflowRules.UnreadWait);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -50,6 +50,7 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             if (Races.Check(operation, code) is { } race) yield return race;
             if (HashOrder.Check(operation) is { } order) yield return order;
             if (DiscardedOperations.Check(operation, code) is { } discarded) yield return discarded;
+            if (UnreadWaits.Check(operation) is { } unread) yield return unread;
         }
     }
 }

@@ -20,6 +20,10 @@ static class WorkflowRules
         "ACTOR065", "A workflow discards an operation",
         "The task of {0} is discarded, so the workflow can end before the operation has run, and does not see its failure. Await it now or later.");
 
+    public static readonly DiagnosticDescriptor UnreadWait = MisuseRules.Warning(
+        "ACTOR066", "A wait can consume a signal that no code reads",
+        "The wait in '{0}' can consume a signal, but the method can end without reading it. Begin it where you await it; signals are buffered.");
+
     public static Diagnostic At(this DiagnosticDescriptor rule, IOperation operation, params object[] arguments) =>
         Diagnostic.Create(rule, operation.Syntax.GetLocation(), arguments);
 }

@@ -13,7 +13,9 @@ static class ClientEndpoints
     const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
 
     // No public member leads to the endpoint. With a version that lacks these, streams are not watched.
-    static readonly FieldInfo? Manager = Array.Find(typeof(RemotingGrpcService).GetFields(Hidden), field => field.FieldType == typeof(EndpointManager));
+    static readonly FieldInfo? Manager =
+        Array.Find(typeof(RemotingGrpcService).GetFields(Hidden), field => field.FieldType == typeof(EndpointManager));
+
     static readonly MethodInfo? Find = typeof(EndpointManager).GetMethod("GetClientEndpoint", Hidden, [typeof(string)]);
 
     /// <summary>Returns a task that completes when a stream that has been accepted can deliver no more responses, or null.</summary>

@@ -67,8 +67,8 @@ public sealed record StepOptions
             throw new ArgumentException($"The limit '{empty.Name}' has neither a Concurrency nor a Rate.", nameof(limits));
         if (limits.DistinctBy(limit => (limit.Name, limit.Key)).Count() < limits.Count)
             throw new ArgumentException("Two limits have the same name and key. One limit can have both a Concurrency and a Rate.", nameof(limits));
-        var rules = limits.Select(limit => limit.ToRule());
-        return [.. rules.OrderBy(rule => rule.Concurrency == 0).ThenBy(rule => rule.Key.Length == 0).ThenBy(LimitGrain.IdentityOf, StringComparer.Ordinal)];
+        var rules = limits.Select(limit => limit.ToRule()).OrderBy(rule => rule.Concurrency == 0).ThenBy(rule => rule.Key.Length == 0);
+        return [.. rules.ThenBy(LimitGrain.IdentityOf, StringComparer.Ordinal)];
     }
 
     static TimeSpan Checked(TimeSpan value, string name) => value >= TimeSpan.Zero && value <= Longest

@@ -165,6 +165,22 @@ public sealed class WorkflowAnalyzerTests
         MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR065", text);
 
     [Theory]
+    [InlineData("await Pay(flow);")]
+    [InlineData("for (var i = 0; i < 2; i++) { await next; next = flow.WaitForSignal<Uri>(); await Pay(flow); }")]
+    [InlineData("while (true) { await next; next = flow.WaitForSignal<Uri>(); if (await Pay(flow) > 0) break; }")]
+    public Task A_wait_that_the_method_may_never_read_is_reported(string body) =>
+        MisuseBuild.AssertWarningAsync(WorkflowWith($"var next = flow.WaitForSignal<Uri>(); {body}"), "ACTOR066", "'next'");
+
+    [Theory]
+    [InlineData("while (!next.IsCompleted) await Pay(flow);")]
+    [InlineData("while (await next is not null) { next = flow.WaitForSignal<Uri>(); await Pay(flow); }")]
+    [InlineData("while (true) { if (await next is null) break; next = flow.WaitForSignal<Uri>(); await Pay(flow); }")]
+    [InlineData("for (var i = 0; i < 2; i++) { await next; next = flow.WaitForSignal<Uri>(); await Pay(flow); } await next;")]
+    [InlineData("Task Read() => next; await Read(); next = flow.WaitForSignal<Uri>(); await Pay(flow); await Read();")]
+    public async Task A_wait_that_is_read_later_is_not_reported(string body) =>
+        Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith($"var next = flow.WaitForSignal<Uri>(); {body}")));
+
+    [Theory]
     [InlineData("await Task.WhenAny(Listen(flow), flow.Delay(Day));", "keeps waiting")]
     [InlineData("await Task.WhenAny(new Task[] { Listen(flow), flow.Delay(Day) });", "keeps waiting")]
     [InlineData("while (total < 3) { var wait = Listen(flow); await Task.WhenAny(wait, Pay(flow)); }", "keeps waiting")]

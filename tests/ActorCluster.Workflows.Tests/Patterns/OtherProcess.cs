@@ -13,7 +13,8 @@ static class OtherProcess
     public static async Task<string[]> ReplayAsync(IEnumerable<(ulong Seed, WorkflowHistory History)> runs)
     {
         var host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        var start = new ProcessStartInfo(host, [typeof(OtherProcess).Assembly.Location]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        var program = typeof(OtherProcess).Assembly.Location;
+        var start = new ProcessStartInfo(host, [program]) { RedirectStandardInput = true, RedirectStandardOutput = true };
         using var process = Process.Start(start)!;
         var output = process.StandardOutput.ReadToEndAsync();
         foreach (var (seed, history) in runs) await process.StandardInput.WriteLineAsync($"{seed} {history.ToJson().ReplaceLineEndings("")}");

@@ -23,7 +23,7 @@ public enum Pattern
 /// <param name="Pattern">What it does.</param>
 /// <param name="Name">Its unique name.</param>
 /// <param name="Variant">Selects its collection or the class of its object.</param>
-/// <param name="IsParallel">Whether a loop begins all its steps at once.</param>
+/// <param name="IsParallel">Whether a loop begins all its steps before it awaits one.</param>
 public sealed record Part(Pattern Pattern, string Name, int Variant, bool IsParallel)
 {
     public const int Variants = 6;

@@ -49,7 +49,9 @@ public sealed class PatternSeedTests
     {
         var runs = Enumerable.Range(1, 1_000).Select(seed => new PatternRun((ulong)seed) { TamperCommand = command => Plant(fault, command) });
 
-        Assert.Contains(runs, run => Record.Exception(run.Run) is GrainSimulationException e && e.Message.Contains(expected, StringComparison.Ordinal));
+        var failures = runs.Select(run => Record.Exception(run.Run)).OfType<GrainSimulationException>();
+
+        Assert.Contains(failures, failure => failure.Message.Contains(expected, StringComparison.Ordinal));
     }
 
     static ByteString Plant(PlantedFault fault, ByteString bytes)
@@ -70,7 +72,8 @@ public sealed class PatternSeedTests
         if (fault == PlantedFault.ForgetsItems) entry.ItemHash = 0;
         if (fault == PlantedFault.ForgetsChanges) entry.Changed.Clear();
         if (fault == PlantedFault.ForgetsCancellation) entry.StaysCanceled = false;
-        if (fault == PlantedFault.ForgetsStartedSteps && entry.Type == Wire.EntryType.Scheduled && entry.Name.EndsWith("-old", StringComparison.Ordinal))
+        var beginsOldStep = entry.Type == Wire.EntryType.Scheduled && entry.Name.EndsWith("-old", StringComparison.Ordinal);
+        if (fault == PlantedFault.ForgetsStartedSteps && beginsOldStep)
             entry = new Wire.Entry { Position = entry.Position, TimeMs = entry.TimeMs, Type = Wire.EntryType.Recovered };
         return entry.ToByteString();
     }
