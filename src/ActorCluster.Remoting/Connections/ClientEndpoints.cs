@@ -18,11 +18,13 @@ static class ClientEndpoints
 
     static readonly MethodInfo? Find = typeof(EndpointManager).GetMethod("GetClientEndpoint", Hidden, [typeof(string)]);
 
-    /// <summary>Returns a task that completes when a stream that has been accepted can deliver no more responses, or null.</summary>
-    public static Task? EndOf(ServerCallContext stream, string systemId)
+    /// <summary>Returns the endpoint of a stream that has been accepted, or null if it cannot be found.</summary>
+    public static IRemoteEndpoint? Of(ServerCallContext stream, string systemId)
     {
         if (stream.GetHttpContext().RequestServices.GetService<Remoting.RemotingBase>() is not RemotingGrpcService service) return null;
-        if (Manager?.GetValue(service) is not { } manager || Find?.Invoke(manager, [systemId]) is not IRemoteEndpoint endpoint) return null;
-        return endpoint is BlockedEndpoint ? Task.CompletedTask : endpoint.Outgoing.Reader.Completion;
+        return Manager?.GetValue(service) is { } manager ? Find?.Invoke(manager, [systemId]) as IRemoteEndpoint : null;
     }
+
+    /// <summary>Returns a task that completes when an endpoint can deliver no more responses.</summary>
+    public static Task EndOf(IRemoteEndpoint endpoint) => endpoint is BlockedEndpoint ? Task.CompletedTask : endpoint.Outgoing.Reader.Completion;
 }
