@@ -67,6 +67,24 @@ public sealed class SharedObjectTests : WorkflowTest
         Assert.Equal("4711", result);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_step_can_also_capture_the_owner_of_an_object_that_its_result_replaces(bool replays)
+    {
+        Options.ReplaysAfterEveryOperation = replays;
+
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            List<Order> orders = [new()];
+            var order = orders[0];
+            order = await flow.Step("save", _ => orders.Count > 0 ? SaveAsync(order) : throw new ArgumentException("There is no order."));
+            return await flow.Step("ship", _ => NoteAsync($"{order.Number} of {orders.Count}"));
+        });
+
+        Assert.Equal("4711 of 1", result);
+    }
+
     [Fact]
     public async Task A_retry_does_not_see_the_changes_of_a_failed_attempt()
     {

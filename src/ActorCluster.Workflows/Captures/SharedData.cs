@@ -25,6 +25,23 @@ sealed class SharedData(Workflow workflow)
     /// <summary>Starts to watch code that runs while no other workflow code does.</summary>
     public ChangeWatch Watch(Delegate code) => new(_data, VariablesOf(code), NewHasher());
 
+    /// <summary>Returns the changed variables on which later code can depend, because the step's result has not replaced them.</summary>
+    /// <param name="step">The step, whose result the code has seen.</param>
+    /// <param name="changed">The variables that it has changed, with their values from before the code saw the result.</param>
+    public List<Variable> FindKeptChanges(Operation step, List<(Variable Variable, object? Value)> changed)
+    {
+        var replaced = new HashSet<object>(ReferenceEqualityComparer.Instance);
+        foreach (var (variable, value) in changed.Where(old => !IsKept(old)))
+        {
+            if (value is not (null or ValueType or string) && replaced.Add(value)) Replaced.Add(value, variable, step);
+        }
+
+        // The owner of a replaced object is only another reference to it.
+        return [.. changed.Where(old => IsKept(old) && !ContainsAny(old.Value, replaced)).Select(old => old.Variable)];
+
+        static bool IsKept((Variable Variable, object? Value) old) => Variable.IsSame(old.Variable.Value, old.Value);
+    }
+
     /// <summary>Prepares for workflow code to run.</summary>
     public void SuspendWatches()
     {
@@ -37,5 +54,13 @@ sealed class SharedData(Workflow workflow)
     public void ResumeWatches(DataHasher hasher)
     {
         foreach (var watch in _watches) watch.Resume(hasher);
+    }
+
+    bool ContainsAny(object? owner, HashSet<object> parts)
+    {
+        if (parts.Count == 0) return false;
+        var hasher = NewHasher();
+        hasher.Of(owner);
+        return parts.Overlaps(hasher.Objects);
     }
 }

@@ -225,16 +225,10 @@ sealed partial class Execution
         _lastOutcome = outcome.Describe();
         var changed = operation.ChangedVariables(outcome).Select(variable => (Variable: variable, variable.Value)).ToList();
         RunCode(outcome, () => operation.Complete?.Invoke(outcome));
-        var kept = changed.FindAll(old => Variable.IsSame(old.Variable.Value, old.Value));
-        foreach (var (variable, value) in changed.Where(old => !Variable.IsSame(old.Variable.Value, old.Value)))
-        {
-            if (value is not (null or ValueType or string)) Shared.Replaced.Add(value, variable, operation);
-        }
-
+        var kept = changed.Count == 0 ? [] : Shared.FindKeptChanges(operation, changed);
         EndRun();
 
-        // The old value does no harm if the code has replaced it with the operation's result.
-        var stale = operation.HasRunHere ? [] : kept.ConvertAll(old => $"'{old.Variable.Name}'");
+        var stale = operation.HasRunHere ? [] : kept.ConvertAll(variable => $"'{variable.Name}'");
         if (stale.Count == 0) return;
         Stop($"the {operation} has changed {string.Join(" and ", stale)}, which a replay cannot reproduce. Return the changed value and assign the "
             + $"result, or set {nameof(StepOptions)}.{nameof(StepOptions.DiscardsChanges)} if no later code needs the change");
