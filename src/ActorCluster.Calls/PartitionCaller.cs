@@ -166,11 +166,14 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                     // If the request was rejected and never accepted before, it can safely run in a new session. A split may have moved the key to
                     // a partition that never knew the old session.
                     if (mayHaveHappened || ct.IsCancellationRequested) return (null, failure);
+                    if (request.IsGrainCall) request = request.FirstSentIn(session.Reference(ticket));
                 }
                 finally
                 {
                     session?.End(ticket);
                 }
+
+                if (request.IsGrainCall) return await RunAgainAsync(request, turn, ct).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -181,6 +184,16 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         {
             if (endsCall) Interlocked.Decrement(ref _inFlight);
         }
+    }
+
+    /// <summary>
+    /// Retries a grain call whose session has expired. Only the commit detects that, so the handler may have called other grains.
+    /// </summary>
+    async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAgainAsync(PartitionRequest request, ICallingTurn? turn, CancellationToken ct)
+    {
+        var (answer, failure) = await RunAsync(request, ct, turn).ConfigureAwait(false);
+        if (answer?.GrainReply is { } reply) NoteEarlierAttempt(reply);
+        return (answer, failure is null ? null : AsUnknownIfSent(failure, mayHaveHappened: true));
     }
 
     PartitionSession SessionWith(uint partition) => _sessions.GetOrAdd(

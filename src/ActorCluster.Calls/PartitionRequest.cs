@@ -141,6 +141,18 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
         };
     }
 
+    /// <summary>Returns the same grain call for a new session. Its handler keeps the ID that it had in the first one.</summary>
+    internal PartitionRequest FirstSentIn(SessionRef expired) => this with
+    {
+        Build = session =>
+        {
+            var message = Build(session);
+            message.GrainRequest.Call.FirstSession ??= expired;
+            message.GrainRequest.Call.MayHaveRun = true;
+            return message;
+        },
+    };
+
     /// <summary>Returns the session reference that stands for the idempotency key of a request to a grain.</summary>
     internal static SessionRef SessionOf(string idempotencyKey, string kind, string identity)
     {

@@ -63,7 +63,7 @@ sealed class GrainNode : IDisposable
         MemoryBudget memory,
         SimCrashRecord? crashes = null)
     {
-        _options = new() { Memory = memory };
+        _options = new() { Memory = memory, SessionIdle = TimeSpan.FromSeconds(10) };
         _time = new ClusterTime(time);
         var name = members.Find(self)!.Name;
         _system = SimActors.Make(name, soon, waits);
@@ -179,6 +179,10 @@ sealed class GrainNode : IDisposable
         if (replica.ClockForEnd?.Ms > 0) _ = replica.ExpireKeysAsync(_links.Deadlines.After(_options.RequestTimeout)).AsTask();
         _ = replica.SweepLeasesAsync();
     }
+
+    /// <summary>Ends the sessions that have been idle for ten seconds. Only a test that calls this method sees sessions expire.</summary>
+    public async Task ExpireSessionsAsync(GroupId group) =>
+        await _state.Replica(group)!.ExpireSessionsAsync(_links.Deadlines.After(_options.RequestTimeout));
 
     /// <summary>Returns the clock value that a leader records with a split or a merge.</summary>
     public ulong ClockForEnd(GroupId group) => _state.Replica(group)?.ClockForEnd?.Ms ?? 0;

@@ -52,8 +52,13 @@ static class TurnIds
         if (request.Call?.Restored is { } restored) return $"{restored.Partition}/{restored.SessionId}/{restored.Sequence}";
         if (request.Call?.Nested is { } nested && request.Session is not { IdempotencyKey.Length: > 0 })
             return $"{NameOf(nested)}/{nested.Rejections}";
-        if (request.Session is { Principal: > Principals.Node } bound) return $"{partition}/{bound.SessionId}/{bound.Sequence}/{bound.Principal:x}";
-        if (request.Session is { } session) return $"{partition}/{session.SessionId}/{session.Sequence}";
+        if (request.Session is { } session)
+        {
+            var first = request.Call?.FirstSession ?? session;
+            if (session.Principal > Principals.Node) return $"{partition}/{first.SessionId}/{first.Sequence}/{session.Principal:x}";
+            return $"{partition}/{first.SessionId}/{first.Sequence}";
+        }
+
         if (request.Call?.Tick is { } tick) return $"{turn.Grain.Kind}/{turn.Grain.Identity}/{tick.Name}/{tick.DueMs}";
         return $"{turn.Grain.Address}/{turn.Number}";
     }
@@ -67,10 +72,14 @@ static class TurnIds
 
         // A client of release 0.4.0 does not distinguish its own attempts from a new call with the same key.
         { Session.IdempotencyKey.Length: > 0, Round: 0 } => null,
-        { Session: { } session } => $"{session.SessionId:x}/{session.Sequence:x}/{call.Round:x}/{Math.Max(session.Principal, Principals.Node):x}",
+        { Session: { } session } => NameOf(call.FirstSession ?? session, call.Round, session.Principal),
         { Tick: { } tick } => $"tick/{tick.DueMs:x}/{call.Round:x}/{tick.Name.Length:x}/{tick.Name}",
         _ => null,
     };
+
+    /// <summary>The principal is always that of the current session, because the node has verified only that one.</summary>
+    static string NameOf(SessionRef first, ulong round, ulong principal) =>
+        $"{first.SessionId:x}/{first.Sequence:x}/{round:x}/{Math.Max(principal, Principals.Node):x}";
 
     static (ulong High, ulong Low) Digest(string name)
     {
