@@ -163,8 +163,8 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                     if (session is null || failure?.Code != ErrorCode.SessionExpired) return (answer, failure);
                     session.Expired(ticket.Session);
 
-                    // If the request was rejected and never accepted before, it can safely run in a new session. A split may have moved the key to
-                    // a partition that never knew the old session.
+                    // If no attempt has been committed, the request is retried in a new session. A split may have moved the key to a partition
+                    // that never knew the old one. A grain's handler may have run all the same, so its call keeps its ID.
                     if (mayHaveHappened || ct.IsCancellationRequested) return (null, failure);
                     if (request.IsGrainCall) request = request.FirstSentIn(session.Reference(ticket));
                 }

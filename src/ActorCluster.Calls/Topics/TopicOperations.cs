@@ -65,7 +65,7 @@ public sealed class TopicOperations(IGrainCaller caller)
     /// <param name="offset">The offset of the next record to publish.</param>
     /// <param name="incarnation">The new incarnation of a source that was recreated, or null to keep the stored one.</param>
     /// <param name="generation">
-    /// The source's current <see cref="TopicSource.Generation"/>. A lower offset requires it, so that a repeated call cannot publish records twice.
+    /// The source's current <see cref="TopicSource.Generation"/>. A lower offset requires it, so that a retried call cannot publish records twice.
     /// </param>
     /// <param name="ct">Cancels the call.</param>
     /// <returns>The previous offset.</returns>

@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 namespace ActorCluster.Generator.Workflows;
 
 /// <summary>
-/// Finds a wait that is kept in a variable and can consume a signal, although the method can end without reading it. The runtime cannot tell that
+/// Finds a wait that is kept in a variable and can consume a signal, although the method can end without reading it. The runtime cannot know that
 /// from code that polls the wait. It follows the order of the source code.
 /// </summary>
 static class UnreadWaits
