@@ -149,6 +149,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                 }
 
                 if (refused is not null) return (null, refused);
+                bool hasReachedHandler;
                 try
                 {
                     // Almost every first attempt succeeds, and awaiting it here saves an async method.
@@ -166,14 +167,15 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                     // If no attempt has been committed, the request is retried in a new session. A split may have moved the key to a partition
                     // that never knew the old one. A grain's handler may have run all the same, so its call keeps its ID.
                     if (mayHaveHappened || ct.IsCancellationRequested) return (null, failure);
-                    if (request.IsGrainCall) request = request.FirstSentIn(session.Reference(ticket));
+                    hasReachedHandler = request.IsGrainCall && failure.Outcome == OutcomeKind.Unknown;
+                    if (request.IsGrainCall) request = request.FirstSentIn(session.Reference(ticket), hasReachedHandler);
                 }
                 finally
                 {
                     session?.End(ticket);
                 }
 
-                if (request.IsGrainCall) return await RunAgainAsync(request, turn, ct).ConfigureAwait(false);
+                if (hasReachedHandler) return await RunAgainAsync(request, turn, ct).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -187,7 +189,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     }
 
     /// <summary>
-    /// Retries a grain call whose session has expired. Only the commit detects that, so the handler may have called other grains.
+    /// Retries a grain call whose session was found expired only at the commit. On a 0.4.0 leader, its handler may have called other grains.
     /// </summary>
     async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAgainAsync(PartitionRequest request, ICallingTurn? turn, CancellationToken ct)
     {

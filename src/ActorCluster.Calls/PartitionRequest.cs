@@ -142,13 +142,13 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     }
 
     /// <summary>Returns the same grain call for a new session. Its handler keeps the ID that it had in the first one.</summary>
-    internal PartitionRequest FirstSentIn(SessionRef expired) => this with
+    internal PartitionRequest FirstSentIn(SessionRef expired, bool mayHaveRun) => this with
     {
         Build = session =>
         {
             var message = Build(session);
             message.GrainRequest.Call.FirstSession ??= expired;
-            message.GrainRequest.Call.MayHaveRun = true;
+            message.GrainRequest.Call.MayHaveRun |= mayHaveRun;
             return message;
         },
     };

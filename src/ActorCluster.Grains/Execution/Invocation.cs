@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
+using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
@@ -215,13 +216,17 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         if (Timeout is null) Deadline?.Extend(_expiresMs);
     }
 
-    /// <summary>Changes <c>NotExecuted</c> to <c>Unknown</c> if requests of the handler may take effect.</summary>
+    /// <summary>Changes a failure that claims no effect to <c>Unknown</c> if requests of the handler may take effect.</summary>
     public CallResponse WithAccurateOutcome(CallResponse response)
     {
         var mayHaveWritten = _phase == CallPhase.Abandoned || _turn?.Requests.MayHaveWritten == true;
         // A message without a session has no protection against retries, and its sender relies on being redirected to the next activation.
         var mustBeRedirected = request.Session is null && response.IsActivationGone;
-        return mayHaveWritten && !mustBeRedirected ? response.AfterPossibleWrites() : response;
+        if (!mayHaveWritten || mustBeRedirected) return response;
+
+        // An outbox opens its session again under the same sequence numbers, but any other caller would retry the call as a new one.
+        var wouldRunAgain = !request.Origin.IsDelivery() && SessionTable.IsUnknownSession(response.Reply.Failure);
+        return wouldRunAgain ? CallResponse.SessionEnded() : response.AfterPossibleWrites();
     }
 
     /// <summary>Returns what the calling handler must know about this call and those below it, or null if there is nothing.</summary>

@@ -33,6 +33,11 @@ readonly record struct CallResponse(GrainReply Reply, IMessage? Plain)
         })
         : this;
 
+    /// <summary>Creates the failure for a call whose session has ended after its handler may have written. No client retries it.</summary>
+    public static CallResponse SessionEnded() => Of(Failures.Unknown(
+        ErrorCode.Interrupted,
+        "the caller's session ended while the handler ran; the turn was not committed, but calls that its handler made may take effect"));
+
     /// <summary>Creates the response from the reply that the state machine stored, or from its rejection.</summary>
     public static CallResponse Of(CommandReply stored)
     {

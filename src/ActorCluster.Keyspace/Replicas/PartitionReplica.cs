@@ -425,6 +425,17 @@ public sealed partial class PartitionReplica(
         return (await ProposeWithIndexAsync(Commands.Expire(idle, idleMs, now), ct)).Failure;
     }
 
+    /// <summary>
+    /// Rejects the first attempt of a request whose session has ended or is in the last tenth of its idle timeout, and otherwise returns null.
+    /// The applied state may be outdated, which costs the caller at most one more session.
+    /// </summary>
+    internal Failure? CheckSession(ulong id)
+    {
+        var longestIdleMs = (ulong)(options.SessionIdle.TotalMilliseconds * 0.9);
+        var isUsable = machine.Sessions.Find(id) is { } session && NowMs < session.LastActiveMs + longestIdleMs;
+        return isUsable ? null : Failures.NotExecuted(ErrorCode.SessionExpired, $"session {id} has expired or is about to; retry in a new one");
+    }
+
     /// <summary>Removes expired keys through the log. Called on the leader.</summary>
     public ValueTask ExpireKeysAsync(CancellationToken ct) => machine.NextDeadlineMs == 0 ? ValueTask.CompletedTask : Keys.ExpireAsync(ct);
 

@@ -63,7 +63,7 @@ sealed class GrainNode : IDisposable
         MemoryBudget memory,
         SimCrashRecord? crashes = null)
     {
-        _options = new() { Memory = memory, SessionIdle = TimeSpan.FromSeconds(10) };
+        _options = new() { Memory = memory };
         _time = new ClusterTime(time);
         var name = members.Find(self)!.Name;
         _system = SimActors.Make(name, soon, waits);
@@ -180,9 +180,14 @@ sealed class GrainNode : IDisposable
         _ = replica.SweepLeasesAsync();
     }
 
-    /// <summary>Ends the sessions that have been idle for ten seconds. Only a test that calls this method sees sessions expire.</summary>
-    public async Task ExpireSessionsAsync(GroupId group) =>
-        await _state.Replica(group)!.ExpireSessionsAsync(_links.Deadlines.After(_options.RequestTimeout));
+    /// <summary>Ends the sessions that have been idle for a time, as their timeout or a lack of capacity does.</summary>
+    public async Task EndSessionsAsync(GroupId group, TimeSpan idle)
+    {
+        var replica = _state.Replica(group)!;
+        var deadline = _links.Deadlines.After(_options.RequestTimeout);
+        var (sessions, _) = await replica.ReadAsync(machine => machine.Sessions.IdleFor(0, machine.TimeMs, int.MaxValue), deadline);
+        await replica.ProposeWithIndexAsync(Commands.Expire(sessions!, (ulong)idle.TotalMilliseconds, replica.NowMs), deadline);
+    }
 
     /// <summary>Returns the clock value that a leader records with a split or a merge.</summary>
     public ulong ClockForEnd(GroupId group) => _state.Replica(group)?.ClockForEnd?.Ms ?? 0;

@@ -40,29 +40,6 @@ public sealed class RepeatedHandlerTests : FailoverTest
     }
 
     [Fact]
-    public void A_call_that_is_retried_in_a_new_session_keeps_its_id_and_its_nested_calls() => Run(async () =>
-    {
-        List<string> ids = [];
-        await Probe("a").Add(1);
-
-        // The partition ends the idle session, and rejects the next call in it only after the handler has run.
-        for (var second = 0; second < 30; second++)
-        {
-            await Cluster.Run.Running(Cluster.Run.LeaderOf("a")!)!.ExpireSessionsAsync(Cluster.Run.GroupOfGrain("a"));
-            await Delay(1_000);
-        }
-
-        await Probe("a").Plain(Script(async me =>
-        {
-            ids.Add($"{Turn.Current!.Id} {Turn.Current.NewGuid()}");
-            await me.Probe("b").Add(1);
-            me.State.Cents++;
-        }));
-        Assert.Equal((1, 2), (await Probe("b").Balance(), await Probe("a").Balance()));
-        Assert.Equal(ids[0], Assert.Single(ids.Skip(1)));
-    });
-
-    [Fact]
     public void Each_of_several_equal_calls_gets_its_own_first_reply() => Run(async () =>
     {
         List<long[]> replies = [];

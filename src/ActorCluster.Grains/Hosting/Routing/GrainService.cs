@@ -177,6 +177,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
             var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
             if (admission.IsRejected) return reply = Fail(admission.Failure);
+            if (calls is not null && CheckSession(admission.Replica, request) is { } expired) return reply = Fail(expired);
 
             // The continuation of a caller in this process is application code, which must not run in a mailbox.
             var isRemote = from is not null && from.Address != system.Address;
@@ -219,6 +220,16 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         {
             calls?.End(request, began, reply);
         }
+    }
+
+    /// <summary>
+    /// The commit would find an expired session only after the handler has run. A retry is looked up in the log anyway, and an in-memory grain
+    /// continues without its session.
+    /// </summary>
+    Failure? CheckSession(PartitionReplica replica, CallGrain request)
+    {
+        if (request.Call is not { Repeated: false, UsesNumber: false, Transaction: null, Session: { } session }) return null;
+        return replica.CheckSession(session.SessionId) is { } expired && !shared.Hosts.IsInMemory(request.Kind) ? expired : null;
     }
 
     static ValueTask<(ulong Version, Failure? Failure)> ReadVersionAsync(

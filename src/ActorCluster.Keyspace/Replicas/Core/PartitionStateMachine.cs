@@ -24,7 +24,7 @@ public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
 
     readonly IPartitionPart[] _parts;
     readonly Splits _splits = new();
-    SessionTable _sessions = new();
+    volatile SessionTable _sessions = new();
     KeyUpdater _keys;
     IdempotencyTable _answered = new();
     volatile NestedRecords _nested = new();

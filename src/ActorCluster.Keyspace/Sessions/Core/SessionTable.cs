@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 
@@ -57,7 +58,8 @@ public sealed class SessionTable
 
     static readonly CommandReply Taken = new();
 
-    readonly Dictionary<ulong, Place> _sessions = [];
+    // Only the state machine changes it, but the leader looks up the session of each call from the call's own thread.
+    readonly ConcurrentDictionary<ulong, Place> _sessions = new(concurrencyLevel: 1, capacity: 1);
 
     // Channels are not in the ring, because they end neither when idle nor for lack of capacity. Each sending partition has at most one.
     readonly SortedDictionary<uint, Place> _channels = [];
@@ -84,7 +86,7 @@ public sealed class SessionTable
     /// <summary>Size of all kept replies, in bytes.</summary>
     public long ReplyBytes { get; private set; }
 
-    /// <summary>Returns a session, or null if it was never opened or has ended.</summary>
+    /// <summary>Returns a session, or null if it was never opened or has ended. Any thread may call this method.</summary>
     public Session? Find(ulong id) => _sessions.TryGetValue(id, out var place) ? place.Session : null;
 
     /// <summary>The session of a channel, or null.</summary>
@@ -265,7 +267,7 @@ public sealed class SessionTable
 
     void Add(Place place)
     {
-        _sessions.Add(place.Session.Id, place);
+        _sessions[place.Session.Id] = place;
         if (place.Session.Channel > 0) _channels.Add(place.Session.Channel, place);
         else place.InsertBefore(_ring);
     }
@@ -291,7 +293,7 @@ public sealed class SessionTable
     {
         place.Unlink();
         ReplyBytes -= place.Session.StoredBytes;
-        _sessions.Remove(place.Session.Id);
+        _sessions.TryRemove(place.Session.Id, out _);
     }
 
     /// <summary>Returns whether a request was rejected because its whole session is gone, and not only its sequence number.</summary>
