@@ -11,6 +11,10 @@ namespace ActorCluster.Tests.Backups;
 public sealed class ArchiveDamageTests
 {
     const int Keys = 12;
+    const int FaultyRounds = 40;
+
+    /// <summary>One round without a fault finds all damage, and the next one replaces it.</summary>
+    const int RoundsToRecover = 2;
 
     public static TheoryData<int> Seeds =>
     [
@@ -23,7 +27,7 @@ public sealed class ArchiveDamageTests
     {
         await using var node = await ArchivedNode.StartAsync(partitions: 3);
         var (random, place) = (new Random(seed), node.Place);
-        var (faultsLeft, reported) = (0, 0);
+        var (faultsLeft, faults, quietRounds) = (0, 0, 0);
         place.Fails = Strikes;
         place.Stores = (name, content) => name != Archive.OwnerName && Strikes() ? Damaged(content) : content;
         place.BeforeRead = async _ =>
@@ -31,37 +35,50 @@ public sealed class ArchiveDamageTests
             await Task.Yield();
             if (Strikes()) throw new IOException("the request has timed out");
         };
-        for (var round = 0; round < 40; round++)
+        for (var round = 0; round < FaultyRounds + RoundsToRecover; round++)
         {
+            var isFaulty = round < FaultyRounds;
+            var faultsBefore = faults;
             if (random.Next(4) > 0) await node.Client.Kv.AddAsync($"{random.Next(Keys)}");
-            if (random.Next(10) == 0) node.Writer = node.NewWriter(place);
-            faultsLeft = random.Next(3);
+            if (isFaulty && random.Next(10) == 0) (node.Writer, quietRounds) = (node.NewWriter(place), 0);
+            faultsLeft = isFaulty ? random.Next(3) : 0;
             var error = await Record.ExceptionAsync(() => node.Writer.WritePointAsync(Capabilities.Current, default));
+            Assert.True(error is null || faults > faultsBefore, $"Round {round} has failed without a fault: {error}");
             await Record.ExceptionAsync(() => node.Writer.CompactAsync(WaitTimeout, default));
             faultsLeft = 0;
-            if (error is not null) continue;
 
             // The host checks the newest point's file in each round, and its data in each pass.
-            var names = place.Files.Keys.Where(name => name.StartsWith(Archive.DataPrefix, StringComparison.Ordinal)).Order().ToList();
-            if (random.Next(3) == 0 && names[random.Next(names.Count)] is var victim)
-            {
-                if (random.Next(3) == 0) await place.DeleteAsync(victim, default);
-                else place.Files[victim] = Damaged(place.Files[victim]);
-            }
-
+            if (error is null && isFaulty && random.Next(3) == 0) await DamageDataAsync();
+            quietRounds = faults == faultsBefore ? quietRounds + 1 : 0;
+            if (error is not null) continue;
             await node.VerifyAsync();
+            if (quietRounds >= RoundsToRecover) Assert.Null(node.Writer.Damage);
             if (node.Writer.Damage is not null) continue;
             var manual = new MemoryPlace();
             await node.Client.Backups.TakeAsync(manual);
             Assert.Equal(await BackupContents.OfAsync(manual), await BackupContents.OfAsync(place));
-            reported++;
         }
 
-        Assert.InRange(reported, 10, 39);
+        Assert.NotEqual(0, faults);
 
         bool Strikes()
         {
-            lock (random) return faultsLeft > 0 && random.Next(8) == 0 && faultsLeft-- > 0;
+            lock (random)
+            {
+                if (faultsLeft == 0 || random.Next(8) > 0) return false;
+                faultsLeft--;
+                faults++;
+                return true;
+            }
+        }
+
+        async Task DamageDataAsync()
+        {
+            var names = place.Files.Keys.Where(name => name.StartsWith(Archive.DataPrefix, StringComparison.Ordinal)).Order().ToList();
+            var victim = names[random.Next(names.Count)];
+            if (random.Next(3) == 0) await place.DeleteAsync(victim, default);
+            else place.Files[victim] = Damaged(place.Files[victim]);
+            faults++;
         }
 
         byte[] Damaged(byte[] content)
@@ -88,6 +105,22 @@ public sealed class ArchiveDamageTests
 
         Assert.Contains("does not return what was just written", error.Message, StringComparison.Ordinal);
         Assert.Equal(beforeMs, node.Writer.RestorableMs);
+    }
+
+    [Fact]
+    public async Task A_writer_continues_from_its_own_point_after_the_response_was_lost()
+    {
+        await using var node = await ArchivedNode.StartAsync(partitions: 1);
+        await node.PointAsync();
+        var next = Archive.NameOf(Archive.PointPrefix, node.Writer.Newest!.Number + 1);
+        await node.Client.Kv.AddAsync("count");
+        node.Place.Fails = () => node.Place.Files.ContainsKey(next);
+        await Assert.ThrowsAsync<BackupException>(() => node.Writer.WritePointAsync(Capabilities.Current, default));
+        node.Place.Fails = () => false;
+
+        await node.Writer.WritePointAsync(Capabilities.Current, default);
+
+        Assert.Equal(next, Archive.NameOf(Archive.PointPrefix, node.Writer.Newest!.Number));
     }
 
     [Fact]

@@ -27,6 +27,10 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
     volatile bool _isVerified;
     ArchivePoint? _last;
     bool _isAtPoint;
+
+    /// <summary>Whether the write of the next point has failed in a way that leaves its outcome unknown.</summary>
+    bool _mayHaveWritten;
+
     (ulong ElapsedMs, long Timestamp) _origin;
 
     /// <summary>Gets how long a round starts further bases. The rest wait for the next round, so that no node keeps a capture for long.</summary>
@@ -83,7 +87,7 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
     {
         // The location comes first, so that no partition pauses or captures anything during an outage.
         await ClaimAsync(ct);
-        if (_last is null || !await IsUnchangedAsync(ct)) await LoadAsync(ct);
+        if (_last is null || !await IsUnchangedAsync(ct) || await HasWrittenAsync(ct)) await LoadAsync(ct);
         var damaged = _damaged.Keys.ToArray();
         foreach (var layer in damaged) _chains.Drop(layer);
         _isAtPoint &= damaged.Length == 0;
@@ -135,12 +139,16 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
         return false;
     }
 
+    /// <summary>Returns whether a point exists although its write has failed, as when the response was lost.</summary>
+    async Task<bool> HasWrittenAsync(CancellationToken ct) =>
+        _mayHaveWritten && await archive.Place.ExistsAsync(Archive.NameOf(Archive.PointPrefix, _last!.Number + 1), ct);
+
     /// <summary>Returns whether a point would differ from the last one even if no partition has changed.</summary>
     bool HasNews() => _last!.IsVerified != _isVerified || !Equals(_last.Tokens, Tokens()) || !Versions().SequenceEqual(_last.History?.Running ?? []);
 
     async Task LoadAsync(CancellationToken ct)
     {
-        _last = null;
+        (_last, _mayHaveWritten) = (null, false);
         var range = await archive.RangeAsync(ct);
         var newest = range is var (first, last) ? await archive.NewestAsync(first, last, ct) : null;
         _isAtPoint = newest is not null && newest.Number == range?.Last;
@@ -182,7 +190,10 @@ sealed class ArchiveWriter(Archive archive, PartitionCaller caller, string clust
             Tokens = Tokens(),
         };
         point.History = ArchiveTimeline.Next(_last.History, point, gap, [.. Versions()], retention);
-        if (!await archive.TryWriteAsync(point, ct))
+        _mayHaveWritten = true;
+        var isWritten = await archive.TryWriteAsync(point, ct);
+        _mayHaveWritten = false;
+        if (!isWritten)
         {
             _last = _lastFile = null;
             throw new BackupException($"another node has written point {point.Number} to {archive.Place}");
