@@ -59,16 +59,14 @@ public sealed class LinkHandlers
             return Refuse(ErrorCode.NotAMember, $"this node does not handle {question.ContentCase} yet");
         if (!from.IsNode && !_forClients[content]) return Refuse(ErrorCode.InvalidArgument, $"{question.ContentCase} is for nodes only");
         if (!from.IsNode && Clients is not null) return Clients.AnswerAsync(from, question, answer);
-        if (!from.IsNode && QuestionRights.Deed(question) is { } action)
-            AnonymousAudit?.Invoke(new AuditEntry { From = from.Caller?.ToString() ?? "", What = action, Once = true });
         CallerBinding.Apply(question, Clients?.BindsCallers() == true ? Principals.Node : Principals.None);
-        return !from.IsNode && TopicAudit.Covers(question) ? AuditAsync(from, question, answer) : answer(from, question);
+        return !from.IsNode && RequestAudit.Covers(question) ? AuditAsync(from, question, answer) : answer(from, question);
     }
 
     async ValueTask<LinkMessage> AuditAsync(LinkPeer from, LinkMessage question, AnswerQuestion answer)
     {
         var reply = await answer(from, question).ConfigureAwait(false);
-        if (TopicAudit.EntryOf(question, reply) is { } change) AnonymousAudit?.Invoke(new(change) { From = from.Caller?.ToString() ?? "" });
+        if (RequestAudit.EntryOf(question, reply) is { } entry) AnonymousAudit?.Invoke(new(entry) { From = from.Caller?.ToString() ?? "" });
         return reply;
     }
 

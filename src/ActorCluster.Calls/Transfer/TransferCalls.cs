@@ -22,6 +22,9 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
     /// <summary>Gets or sets what the audit log says about a rewind.</summary>
     public string RewindNote { get; set; } = "";
 
+    /// <inheritdoc cref="ImportBatch.RewindOutcome"/>
+    public string RewindOutcome { get; set; } = "";
+
     public ulong NewId() => caller.DrawNumber() | 1;
 
     public async Task<IReadOnlyList<PartitionRange>> PartitionsAsync(CancellationToken ct)
@@ -72,7 +75,8 @@ sealed class TransferCalls(PartitionCaller caller, Func<Failure, Exception> exce
             await SendConcurrentlyAsync(batches, async indexes =>
             {
                 ct.ThrowIfCancellationRequested();
-                var batch = new ImportBatch { RewindsToMs = RewindsToMs, RewindNote = RewindNote, Grains = { indexes.Select(i => grains[i]) } };
+                var batch = new ImportBatch { RewindsToMs = RewindsToMs, RewindNote = RewindNote, RewindOutcome = RewindOutcome };
+                batch.Grains.Add(indexes.Select(i => grains[i]));
 
                 // A node of an earlier release ignores the condition, so it must not replace such a grain.
                 batch.Replaces = replaces && !batch.Grains[0].HasIfVersion;

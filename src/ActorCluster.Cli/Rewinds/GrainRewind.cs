@@ -38,7 +38,7 @@ sealed class GrainRewind(ActorClusterClient client, BackupPoint point, RewindReq
     /// <summary>The cluster audits only writes, so the totals accompany one whose condition cannot hold.</summary>
     async Task AuditIncompleteAsync(string identity)
     {
-        _calls.RewindNote = RewindNote.OfIncomplete(_commandId, report.Totals);
+        _calls.RewindOutcome = $"incomplete: {report.Totals}";
         var unwritable = new TransferGrain { Identity = identity, IfVersion = long.MaxValue, Rewind = new() { Deletes = true } };
         await _calls.ImportAsync([unwritable], replaces: false, writes: !request.IsDryRun, ct);
     }

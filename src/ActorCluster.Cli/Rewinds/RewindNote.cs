@@ -29,8 +29,5 @@ static class RewindNote
         return $"({string.Join(", ", parts.Where(part => part.Length > 0))}): {(named.Count < selected ? $"beginning with {grains}" : grains)}";
     }
 
-    /// <summary>Describes the end of a rewind that has left grains alone. Its first entry was written before that was known.</summary>
-    public static string OfIncomplete(uint id, string totals) => Invariant($"(command {id:x8}): ended INCOMPLETE, with {totals}");
-
     static string Shorten(string text) => text.Length <= MaxTextLength ? text : $"{string.Concat(text.EnumerateRunes().Take(MaxTextLength))}...";
 }

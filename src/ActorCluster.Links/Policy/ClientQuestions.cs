@@ -30,17 +30,14 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
         if (TopicRights.Refusal(admission.Caller!, question) is { } beyondLimits) return new LinkMessage { Failure = beyondLimits };
         QuestionRights.RestrictToRole(admission.Caller!.Role, question);
         CallerBinding.Apply(question, BindsCallers() ? admission.Caller.Principal : Principals.None);
-        var deed = QuestionRights.Deed(question);
         var isWatch = question.KvRequest is { OpCase: KvRequest.OpOneofCase.Watch } || question.ObserverPoll is not null;
         var isAuditedByHandler = question.AccessRequest is not null || question.RepairRequest is not null;
         var reply = await answer(isAuditedByHandler ? peer with { Name = admission.Caller.Name } : peer, question).ConfigureAwait(false);
         if (reply.DeadLetterReply?.Summary is { } summary) reply.DeadLetterReply.Summary = admission.Caller.Filter(summary);
         if (admission.Caller.Limits is not null) reply.Routes?.KindAliases.Clear();
         if (reply.ObserverBatch is { } batch) admission.Caller.Filter(batch);
-        deed ??= QuestionRights.ExportDeed(question, reply);
-        if (deed is not null) audit(new AuditEntry { By = admission.Caller.Name, From = peer.Caller?.ToString() ?? "", What = deed, Once = true });
-        if (TopicAudit.EntryOf(question, reply) is { } change)
-            audit(new AuditEntry(change) { By = admission.Caller.Name, From = peer.Caller?.ToString() ?? "" });
+        if (RequestAudit.EntryOf(question, reply) is { } entry)
+            audit(new AuditEntry(entry) { By = admission.Caller.Name, From = peer.Caller?.ToString() ?? "" });
         // A watch may have waited for a long time, and its changes may postdate the end of the token's validity.
         return isWatch && admission.Caller.Ended.IsCancellationRequested
             ? new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.UnknownCaller, $"the token '{admission.Caller.Name}' is no longer valid") }

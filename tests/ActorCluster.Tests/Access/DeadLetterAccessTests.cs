@@ -33,5 +33,7 @@ public sealed class DeadLetterAccessTests(TokensCluster cluster)
         using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         while (expected.Except((await client.Access.AuditAsync(1_000)).Where(entry => entry.By == "operator").Select(entry => entry.What)).Any())
             await again.WaitForNextTickAsync(deadline.Token);
+        var entries = (await client.Access.AuditAsync(1_000)).Where(entry => expected.Contains(entry.What));
+        Assert.All(entries, entry => Assert.Equal("not found", entry.Outcome));
     }
 }

@@ -42,7 +42,7 @@ public sealed class RewindAuditTests
         await cluster.Client.Repair.ReplaceStateAsync("shelf", "a", """{"Total":5}""", ifVersion: null);
         Assert.Equal(3, await b.Total());
         var log = await UntilAsync(() => cluster.Client.Access.AuditAsync(), entries => entries.Any(entry => !IsRewind(entry.What)));
-        Assert.Contains(log, entry => entry.What.EndsWith("ended INCOMPLETE, with 1 rewound, 1 conflict", StringComparison.Ordinal));
+        Assert.Contains(log, entry => IsRewind(entry.What) && entry.Outcome == "incomplete: 1 rewound, 1 conflict");
     }
 
     [Fact]
