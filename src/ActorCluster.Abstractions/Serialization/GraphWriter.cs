@@ -14,6 +14,9 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     JsonObject? _notes;
     int _notesDepth;
 
+    /// <summary>The name of the innermost member that is being written.</summary>
+    string _member = "at the root";
+
     public Utf8JsonWriter Json => json;
 
     public WalkFindings Findings => findings;
@@ -62,8 +65,8 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     {
         _path.Push(new Step(member.Name));
         var value = member.Get!(owner);
-        var outer = (_notes, _notesDepth);
-        (_notes, _notesDepth) = (null, _path.Depth);
+        var outer = (_notes, _notesDepth, _member);
+        (_notes, _notesDepth, _member) = (null, _path.Depth, member.Name);
         if (catalog.Purpose == Purpose.TableItem && member.AbsentNoteFor(value) is { } absent) Note(Metadata.AbsentNote, absent);
         if (!member.Omits(owner, value))
         {
@@ -77,7 +80,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
             _notes.WriteTo(json);
         }
 
-        (_notes, _notesDepth) = outer;
+        (_notes, _notesDepth, _member) = outer;
         _path.Pop();
     }
 
@@ -100,6 +103,12 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
 
     /// <summary>Records a note about the value at the current location.</summary>
     public void Note(string name, string value) => ((_notes ??= [])[_path.PointerFrom(_notesDepth)] ??= new JsonObject())[name] = value;
+
+    /// <summary>Records a struct that may be a view of an array.</summary>
+    public void NoteView(object value)
+    {
+        if (Purpose == Purpose.State && findings is { IsOutputOnly: false, IsComplete: false }) ArrayViews.Note(findings, value, _member);
+    }
 
     /// <summary>Checks the limits before an object or an array starts.</summary>
     public void CheckLimits()

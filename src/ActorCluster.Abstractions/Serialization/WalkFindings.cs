@@ -41,6 +41,9 @@ sealed class WalkFindings
     /// <summary>Gets or sets the numbers of the objects that occur more than once, or null if there are none.</summary>
     public Dictionary<object, int>? Shared { get; set; }
 
+    /// <summary>Gets or sets the views of arrays in a state, or null if it has none.</summary>
+    public ArrayViews? Views { get; set; }
+
     /// <summary>Gets the elements of lazy sequences, which must be enumerated only once.</summary>
     public Dictionary<object, List<object?>> Snapshots => field ??= new(ReferenceEqualityComparer.Instance);
 

@@ -97,10 +97,11 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     }
 
     /// <summary>Logs a change to a grain's own object that an earlier turn has stored. The grain may store it again, so no call fails.</summary>
-    public void LentObjectChanged(string kind, string identity, string holder)
+    public void KeptObjectChanged(string kind, string identity, string holder, LostChange change)
     {
-        if (IsDue(kind, holder, nameof(LentObjectChanged), out var suppressed))
-            LogLentObjectChanged(logger, kind, Printable.Of(identity), holder, suppressed);
+        if (!IsDue(kind, holder, nameof(KeptObjectChanged), out var suppressed)) return;
+        if (change.IsStoredElsewhere) LogStoredElsewhere(logger, kind, Printable.Of(identity), holder, suppressed);
+        else LogLentObjectChanged(logger, kind, Printable.Of(identity), holder, suppressed);
     }
 
     public void GeneratedNotStored(string kind, string identity, string member)
@@ -133,10 +134,10 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     }
 
     /// <summary>Logs the fields that the serializer may exclude against the intention of their author, as it finds them.</summary>
-    public void WatchSerializer() => AmbiguousFields.ReportTo(ReporterOf(logger));
+    public void WatchSerializer() => SerializerWarnings.ReportTo(ReporterOf(logger));
 
     /// <summary>The serializer keeps the function for as long as the process lives, so it must not refer to the node.</summary>
-    static Action<string> ReporterOf(ILogger logger) => problem => LogAmbiguousField(logger, problem);
+    static Action<string> ReporterOf(ILogger logger) => problem => LogSerializerWarning(logger, problem);
 
     /// <summary>Logs an attribute or an option of a kind that cannot take effect.</summary>
     public void Ineffective(string kind, string problem) => LogIneffective(logger, kind, problem);
@@ -223,6 +224,13 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
 
     [LoggerMessage(
         Level = LogLevel.Warning,
+        Message = "Grain {GrainKind}/{GrainIdentity} changed an object in {Holder} and stored it in another place. The object is the copy of an "
+            + "earlier turn, so its original in State has not changed. Read the object from State again, or store a clone "
+            + "({Suppressed} similar entries were suppressed)")]
+    static partial void LogStoredElsewhere(ILogger logger, string grainKind, string grainIdentity, string holder, int suppressed);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
         Message = "Grain {GrainKind}/{GrainIdentity} has read collection values that were stored without {Member}, whose initializer generates "
             + "a value. Not all were stored in time, so a later read can return other values. Read them in smaller ranges first, or use a "
             + "constant initializer ({Suppressed} similar entries were suppressed)")]
@@ -253,7 +261,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     static partial void LogIneffective(ILogger logger, string grainKind, string problem);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}")]
-    static partial void LogAmbiguousField(ILogger logger, string problem);
+    static partial void LogSerializerWarning(ILogger logger, string problem);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "{Method} of grain {GrainKind}/{GrainIdentity} waits for {Cause}; the queue has {Queued} calls")]
     static partial void LogWaits(ILogger logger, string method, string grainKind, string grainIdentity, string cause, int queued);

@@ -32,6 +32,40 @@ public sealed class OldCopyTests : WorkshopTest
     });
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_change_through_a_weak_reference_fails_its_call(bool isGeneric) => InWorkshop(async () =>
+    {
+        var job = new Job();
+        await Call(me => me.State.ById[1] = new Job());
+        await Call(me => me.Kept = isGeneric ? new WeakReference<Job>(job = me.State.ById[1]) : new WeakReference(job = me.State.ById[1]));
+        Assert.Contains("WorkshopGrain.Kept refers to a part of State", await FailureOf(Call(_ => job.IsDone = true)));
+    });
+
+    [Theory]
+    [InlineData("copied", true)]
+    [InlineData("copied to a collection", true)]
+    [InlineData("moved", false)]
+    [InlineData("replaced", false)]
+    public void A_changed_copy_that_is_stored_beside_its_unchanged_original_gets_a_warning(string use, bool warns) => InWorkshop(async () =>
+    {
+        var identity = $"beside-{use.Replace(' ', '-')}";
+        await Call(me => (me.State.ById[1], me.State.ById[2]) = (new Job(), new Job()), identity);
+        await Call(me => me.Kept = me.State.ById[1], identity);
+        await Call(
+            me =>
+            {
+                var job = (Job)me.Kept!;
+                job.IsDone = true;
+                if (use == "moved") me.State.ById.Remove(1);
+                if (use == "copied to a collection") me.Jobs[3] = job;
+                else me.State.ById[use == "replaced" ? 1 : 3] = job;
+            },
+            identity);
+        Assert.Equal(warns, Log.Contains($"workshop/{identity} changed an object in Kept and stored it in another place", StringComparison.Ordinal));
+    });
+
+    [Theory]
     [InlineData(100)]
     [InlineData(1000)]
     public void Every_value_that_a_field_caches_is_checked(int count) => InWorkshop(async () =>

@@ -112,6 +112,7 @@ sealed class ScalarCodec<T> : ScalarCodec
     {
         if (value is string text) RequireWellFormed(text);
         else if (value is char character) RequireWellFormed([character]);
+        else if (value is Memory<byte> or ReadOnlyMemory<byte>) writer.NoteView(value);
         else if (_keepsIdentity && !writer.VisitWithNote(value, value is byte[] { Length: > 0 } ? Identity.Preferred : Identity.None, out _))
             return;
         else if (!_keepsIdentity && value is not ValueType) writer.Findings.Add(value);

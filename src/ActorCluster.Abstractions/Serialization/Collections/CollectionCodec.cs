@@ -79,6 +79,7 @@ abstract class CollectionCodec : Codec
             return;
         }
 
+        if (value is ValueType) writer.NoteView(value);
         var wrapped = Unwrap(value);
         value = wrapped ?? value;
         var shared = 0;

@@ -4,36 +4,14 @@ namespace ActorCluster.Serialization;
 
 /// <summary>
 /// Reports the fields that only the code of a property excludes. The compiler warns about them too (ACTOR012), but it sees neither the types of other
-/// projects nor derived ones. This class is thread-safe.
+/// projects nor derived ones.
 /// </summary>
 static class AmbiguousFields
 {
-    /// <summary>Its size is bounded by the number of fields in the application.</summary>
-    static readonly HashSet<string> Found = [];
-
-    static Action<string>? _report;
-
-    /// <summary>Passes each field of this process to a function once, including earlier findings. Only the first function counts.</summary>
-    public static void ReportTo(Action<string> report)
-    {
-        lock (Found)
-        {
-            if (_report is not null) return;
-            _report = report;
-            foreach (var problem in Found) report(problem);
-        }
-    }
-
     /// <summary>Checks a type whose values are about to be serialized.</summary>
     public static void Check(Type type)
     {
-        foreach (var problem in Of(type))
-        {
-            lock (Found)
-            {
-                if (Found.Add(problem)) _report?.Invoke(problem);
-            }
-        }
+        foreach (var problem in Of(type)) SerializerWarnings.Add(problem);
     }
 
     public static IEnumerable<string> Of(Type type)

@@ -51,10 +51,22 @@ sealed class ReferenceSearch(Type[] services)
             if (next is null or string) continue;
             // A boxed struct is a new object each time, so it is neither recorded nor a part of a copy.
             if (next is not ValueType && (stopsAt(next) || !visited.Add(next))) continue;
+
+            // The search keeps what it visits alive, so it does not continue behind a weak reference.
+            if (WeakTargetOf(next) is { } target) stopsAt(target);
             steps += PushReferencesOf(next, pending);
         }
 
         return steps;
+    }
+
+    static object? WeakTargetOf(object value)
+    {
+        if (value is WeakReference weak) return weak.Target;
+        if (!TypeRules.Is(value.GetType(), typeof(WeakReference<>))) return null;
+        object?[] target = [null];
+        value.GetType().GetMethod(nameof(WeakReference<>.TryGetTarget))!.Invoke(value, target);
+        return target[0];
     }
 
     bool IsService(object value) => Array.Exists(services, service => service.IsInstanceOfType(value));

@@ -8,6 +8,9 @@ namespace ActorCluster.Grains;
 /// <param name="IsBorrowed">Whether the code had them before the copy did, so that it may store them again when it chooses to.</param>
 sealed record LostChange(string? Collection, List<object> Objects, bool IsBorrowed)
 {
+    /// <summary>Gets whether the turn has stored the changed object, but beside its unchanged original.</summary>
+    public bool IsStoredElsewhere { get; init; }
+
     public string Description => Collection is null ? "a part of State" : $"a value of collection '{Collection}'";
 }
 
@@ -42,7 +45,7 @@ sealed class KeptObject(object value, string? collection, ValueCodec? codec)
         var before = _image;
         var fingerprint = _fingerprint;
         Rebase();
-        if (current.OwnerOf(value) is not null) return null;
+        if (current.OwnerOf(value) is not null) return StoredElsewhere(current, fingerprint);
 
         var changed = before.ChangedObjects().ToList();
         var hasSameData = fingerprint is null ? changed.Count == 0 : fingerprint.AsSpan().SequenceEqual(_fingerprint);
@@ -53,6 +56,14 @@ sealed class KeptObject(object value, string? collection, ValueCodec? codec)
         var hasChangedObjects = changed.Count > 0;
         changed.RemoveAll(stored.Contains);
         if (hasChangedObjects && changed.Count == 0) return null;
-        return _fingerprint is not null && current.StoresEqualOf(value, _fingerprint) ? null : new LostChange(collection, changed, IsBorrowed);
+        var isStored = _fingerprint is not null && current.StoresEqualOf(value, _fingerprint);
+        return isStored ? StoredElsewhere(current, fingerprint) : new LostChange(collection, changed, IsBorrowed);
+    }
+
+    /// <summary>In plain C#, the original would have changed too. The turn does not fail, because code may use the object as a template.</summary>
+    LostChange? StoredElsewhere(TurnParts current, byte[]? original)
+    {
+        if (collection is not null || IsBorrowed || original is null || original.AsSpan().SequenceEqual(_fingerprint)) return null;
+        return current.StateKeepsEqualOf(value, original) ? new LostChange(null, [], IsBorrowed: true) { IsStoredElsewhere = true } : null;
     }
 }

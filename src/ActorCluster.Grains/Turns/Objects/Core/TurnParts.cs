@@ -59,17 +59,27 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
         if (work is null) return false;
         foreach (var copy in _copies)
         {
-            var equal = CountIn(copy);
+            var equal = CountIn(copy, old, fingerprint);
             if (equal == 0) continue;
             // An equal object that was stored before is a coincidence.
-            if (copy.Collection is null ? equal > CountIn(work.Grain.Model.Read(work.Basis.State)) : work.HasChangedRows) return true;
+            if (copy.Collection is null ? equal > CountIn(EarlierState(work), old, fingerprint) : work.HasChangedRows) return true;
         }
 
         return false;
-
-        int CountIn(WorkingCopy copy) =>
-            copy.Parts.Count(part => part.GetType() == old.GetType() && fingerprint.AsSpan().SequenceEqual(copy.Codec?.FingerprintOf(part)));
     }
+
+    /// <summary>Returns whether the state had objects like an old one, and the turn has neither changed nor removed any of them.</summary>
+    public bool StateKeepsEqualOf(object old, byte[] fingerprint)
+    {
+        if (work is null) return false;
+        int? now = Array.Find(_copies, copy => copy.Collection is null) is { } state ? CountIn(state, old, fingerprint) : null;
+        return now != 0 && CountIn(EarlierState(work), old, fingerprint) is > 0 and var before && before <= (now ?? before);
+    }
+
+    static WorkingCopy EarlierState(UnitOfWork work) => work.Grain.Model.Read(work.Basis.State);
+
+    static int CountIn(WorkingCopy copy, object old, byte[] fingerprint) =>
+        copy.Parts.Count(part => part.GetType() == old.GetType() && fingerprint.AsSpan().SequenceEqual(copy.Codec?.FingerprintOf(part)));
 
     /// <summary>The serializer cannot list these, because a failed turn may have left the value invalid.</summary>
     static IEnumerable<object> UnsavedPartsOf(WorkingCopy copy) =>
