@@ -30,7 +30,7 @@ static class BackgroundDelegates
     /// <summary>Returns whether a receiver runs its delegate after the current turn: in the background, or as a timer's tick or a handler.</summary>
     public static bool RunsLater(IOperation receiver)
     {
-        if (NameOf(receiver) is not null) return true;
+        if (NameOf(receiver) is not null || KeepsCancellationCallback(receiver)) return true;
         if (receiver is not IInvocationOperation { TargetMethod: var method } || !StateChanges.IsInherited(method)) return false;
         if (method.Name.StartsWith("On", StringComparison.Ordinal)) return true;
         return method.Name == "StartTimer" && !method.Parameters.Any(RecordsCall);
@@ -40,6 +40,11 @@ static class BackgroundDelegates
     public static string FixFor(string name) => name == RunInBackground
         ? "Make the change inside work.RunTurnAsync."
         : "Use StartTimer, or call a method of the grain through a reference.";
+
+    /// <summary>A registration in a local variable is disposed within its turn.</summary>
+    static bool KeepsCancellationCallback(IOperation receiver) =>
+        receiver is IInvocationOperation { TargetMethod: { Name: "Register" or "UnsafeRegister" } method }
+        && SymbolRules.NameOf(method.ContainingType) == "System.Threading.CancellationToken" && IsNotAwaited(receiver);
 
     static bool RecordsCall(IParameterSymbol parameter) =>
         parameter.Type is INamedTypeSymbol { DelegateInvokeMethod: { } signature } && GrainSymbols.RecordsCalls(signature);

@@ -42,6 +42,11 @@ static class MisuseRules
             + "Read the object again in every call, for example through a property. If the grain stores the object again later, "
             + "mark the field [NonSerialized], which disables this check.");
 
+    public static readonly DiagnosticDescriptor ReadOfOldCopy = Warning(
+        "ACTOR067", "A copy from an earlier turn is read or compared",
+        "{0} refers to a copy of stored data from an earlier turn. It does not show the changes of later turns, and is another object than "
+            + "the stored one. Keep a key instead, and read the object again. If you want the earlier values, keep a clone.");
+
     public static readonly DiagnosticDescriptor ChangeInConstructor = Warning(
         "ACTOR063", "A constructor changes the state",
         "This change to State cannot be stored, because the constructor runs before the first turn. "

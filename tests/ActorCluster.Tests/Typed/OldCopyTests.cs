@@ -67,6 +67,8 @@ public sealed class OldCopyTests
     [InlineData("var timer = new Timer(_ => job.Count++, null, 1, 1);")]
     [InlineData("new Thread(() => job.Count++).Start();")]
     [InlineData("_ = Task.Run(() => job.Count++);")]
+    [InlineData("_stop.Token.Register(() => job.Count++);")]
+    [InlineData("_registration = _stop.Token.UnsafeRegister(state => job.Count++, null);")]
     public Task Each_delegate_that_runs_later_is_reported(string use) => AssertCapturedAsync($"var job = State.Current; {use}");
 
     [Theory]
@@ -112,6 +114,7 @@ public sealed class OldCopyTests
     [InlineData("var job = State.Current; await Grains.RunTransactionAsync(async () => { job.Count++; });")]
     [InlineData("var job = State.Current; StartTimer(Due, Due, to => { to.GetGrain<IBoard>(\"a\").Start(job.Count++, job); });")]
     [InlineData("var job = State.Current; _undo = () => job.Count++; _undo();")]
+    [InlineData("var job = State.Current; using var during = _stop.Token.Register(() => job.Count++); await Task.Delay(1);")]
     [InlineData("var job = State.Current; Action count = () => job.Count++; Changed += count; await Task.Delay(1); Changed -= count;")]
     [InlineData("Later(() => { var job = State.Current; job.Count++; });")]
     [InlineData("RunInBackground(work => work.RunTurnAsync(() => { var job = Jobs[id]; job.Count++; }));")]
@@ -135,6 +138,9 @@ public sealed class OldCopyTests
     [InlineData("foreach (var (key, job) in Jobs) _cache[key] = job;", "_cache[id].Count++;", "_cache")]
     [InlineData("", "if (!_cache.TryGetValue(id, out var job)) _cache[id] = job = Jobs[id]; job.Count++;", "_cache")]
     [InlineData("_editor = new Editor(State.Current);", "_editor.Finish();", "_editor")]
+    [InlineData("_shared.Set(id, Jobs[id]);", "_shared.Get<Job>(id).Count++;", "_shared")]
+    [InlineData("_shared.Set(id, Jobs[id]);", "if (_shared.TryGetValue(id, out Job job)) job.Count++;", "_shared")]
+    [InlineData("", "_shared.GetOrCreate(id, entry => Jobs[id]).Count++;", "_shared")]
     public Task A_change_through_a_field_is_reported(string first, string second, string field) =>
         MisuseBuild.AssertWarningAsync(GrainWith(first, second), "ACTOR062", $"BoardGrain.{field} keeps a part of State");
 
@@ -145,6 +151,7 @@ public sealed class OldCopyTests
     [InlineData("_job = State.Current;", "if (id > 0) _job = Jobs[id]; else _job = new(); _job.Count++;")]
     [InlineData("_job = State.Current; try { await Task.Delay(1); return; } finally { _job = null; }", "_job?.Finish();")]
     [InlineData("_job = State.Current.Clone();", "_job.Count++;")]
+    [InlineData("_shared.Set(id, Jobs[id].Clone());", "_shared.Get<Job>(id).Count++;")]
     [InlineData("_job = Jobs[id];", "_job.Count++; Jobs[id] = _job;")]
     [InlineData("_job = State.Current;", "_job.Tags.Clear(); Save(id, _job);")]
     [InlineData("_scratch = State.Current; Draft = State.Current;", "_scratch.Count++; Draft.Count++;")]
@@ -196,6 +203,35 @@ public sealed class OldCopyTests
     public Task Removing_an_old_copy_by_reference_is_reported() =>
         AssertCapturedAsync("var job = new Job(); State.Open.Add(job); StartTimer(Due, Due, () => { State.Open.Remove(job); });");
 
+    [Theory]
+    [InlineData("_job ??= State.Current; Console.WriteLine(_job.Count);", "State.Current.Count++;", "BoardGrain._job")]
+    [InlineData("_job ??= State.Current; Console.WriteLine(_job.IsDone);", "State.Current.Finish();", "BoardGrain._job")]
+    [InlineData("_job ??= State.Current; Console.WriteLine(_job.Describe());", "State.Current.Count++;", "BoardGrain._job")]
+    [InlineData("_job ??= Jobs[id]; Console.WriteLine(_job.Tags.Count);", "Jobs[id].Tag();", "BoardGrain._job")]
+    [InlineData("_list ??= State.Open; Console.WriteLine(_list.Any());", "State.Open.Add(new());", "BoardGrain._list")]
+    [InlineData("_list ??= State.Open; foreach (var job in _list) Console.WriteLine();", "State.Open.Clear();", "BoardGrain._list")]
+    [InlineData("var job = new Job(); State.Open.Add(job); Later(() => Console.WriteLine(job.IsDone));", "State.Open[id].Finish();", "'job'")]
+    [InlineData("var job = State.Open[id]; Later(() => Console.WriteLine(State.Open.Contains(job)));", "", "'job'")]
+    [InlineData("var job = State.Open[id]; Later(() => State.Open.RemoveAt(State.Open.IndexOf(job)));", "", "'job'")]
+    [InlineData("var job = State.Open[id]; Later(() => State.Open.RemoveAll(open => open == job));", "", "'job'")]
+    [InlineData("_job = State.Current;", "if (ReferenceEquals(_job, State.Current)) State.Total++;", "BoardGrain._job")]
+    public Task A_read_that_plain_code_would_answer_differently_is_reported(string first, string second, string holder) =>
+        MisuseBuild.AssertWarningAsync(GrainWith(first, second), "ACTOR067", $"{holder} refers to a copy");
+
+    [Theory]
+    [InlineData("_job ??= State.Current; Console.WriteLine(_job.Count);", "State.Current.Finish();")]
+    [InlineData("_job ??= State.Current; Console.WriteLine(_job.Count);", "State.Current = new Job { Count = 1 };")]
+    [InlineData("_job ??= State.Current; Console.WriteLine(_job.Count);", "State.Current.Count++; _job = null;")]
+    [InlineData("_job ??= State.Current; Console.WriteLine(_job.Count);", "State.Open[id].Count++;")]
+    [InlineData("_job ??= State.Current.Clone(); Console.WriteLine(_job.Count);", "State.Current.Count++;")]
+    [InlineData("_cache.TryAdd(id, Jobs[id]); Console.WriteLine(_cache[id].Count);", "Jobs[id].Count++; _cache.Remove(id);")]
+    [InlineData("_scratch ??= State.Current; Console.WriteLine(_scratch.Count);", "State.Current.Count++;")]
+    [InlineData("var job = State.Current; RunInBackground(async _ => Console.WriteLine(job.Count));", "State.Current.Count++;")]
+    [InlineData("var job = State.Open[id]; Later(() => State.Open.RemoveAll(open => open.Count == job.Count));", "")]
+    [InlineData("_job = State.Current;", "if (_job == null || _list.Contains(_job)) State.Total++;")]
+    public async Task A_copy_that_stays_current_or_is_meant_as_a_snapshot_is_not_reported(string first, string second) =>
+        Assert.Empty(await MisuseBuild.RunAsync(GrainWith(first, second)));
+
     [Fact]
     public Task A_protobuf_state_is_checked() =>
         MisuseBuild.AssertWarningAsync(ProtobufGrainWith("State.Paths"), "ACTOR061", "'paths' refers to a part of State");
@@ -217,6 +253,7 @@ public sealed class OldCopyTests
 
     static string GrainWith(string first, string second = "") => $$"""
         using System.Threading;
+        using Microsoft.Extensions.Caching.Memory;
         public interface IBoard : IGrain { Task Start(int id, Job given); Task Continue(int id); }
         public struct Position { public int X; }
         public class Job
@@ -261,6 +298,9 @@ public sealed class OldCopyTests
             List<Job> _list = [];
             IDictionary<int, Job> _jobs;
             Editor _editor;
+            IMemoryCache _shared;
+            CancellationTokenSource _stop;
+            CancellationTokenRegistration _registration;
             Action _undo;
             event Action Changed;
             Job Selected { get; set; }

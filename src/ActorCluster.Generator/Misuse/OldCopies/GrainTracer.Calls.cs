@@ -71,15 +71,14 @@ sealed partial class GrainTracer
     TracedValue CallUnknown(IOperation call, IMethodSymbol method, TracedValue target, TracedValue[] arguments)
     {
         if (call is IInvocationOperation && Mutations.MutatedBy(call).Any()) NoteChange(target, call);
-        var isCurrent = target.Objects.Any(traced => traced is { IsLoaded: true, IsOldCopy: false });
-        if (isCurrent && RemovesByReference(method)) NoteChange(arguments[0], call);
+        else NoteLibraryReads(call, method, target, arguments);
+        if (IsCurrent(target) && RemovesByReference(method)) NoteChange(arguments[0], call);
         return new LibraryCall(_memory, method, Invoke).Trace(target, arguments);
     }
 
     /// <summary>Such a method does not find an old copy in the collection of the current turn.</summary>
     static bool RemovesByReference(IMethodSymbol method) =>
-        method is { Name: "Remove", Parameters: { Length: 1 } parameters } && parameters[0].Type is { TypeKind: TypeKind.Class } element
-        && SymbolRules.Hierarchy(element).All(level => level.SpecialType == SpecialType.System_Object || level.GetMembers("Equals").IsEmpty);
+        method is { Name: "Remove", Parameters: { Length: 1 } parameters } && IsComparedByReference(parameters[0].Type);
 
     TracedValue Await(IAwaitOperation wait)
     {
@@ -92,7 +91,7 @@ sealed partial class GrainTracer
     {
         var state = receiver.Parameters.FirstOrDefault(parameter => parameter.Name == "state");
         foreach (var closure in arguments.SelectMany(argument => argument.Objects).Where(traced => traced.Closure is not null))
-            _later.Enqueue(new(closure, state is null ? null : arguments[state.Ordinal], IsKept: false));
+            _later.Enqueue(new(closure, state is null ? null : arguments[state.Ordinal], IsKept: false) { IsTimer = receiver.Name == "StartTimer" });
         return _memory.New();
     }
 

@@ -55,6 +55,7 @@ sealed partial class GrainTracer
         ITupleOperation tuple => CreateTuple(tuple),
         ICollectionExpressionOperation collection => _memory.NewCollection(TraceAll(collection.Elements)),
         IArrayCreationOperation array => _memory.NewCollection(TraceAll(array.Initializer?.ElementValues)),
+        IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals, OperatorMethod: null } test => Compare(test),
         IConditionalAccessOperation access => Access(access),
         ICoalesceOperation coalesce => Either(() => Trace(coalesce.Value), () => Trace(coalesce.WhenNull)),
         IConditionalOperation conditional => Branch(conditional),
@@ -166,7 +167,9 @@ sealed partial class GrainTracer
 
     TracedValue Iterate(IForEachLoopOperation loop)
     {
-        Assign(loop.LoopControlVariable, ElementsOf(Trace(loop.Collection)));
+        var collection = Trace(loop.Collection);
+        NoteRead(collection, TracedMemory.Element, loop.Collection);
+        Assign(loop.LoopControlVariable, ElementsOf(collection));
         var before = _memory.Path;
         Trace(loop.Body);
         // The code after a body that always leaves runs for an empty collection.

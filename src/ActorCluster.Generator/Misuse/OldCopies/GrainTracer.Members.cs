@@ -28,6 +28,7 @@ sealed partial class GrainTracer
     TracedValue ReadMember(IMemberReferenceOperation reference, TracedValue owner)
     {
         if (StateChanges.IsState(reference)) return _memory.Read(TracedMemory.Store(State), State);
+        NoteRead(owner, LibraryCall.IsContainer(reference.Member.ContainingType) ? TracedMemory.Element : NameOf(reference.Member), reference);
         if (reference is not IPropertyReferenceOperation { Property: var property } access) return ReadField(owner, reference.Member);
         if (bodies.Of(property.GetMethod) is not null) return Call(access, property.GetMethod!, owner, access.Arguments);
 
@@ -92,7 +93,7 @@ sealed partial class GrainTracer
             return;
         }
 
-        if (parameter.ContainingType.IsReferenceType) NoteChange(_frames.Peek().This, reference);
+        if (parameter.ContainingType.IsReferenceType) NoteChange(_frames.Peek().This, reference, parameter.Name);
         _memory.Write(_frames.Peek().This, parameter.Name, value);
     }
 
@@ -142,7 +143,8 @@ sealed partial class GrainTracer
             }
         }
 
-        NoteChange(target.Instance?.Type is { IsValueType: true } ? ObjectAround(target.Instance) : owner, target);
+        if (owner.Objects.Contains(_memory.Grain.Objects[0])) _stale.NoteUpdate(GrainSymbols.Display(target.Member));
+        NoteChange(target.Instance?.Type is { IsValueType: true } ? ObjectAround(target.Instance) : owner, target, NameOf(target.Member));
         _memory.Write(owner, NameOf(target.Member), value);
     }
 

@@ -60,11 +60,13 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies)
         HashSet<SyntaxNode> visited = [];
         while (_later.Count > 0)
         {
-            var (closure, argument, isKept) = _later.Dequeue();
-            if (!visited.Add(closure.Closure!.Creation.Syntax)) continue;
+            var later = _running = _later.Dequeue();
+            if (!visited.Add(later.Syntax)) continue;
             // The caller of a delegate in a field may refresh other fields first, so only the captured variables are known to be old.
-            Run(() => Invoke(TracedValue.Of(closure), [argument ?? _memory.New()]), checksFields: !isKept);
+            Run(() => Invoke(TracedValue.Of(later.Delegate), [later.Argument ?? _memory.New()]), checksFields: !later.IsKept);
         }
+
+        _running = null;
     }
 
     void Run(Action code, bool checksFields = true)
@@ -72,9 +74,14 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies)
         _steps = 0;
         _changesOfRun.Clear();
         _memory.BeginRun();
+        _stale.BeginRun();
         RunOwnFilter();
         code();
-        if (HasGivenUp) return;
+        if (HasGivenUp)
+        {
+            _stale.DiscardRun();
+            return;
+        }
 
         var kept = _memory.EndRun().SelectMany(value => _memory.Reachable(value));
         foreach (var closure in kept.Where(traced => traced.Closure is { WasInvoked: false } && !_memory.IsFromEarlierRun(traced)))
@@ -90,12 +97,12 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies)
         if (grain.FindImplementationForInterfaceMember(declared) is IMethodSymbol method) Inline(OverrideOf(method), _memory.Grain, [], site: null);
     }
 
-    void NoteChange(TracedValue changed, IOperation change)
+    void NoteChange(TracedValue changed, IOperation change, string member = TracedMemory.Element)
     {
         // A getter that fills a cache does not change the data.
         if (_frames.Any(frame => frame.Function.MethodKind == MethodKind.PropertyGet)) return;
-        var site = _frames.Select(frame => frame.Site).Prepend(change).FirstOrDefault(IsInGrainClass)?.Syntax;
-        if (site is null) return;
+        _stale.NoteChange(changed, member);
+        if (SiteOf(change) is not { } site) return;
         if (changed.Objects.FirstOrDefault(traced => traced.IsOldCopy) is { } copy)
             _changesOfRun.Add(new(site, changed.Holder ?? new("The result of RunTurnAsync", IsField: false), copy));
         foreach (var frame in _frames.Where(frame => frame is { HasAwaited: true, UnawaitedArguments: not null }))
@@ -105,6 +112,8 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies)
         }
     }
 
+    SyntaxNode? SiteOf(IOperation operation) => _frames.Select(frame => frame.Site).Prepend(operation).FirstOrDefault(IsInGrainClass)?.Syntax;
+
     bool IsInGrainClass(IOperation? operation) => operation is not null && grain.DeclaringSyntaxReferences
         .Any(part => part.SyntaxTree == operation.Syntax.SyntaxTree && part.Span.Contains(operation.Syntax.Span));
 
@@ -112,5 +121,10 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies)
     /// <param name="Delegate">The delegate.</param>
     /// <param name="Argument">The state object of a timer or a task, or null.</param>
     /// <param name="IsKept">Whether the delegate is in a field or an event, so that its caller is unknown.</param>
-    sealed record LaterRun(TracedObject Delegate, TracedValue? Argument, bool IsKept);
+    sealed record LaterRun(TracedObject Delegate, TracedValue? Argument, bool IsKept)
+    {
+        public bool IsTimer { get; init; }
+
+        public SyntaxNode Syntax => Delegate.Closure!.Creation.Syntax;
+    }
 }

@@ -9,6 +9,8 @@ namespace ActorCluster.Generator.Misuse.OldCopies;
 /// </summary>
 sealed class LibraryCall(TracedMemory memory, IMethodSymbol method, Func<TracedValue, TracedValue[], TracedValue> invoke)
 {
+    const string MemoryCache = "Microsoft.Extensions.Caching.Memory.CacheExtensions";
+
     static readonly string[] ContainerNamespaces = ["System.Collections", "System.Linq", "System.Threading.Tasks", "Google.Protobuf.Collections"];
     static readonly string[] Removals = ["Remove", "TryRemove", "Clear", "Dequeue", "TryDequeue", "Pop", "TryPop", "ExceptWith", "IntersectWith"];
     static readonly string[] Additions = ["Add", "TryAdd", "Insert", "Enqueue", "Push", "UnionWith", ".ctor"];
@@ -29,6 +31,8 @@ sealed class LibraryCall(TracedMemory memory, IMethodSymbol method, Func<TracedV
     /// <summary>Returns the result, and replaces the arguments of output parameters.</summary>
     public TracedValue Trace(TracedValue target, TracedValue[] arguments)
     {
+        if (SymbolRules.NameOf(method.ContainingType) == MemoryCache) return TraceCache(arguments);
+
         // The collections of protobuf clone their elements.
         if (!IsContainer(method.ContainingType) || method.Name == "Clone") return TraceOpaque(target, arguments);
         if (method.Name is "Cast" or "OfType") return arguments.FirstOrDefault() ?? target;
@@ -51,6 +55,20 @@ sealed class LibraryCall(TracedMemory memory, IMethodSymbol method, Func<TracedV
         // The removed element is unknown, so none that the code has read counts as an element any longer.
         if (IsOneOf(Removals)) memory.Write(target, TracedMemory.Element, TracedValue.Of(new(memory.Turn) { IsLoaded = true }));
         return result;
+    }
+
+    /// <summary>The interface of the cache has no type parameter, so the objects that enter any of its methods can leave all of them.</summary>
+    TracedValue TraceCache(TracedValue[] arguments)
+    {
+        if (_definition.TypeParameters.FirstOrDefault() is not { } item) return memory.Read(arguments[0], TracedMemory.Element);
+        foreach (var parameter in _definition.Parameters) Enter(parameter.Type, arguments[parameter.Ordinal]);
+        InvokeDelegates(arguments);
+        var cached = memory.Read(arguments[0], TracedMemory.Element);
+        memory.AddElements(arguments[0], Produce(item));
+        if (method.Name != "Set") Enter(item, cached);
+        foreach (var output in _definition.Parameters.Where(parameter => parameter.RefKind == RefKind.Out))
+            arguments[output.Ordinal] = Produce(output.Type);
+        return Produce(_definition.ReturnType);
     }
 
     TracedValue TraceOpaque(TracedValue target, TracedValue[] arguments)

@@ -4,12 +4,12 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace ActorCluster.Generator.Misuse.OldCopies;
 
-/// <summary>Reports a change to a part of the state, or to a value of a durable collection, that code has kept from an earlier turn.</summary>
+/// <summary>Reports lost changes and stale reads of stored data that code has kept from an earlier turn.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class OldCopyAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(MisuseRules.ChangeToCapturedCopy, MisuseRules.ChangeToCopyInField);
+        ImmutableArray.Create(MisuseRules.ChangeToCapturedCopy, MisuseRules.ChangeToCopyInField, MisuseRules.ReadOfOldCopy);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -22,11 +22,14 @@ public sealed class OldCopyAnalyzer : DiagnosticAnalyzer
     {
         var grain = (INamedTypeSymbol)context.Symbol;
         if (!GrainSymbols.IsGrainClass(grain)) return;
-        var changes = new GrainTracer(grain, new SourceBodies(context.Compilation, context.CancellationToken)).FindLostChanges();
-        foreach (var change in changes.GroupBy(change => change.Site).Select(atSite => atSite.First()))
+        var tracer = new GrainTracer(grain, new SourceBodies(context.Compilation, context.CancellationToken));
+        foreach (var change in tracer.FindLostChanges().GroupBy(change => change.Site).Select(atSite => atSite.First()))
         {
             var rule = change.Holder.IsField ? MisuseRules.ChangeToCopyInField : MisuseRules.ChangeToCapturedCopy;
             context.ReportDiagnostic(Diagnostic.Create(rule, change.Site.GetLocation(), change.Holder.Name));
         }
+
+        foreach (var read in tracer.FindStaleReads())
+            context.ReportDiagnostic(Diagnostic.Create(MisuseRules.ReadOfOldCopy, read.Site.GetLocation(), read.Holder.Name));
     }
 }

@@ -166,9 +166,18 @@ sealed class TracedMemory
         var data = TracedValue.Of(_data);
         _storedAgain.UnionWith(Reachable(data, includesOriginals: true).Where(traced => traced.IsOldCopy));
         foreach (var traced in Reachable(data).Where(traced => traced.Turn == Turn)) traced.IsOldCopy = true;
+
+        // The search returns an object before its parts, so the objects that the turn has added get their paths too.
+        foreach (var owner in Reachable(data))
+        {
+            foreach (var name in owner.Parts.Keys.ToList())
+            {
+                foreach (var part in ValueIn(Path, new(owner, name)).Objects) part.Place ??= owner.PlaceOf(name);
+            }
+        }
     }
 
-    TracedObject NewData() => new(++_lastTurn) { IsLoaded = true };
+    TracedObject NewData() => new(++_lastTurn) { IsLoaded = true, Place = "" };
 
     bool HasInitialValue(Slot slot) => slot.Owner is { } owner && (owner.IsLoaded || IsFromEarlierRun(owner));
 
@@ -190,6 +199,7 @@ sealed class TracedMemory
     static TracedValue InitialValue(TracedObject owner, string name)
     {
         if (owner.Parts.TryGetValue(name, out var known)) return known;
-        return owner.Parts[name] = TracedValue.Of(new(owner.Turn) { IsLoaded = owner.IsLoaded, IsOldCopy = owner.IsOldCopy });
+        var part = new TracedObject(owner.Turn) { IsLoaded = owner.IsLoaded, IsOldCopy = owner.IsOldCopy, Place = owner.PlaceOf(name) };
+        return owner.Parts[name] = TracedValue.Of(part);
     }
 }

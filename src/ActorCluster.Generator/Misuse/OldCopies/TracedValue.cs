@@ -50,6 +50,11 @@ sealed class TracedObject(int turn)
     public TracedValue Originals { get; set; } = TracedValue.None;
 
     public Closure? Closure { get; init; }
+
+    /// <summary>Gets or sets the object's path in the stored data, or null. All turns use the same paths.</summary>
+    public string? Place { get; set; }
+
+    public string? PlaceOf(string member) => Place is null ? null : $"{Place}/{member}";
 }
 
 /// <summary>A delegate, with its target and the variables as they were when it was created.</summary>
