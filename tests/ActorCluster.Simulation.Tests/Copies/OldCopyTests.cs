@@ -47,9 +47,9 @@ public sealed class OldCopyTests : WorkshopTest
     [InlineData("copied to a collection", true)]
     [InlineData("moved", false)]
     [InlineData("replaced", false)]
-    public void A_changed_copy_that_is_stored_beside_its_unchanged_original_gets_a_warning(string use, bool warns) => InWorkshop(async () =>
+    public void A_changed_copy_that_is_stored_while_its_original_remains_gets_a_warning(string use, bool warns) => InWorkshop(async () =>
     {
-        var identity = $"beside-{use.Replace(' ', '-')}";
+        var identity = $"elsewhere-{use.Replace(' ', '-')}";
         await Call(me => (me.State.ById[1], me.State.ById[2]) = (new Job(), new Job()), identity);
         await Call(me => me.Kept = me.State.ById[1], identity);
         await Call(

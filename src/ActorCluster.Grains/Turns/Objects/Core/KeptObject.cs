@@ -8,7 +8,7 @@ namespace ActorCluster.Grains;
 /// <param name="IsBorrowed">Whether the code had them before the copy did, so that it may store them again when it chooses to.</param>
 sealed record LostChange(string? Collection, List<object> Objects, bool IsBorrowed)
 {
-    /// <summary>Gets whether the turn has stored the changed object, but beside its unchanged original.</summary>
+    /// <summary>Gets whether the turn has stored the changed object, while its original remains unchanged.</summary>
     public bool IsStoredElsewhere { get; init; }
 
     public string Description => Collection is null ? "a part of State" : $"a value of collection '{Collection}'";
