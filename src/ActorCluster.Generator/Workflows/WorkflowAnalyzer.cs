@@ -46,6 +46,7 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         foreach (var operation in ReachedCode.OfWorkflow(code, entries).Operations)
         {
             if (Nondeterminism.Check(operation, code.Type) is { } nondeterminism) yield return nondeterminism;
+            if (StaticMembers.Check(operation, code) is { } shared) yield return shared;
             if (UnreachableClauses.Check(operation) is { } clause) yield return clause;
             if (Races.Check(operation, code) is { } race) yield return race;
             if (HashOrder.Check(operation) is { } order) yield return order;

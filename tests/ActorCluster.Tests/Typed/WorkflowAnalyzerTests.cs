@@ -3,6 +3,8 @@ namespace ActorCluster.Tests.Typed;
 /// <summary>Tests the warnings for workflow code.</summary>
 public sealed class WorkflowAnalyzerTests
 {
+    const string Paid = "static readonly List<string> s_paid = [];";
+
     [Theory]
     [InlineData("_ = DateTime.UtcNow;", "DateTime.UtcNow reads the clock. Use flow.Now.")]
     [InlineData("TimeProvider.System.GetUtcNow();", "flow.Now")]
@@ -229,6 +231,20 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("total = tasks.Where(task => task.IsCompletedSuccessfully).Sum(task => task.Result);")]
     [InlineData("total = total.GetHashCode() + flow.NewGuid().GetHashCode();")]
     public async Task Correct_code_is_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith(body)));
+
+    [Theory]
+    [InlineData("total = ++s_number;", "static int s_number;")]
+    [InlineData("await flow.Step(name, _ => { s_paid.Add(name); return Task.CompletedTask; }); total = s_paid.Count;", Paid)]
+    [InlineData("total = Rate;", "public static int Rate { get; set; } public static void Configure(int rate) => Rate = rate;")]
+    public Task A_static_member_that_changes_is_reported(string body, string members) =>
+        MisuseBuild.AssertWarningAsync(WorkflowWith(body, members), "ACTOR056", "is static and changes");
+
+    [Theory]
+    [InlineData("await flow.Step(name, _ => { s_paid.Add(name); return Task.FromResult(s_paid.Count); });", Paid)]
+    [InlineData("total = s_paid.Count;", Paid + " static Order() => s_paid.Add(\"free\");")]
+    [InlineData("total = (s_names ??= [\"a\"]).Length;", "static string[] s_names;")]
+    public async Task A_static_member_that_is_constant_or_serves_only_steps_is_not_reported(string body, string members) =>
+        Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith(body, members)));
 
     static string WorkflowWith(string body, string members = "") => $$"""
         using System.Collections.Concurrent;
