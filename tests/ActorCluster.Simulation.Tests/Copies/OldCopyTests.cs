@@ -130,6 +130,42 @@ public sealed class OldCopyTests : WorkshopTest
         Assert.Contains("from an earlier turn", await FailureOf(Call(me => ((Job)me.Kept!).IsDone = me.State.ById[1].IsDone)));
     });
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_change_is_not_mistaken_for_an_equal_change_to_another_object(bool keepsRow, bool changesRow) => InWorkshop(async () =>
+    {
+        await Call(me => (me.State.ById[1], me.Jobs[1], me.Jobs[2]) = (new Job(), new Job(), new Job()));
+        await Call(me => me.Kept = keepsRow ? me.Jobs[1] : me.State.ById[1]);
+        var failure = await FailureOf(Call(me => ((Job)me.Kept!).IsDone = (changesRow ? me.Jobs[2] : me.State.ById[1]).IsDone = true));
+        Assert.Contains("from an earlier turn", failure);
+    });
+
+    [Fact]
+    public void An_equal_change_to_an_equal_object_of_the_state_gets_a_warning() => InWorkshop(async () =>
+    {
+        await Call(me => (me.State.ById[1], me.State.ById[2]) = (new Job(), new Job()), "twins");
+        await Call(me => me.Kept = me.State.ById[1], "twins");
+        await Call(me => ((Job)me.Kept!).IsDone = me.State.ById[2].IsDone = true, "twins");
+        Assert.Contains("workshop/twins changed an object in Kept and stored it in another place", Log);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_kept_row_may_change_if_its_clone_replaces_or_moves_it(bool moves) => InWorkshop(async () =>
+    {
+        await Call(me => me.Kept = me.Jobs[1] = new Job());
+        await Call(me =>
+        {
+            ((Job)me.Kept!).IsDone = true;
+            if (moves) me.Jobs.Remove(1);
+            me.Jobs[moves ? 2 : 1] = new Job { IsDone = true };
+        });
+        await Read(me => Assert.True(me.Jobs.Values.Single().IsDone));
+    });
+
     [Fact]
     public void A_kept_object_may_change_if_it_or_its_copy_is_stored_again() => InWorkshop(async () =>
     {

@@ -6,7 +6,7 @@ namespace ActorCluster.Grains.Collections;
 /// </summary>
 sealed class DurableSequence<T>(ReplicatedGrain grain, string name)
 {
-    static readonly string Shape = $"list or queue of {ValueCodec.NameOf<T>()} values";
+    static readonly string Shape = $"{CollectionOfTurn.SequenceShape} of {ValueCodec.NameOf<T>()} values";
 
     readonly ValueCodec _codec = ValueCodec.Of<T>(grain.GetType());
     readonly CollectionAccess _access = new(grain, name, Shape);

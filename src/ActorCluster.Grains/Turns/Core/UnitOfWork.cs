@@ -70,6 +70,8 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     public bool HasChangedRows => _collections?.Revision > 0;
 
+    public bool HasChanged(ValueRow row) => _collections?.HasChanged(row.Key) == true;
+
     /// <summary>Gets whether the turn uses the objects of an earlier turn, or leaves its own to a later one.</summary>
     public bool SharesCopies => _continued is not null || Claims is not null;
 

@@ -23,6 +23,9 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
     /// <summary>The first character of the names of the runtime's own collections.</summary>
     public const char ReservedPrefix = '$';
 
+    /// <summary>The beginning of the shape of a collection whose keys are positions.</summary>
+    public const string SequenceShape = "list or queue";
+
     /// <summary>The approximate memory size of a tracked value, excluding its bytes.</summary>
     public const int OverheadBytes = 128;
 
@@ -267,6 +270,7 @@ sealed class CollectionOfTurn(CollectionsOfTurn turn, string name, CollectionInf
         turn.Reserve(OverheadBytes + value.Copy.Bytes.Length);
         if (!turn.IsReadOnly) turn.UsedValues.Add(value.Copy.Value);
         value.Copy.Collection = name;
+        value.Copy.Row = new ValueRow(row, CanMove: Shape.StartsWith(SequenceShape, StringComparison.Ordinal));
         _tracked[row] = value;
     }
 

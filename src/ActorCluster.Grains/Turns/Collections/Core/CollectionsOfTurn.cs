@@ -115,6 +115,10 @@ sealed class CollectionsOfTurn
         Revision++;
     }
 
+    /// <summary>Returns whether the turn has written or removed a row.</summary>
+    public bool HasChanged(ByteString key) =>
+        _changes?.ContainsKey(key) == true || _dropped?.Exists(prefix => key.Span.StartsWith(prefix.Span)) == true;
+
     /// <summary>Removes all rows with a prefix. The view keeps them, because the prefix is never read again.</summary>
     public void Drop(ByteString prefix)
     {

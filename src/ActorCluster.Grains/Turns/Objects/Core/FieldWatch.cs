@@ -81,7 +81,7 @@ sealed class FieldWatch(ReferenceSearch search)
         foreach (var copy in added)
         {
             copy.IsKept = true;
-            _unsearched[copy] = new KeptObject(copy.Value!, copy.Collection, copy.Codec);
+            _unsearched[copy] = new KeptObject(copy.Value!, copy, current);
         }
 
         return true;

@@ -15,17 +15,32 @@ sealed record LostChange(string? Collection, List<object> Objects, bool IsBorrow
 }
 
 /// <summary>A part of a turn's copy that application code keeps beyond that turn. A later change to it would never be stored.</summary>
-/// <param name="value">The object.</param>
-/// <param name="collection">The name of its collection, or null if it is a part of the state.</param>
-/// <param name="codec">The codec of its copy. The copy itself is not kept, because it can be far larger.</param>
-sealed class KeptObject(object value, string? collection, ValueCodec? codec)
+sealed class KeptObject
 {
+    readonly object _value;
+
+    /// <summary>The codec of its copy. The copy itself is not kept, because it can be far larger.</summary>
+    readonly ValueCodec? _codec;
+
     /// <summary>The image shows cheaply that nothing has changed. The fingerprint shows whether a change affects stored data.</summary>
-    ObjectImage _image = new(value);
-    byte[]? _fingerprint = codec?.FingerprintOf(value);
+    ObjectImage _image;
+    byte[]? _fingerprint;
+    StoredOriginal _original;
+
+    /// <param name="value">The object.</param>
+    /// <param name="copy">The copy that it is a part of.</param>
+    /// <param name="current">The copies of the turn that has just ended.</param>
+    public KeptObject(object value, WorkingCopy copy, TurnParts current)
+    {
+        _value = value;
+        _codec = copy.Codec;
+        _image = new(value);
+        _fingerprint = _codec?.FingerprintOf(value);
+        _original = OriginalIn(copy, current);
+    }
 
     /// <inheritdoc cref="LostChange.IsBorrowed"/>
-    public bool IsBorrowed { get; init; }
+    public bool IsBorrowed { get; set; }
 
     /// <summary>Gets or sets the number of the last search that has found it.</summary>
     public int LastFound { get; set; }
@@ -34,8 +49,14 @@ sealed class KeptObject(object value, string? collection, ValueCodec? codec)
     public void Rebase()
     {
         if (_image.IsCurrent()) return;
-        _image = new ObjectImage(value);
-        _fingerprint = codec?.FingerprintOf(value);
+        _image = new ObjectImage(_value);
+        _fingerprint = _codec?.FingerprintOf(_value);
+    }
+
+    /// <summary>Notes the object's new place if a turn has stored it again.</summary>
+    public void FollowIfStored(TurnParts current)
+    {
+        if (current.OwnerOf(_value) is { } owner) _original = OriginalIn(owner, current);
     }
 
     /// <summary>Returns a change that a turn does not store, or null. It then accepts the change, so that only one turn fails.</summary>
@@ -45,7 +66,12 @@ sealed class KeptObject(object value, string? collection, ValueCodec? codec)
         var before = _image;
         var fingerprint = _fingerprint;
         Rebase();
-        if (current.OwnerOf(value) is not null) return StoredElsewhere(current, fingerprint);
+        if (current.OwnerOf(_value) is not null)
+        {
+            var elsewhere = StoredElsewhere(current);
+            FollowIfStored(current);
+            return elsewhere;
+        }
 
         var changed = before.ChangedObjects().ToList();
         var hasSameData = fingerprint is null ? changed.Count == 0 : fingerprint.AsSpan().SequenceEqual(_fingerprint);
@@ -56,14 +82,25 @@ sealed class KeptObject(object value, string? collection, ValueCodec? codec)
         var hasChangedObjects = changed.Count > 0;
         changed.RemoveAll(stored.Contains);
         if (hasChangedObjects && changed.Count == 0) return null;
-        var isStored = _fingerprint is not null && current.StoresEqualOf(value, _fingerprint);
-        return isStored ? StoredElsewhere(current, fingerprint) : new LostChange(collection, changed, IsBorrowed);
+        if (!IsStoredAsClone(current)) return new LostChange(_original.Collection, changed, IsBorrowed);
+
+        // In plain C# too, the stored data would no longer refer to this object.
+        var ambiguous = StoredElsewhere(current);
+        IsBorrowed = true;
+        return ambiguous;
     }
 
+    bool IsStoredAsClone(TurnParts current) => _fingerprint is { } changed
+        && current.StoresEqualOf(_value, changed)
+        && (IsBorrowed || _original.IsReplaced(current, _value, changed));
+
     /// <summary>In plain C#, the original would have changed too. The turn does not fail, because code may use the object as a template.</summary>
-    LostChange? StoredElsewhere(TurnParts current, byte[]? original)
+    LostChange? StoredElsewhere(TurnParts current)
     {
-        if (collection is not null || IsBorrowed || original is null || original.AsSpan().SequenceEqual(_fingerprint)) return null;
-        return current.StateKeepsEqualOf(value, original) ? new LostChange(null, [], IsBorrowed: true) { IsStoredElsewhere = true } : null;
+        var remains = !IsBorrowed && !_original.Fingerprint.AsSpan().SequenceEqual(_fingerprint) && _original.RemainsInState(current, _value);
+        return remains ? new LostChange(null, [], IsBorrowed: true) { IsStoredElsewhere = true } : null;
     }
+
+    StoredOriginal OriginalIn(WorkingCopy copy, TurnParts current) =>
+        new(copy.Collection, copy.Row, _fingerprint, copy.Collection is null && copy.Value != _value ? current.PositionOf(_value) : null);
 }

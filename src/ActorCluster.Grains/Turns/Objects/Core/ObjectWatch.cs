@@ -55,8 +55,12 @@ sealed class ObjectWatch(ReferenceSearch search)
             {
                 if (current.OriginOf(value) is not { } copy || ObjectLayout.Of(value).IsImmutable) return false;
                 copy.IsKept = true;
-                kept = new KeptObject(value, copy.Collection, copy.Codec) { IsBorrowed = isBorrowed(value, WasOwn(value)) };
+                kept = new KeptObject(value, copy, current) { IsBorrowed = isBorrowed(value, WasOwn(value)) };
                 (_kept ??= new(ReferenceEqualityComparer.Instance))[value] = kept;
+            }
+            else
+            {
+                kept.FollowIfStored(current);
             }
 
             kept.LastFound = _searches;

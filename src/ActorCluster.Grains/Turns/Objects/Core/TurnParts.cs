@@ -10,8 +10,17 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
     readonly WorkingCopy[] _copies = [.. copies];
     Dictionary<object, WorkingCopy>? _owners;
     Dictionary<object, WorkingCopy>? _oldOwners;
+    Dictionary<object, int>? _positions;
 
     public static TurnParts None { get; } = new([], null);
+
+    public IReadOnlyList<WorkingCopy> Saved => _copies;
+
+    /// <summary>Gets the saved state, or null if the turn has not used it.</summary>
+    public WorkingCopy? State => field ??= Array.Find(_copies, copy => copy.Collection is null);
+
+    /// <summary>Gets a copy of the state from before the turn, or null outside a turn.</summary>
+    public WorkingCopy? EarlierState => field ??= work?.Grain.Model.Read(work.Basis.State);
 
     /// <summary>Gets the copies that the turn has saved, and the old ones.</summary>
     public IEnumerable<WorkingCopy> All => _copies.Union(Old);
@@ -62,24 +71,27 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
             var equal = CountIn(copy, old, fingerprint);
             if (equal == 0) continue;
             // An equal object that was stored before is a coincidence.
-            if (copy.Collection is null ? equal > CountIn(EarlierState(work), old, fingerprint) : work.HasChangedRows) return true;
+            if (copy.Collection is null ? equal > CountIn(EarlierState!, old, fingerprint) : work.HasChangedRows) return true;
         }
 
         return false;
     }
 
-    /// <summary>Returns whether the state had objects like an old one, and the turn has neither changed nor removed any of them.</summary>
-    public bool StateKeepsEqualOf(object old, byte[] fingerprint)
+    public bool HasChanged(ValueRow row) => work?.HasChanged(row) == true;
+
+    /// <summary>Returns the index of an object among the parts of the saved state, or null.</summary>
+    public int? PositionOf(object value)
     {
-        if (work is null) return false;
-        int? now = Array.Find(_copies, copy => copy.Collection is null) is { } state ? CountIn(state, old, fingerprint) : null;
-        return now != 0 && CountIn(EarlierState(work), old, fingerprint) is > 0 and var before && before <= (now ?? before);
+        if (State is not { } state) return null;
+        _positions ??= new(state.Parts.Select((part, index) => KeyValuePair.Create(part, index)), ReferenceEqualityComparer.Instance);
+        return _positions.TryGetValue(value, out var position) ? position : null;
     }
 
-    static WorkingCopy EarlierState(UnitOfWork work) => work.Grain.Model.Read(work.Basis.State);
+    /// <summary>Returns the number of parts of a copy that have the type of an old object, and a fingerprint.</summary>
+    public static int CountIn(WorkingCopy copy, object old, byte[] fingerprint) => copy.Parts.Count(part => IsEqual(copy, part, old, fingerprint));
 
-    static int CountIn(WorkingCopy copy, object old, byte[] fingerprint) =>
-        copy.Parts.Count(part => part.GetType() == old.GetType() && fingerprint.AsSpan().SequenceEqual(copy.Codec?.FingerprintOf(part)));
+    public static bool IsEqual(WorkingCopy copy, object part, object old, byte[] fingerprint) =>
+        part.GetType() == old.GetType() && fingerprint.AsSpan().SequenceEqual(copy.Codec?.FingerprintOf(part));
 
     /// <summary>The serializer cannot list these, because a failed turn may have left the value invalid.</summary>
     static IEnumerable<object> UnsavedPartsOf(WorkingCopy copy) =>

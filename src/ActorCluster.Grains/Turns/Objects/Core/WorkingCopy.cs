@@ -16,6 +16,9 @@ abstract class WorkingCopy(object? value, ByteString bytes)
     /// <summary>Gets or sets the name of the value's collection, or null for a state.</summary>
     public string? Collection { get; set; }
 
+    /// <summary>Gets or sets the row in which its turn has read or stored a collection value.</summary>
+    public ValueRow Row { get; set; }
+
     /// <summary>Gets or sets whether application code has given the value to a collection, instead of reading it from there.</summary>
     public bool IsAssigned { get; set; }
 
