@@ -1,4 +1,3 @@
-using ActorCluster.Serialization;
 using static ActorCluster.Calls.Tests.Serialization.Trip;
 
 namespace ActorCluster.Calls.Tests.Serialization;
