@@ -97,10 +97,10 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     }
 
     /// <summary>Logs a change to a grain's own object that an earlier turn has stored. The grain may store it again, so no call fails.</summary>
-    public void KeptObjectChanged(string kind, string identity, string holder, LostChange change)
+    public void KeptObjectChanged(string kind, string identity, string holder, bool isStoredElsewhere)
     {
         if (!IsDue(kind, holder, nameof(KeptObjectChanged), out var suppressed)) return;
-        if (change.IsStoredElsewhere) LogStoredElsewhere(logger, kind, Printable.Of(identity), holder, suppressed);
+        if (isStoredElsewhere) LogStoredElsewhere(logger, kind, Printable.Of(identity), holder, suppressed);
         else LogLentObjectChanged(logger, kind, Printable.Of(identity), holder, suppressed);
     }
 

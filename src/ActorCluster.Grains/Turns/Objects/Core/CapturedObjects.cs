@@ -61,7 +61,7 @@ sealed class CapturedObjects
         if (lost is null) return;
         if (lost.IsBorrowed)
         {
-            _grain.FaultLog?.KeptObjectChanged(_grain.Kind, _grain.Identity, _name, lost);
+            _grain.FaultLog?.KeptObjectChanged(_grain.Kind, _grain.Identity, _name, lost.IsStoredElsewhere);
             return;
         }
 

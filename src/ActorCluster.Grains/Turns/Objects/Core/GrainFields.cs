@@ -70,7 +70,7 @@ sealed class GrainFields
             // A read stores nothing anyway, and may fill a private cache of a value.
             if (work.IsReadOnly && lost.Collection is not null) continue;
             var name = _class.Fields[i].Name;
-            if (lost.IsBorrowed) _grain.FaultLog?.KeptObjectChanged(_grain.Kind, _grain.Identity, name, lost);
+            if (lost.IsBorrowed) _grain.FaultLog?.KeptObjectChanged(_grain.Kind, _grain.Identity, name, lost.IsStoredElsewhere);
             else problem = $"{_grain.GetType().Name}.{name} refers to {lost.Description}";
         }
 
