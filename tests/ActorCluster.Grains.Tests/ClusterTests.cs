@@ -362,7 +362,9 @@ public class ClusterTests
     public async Task B53_An_idle_grain_is_unloaded_and_reactivated_with_its_state_and_a_higher_epoch()
     {
         var (time, idle) = (new JumpingTime(), TimeSpan.FromMinutes(1));
-        await using var cluster = await TestCluster.StartAsync(grains: new GrainOptions { Idle = idle }, time: time);
+
+        // With one node, no election can move the grain away from the node whose events the test awaits.
+        await using var cluster = await TestCluster.StartAsync(nodes: 1, replicas: 1, grains: new GrainOptions { Idle = idle }, time: time);
         var leader = cluster.LeaderOf("x");
         var passivated = new TaskCompletionSource<GrainEvent>(TaskCreationOptions.RunContinuationsAsynchronously);
         leader.System.EventStream.Subscribe<GrainEvent>(e =>
