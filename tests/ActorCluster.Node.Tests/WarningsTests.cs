@@ -135,17 +135,19 @@ public sealed class WarningsTests
     {
         using var metrics = new PrometheusMetrics();
         var log = new LogLines();
-        var options = RunningNode.Alone("n2", ActorClusterOptions.InMemory);
+
+        // The metrics are those of the whole process, so the name must differ from those of the nodes in other tests.
+        var options = RunningNode.Alone("full", ActorClusterOptions.InMemory);
         options.Keyspace = options.Keyspace with { MaxPartitionBytes = 100_000 };
         await using var node = new ClusterNode(options, new ClusterNodeSetup { Loggers = log });
         await node.StartAsync();
         await node.Joined.WaitAsync(TimeSpan.FromSeconds(60));
 
         Assert.Null(await DoAsync(new KvRequest { Put = new KvPut { Key = "a", Value = ByteString.CopyFrom(new byte[100_000]) } }));
-        await log.SaysAsync("Warning: n2: partition 0 holds");
+        await log.SaysAsync("Warning: full: partition 0 holds");
         Assert.Equal(ErrorCode.Overloaded, (await DoAsync(new KvRequest { Put = new KvPut { Key = "b", Value = ByteString.Empty } }))?.Code);
         Assert.Single(node.Warnings);
-        var measured = Regex.Matches(metrics.Write(), "warnings{node=\"n2\",condition=\"(.*)").Select(m => m.Groups[1].Value);
+        var measured = Regex.Matches(metrics.Write(), "warnings{node=\"full\",condition=\"(.*)").Select(m => m.Groups[1].Value);
         string[] inactive =
         [
             "awaiting_deployment", "dead_letter_queue_full", "dead_letters", "deliveries_delayed", "disk_full", "disk_slow", "grain_threads",
@@ -158,7 +160,7 @@ public sealed class WarningsTests
         Assert.Equal(expected.Order(StringComparer.Ordinal), measured.Order(StringComparer.Ordinal));
 
         Assert.Null(await DoAsync(new KvRequest { Delete = new KvDelete { Key = "a" } }));
-        await log.SaysAsync("Information: n2: warning cleared: partition 0 holds");
+        await log.SaysAsync("Information: full: warning cleared: partition 0 holds");
         Assert.Empty(node.Warnings);
 
         async Task<Failure?> DoAsync(KvRequest request) => (await node.Kv.ExecuteAsync("a", request, default)).Failure;
