@@ -165,7 +165,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                     session.Expired(ticket.Session);
 
                     // If no attempt has been committed, the request is retried in a new session. A split may have moved the key to a partition
-                    // that never knew the old one. A grain's handler may have run all the same, so its call keeps its ID.
+                    // that never knew the old one. A grain's handler may still have run, so its call keeps its ID.
                     if (mayHaveHappened || ct.IsCancellationRequested) return (null, failure);
                     hasReachedHandler = request.IsGrainCall && failure.Outcome == OutcomeKind.Unknown;
                     if (request.IsGrainCall) request = request.FirstSentIn(session.Reference(ticket), hasReachedHandler);

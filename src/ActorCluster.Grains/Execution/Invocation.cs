@@ -216,7 +216,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         if (Timeout is null) Deadline?.Extend(_expiresMs);
     }
 
-    /// <summary>Changes a failure that claims no effect to <c>Unknown</c> if requests of the handler may take effect.</summary>
+    /// <summary>Replaces a failure that tells the caller that a retry is safe, if requests of the handler may take effect.</summary>
     public CallResponse WithAccurateOutcome(CallResponse response)
     {
         var mayHaveWritten = _phase == CallPhase.Abandoned || _turn?.Requests.MayHaveWritten == true;
