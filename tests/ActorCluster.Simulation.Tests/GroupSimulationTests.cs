@@ -22,6 +22,7 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
         "new leader struck", "read at a follower", "read by lease", "request repeated",
         "snapshot installed", "snapshot taken", "stopped by a disk error", "suspect replica repaired", "torn write", "write ended NotExecuted",
         "write ended Unknown",
+        "read confirmed by support", "support was not enough", "read of a sleeping group", "withdrawal listed", "withdrawals missed",
         "group slept",
         "slept and woken by peer loss",
         "restarted replica of a sleeping group found its leader",

@@ -119,6 +119,26 @@ public sealed class InjectedFaultTests(ITestOutputHelper output)
             CheckInside = false,
         });
 
+    /// <summary>A deposed leader must get a read before it learns of its successor. Only client-visible results are checked.</summary>
+    [Fact]
+    public void A_missing_increment_of_the_support_epoch_is_found() => Find(
+        InjectedFault.SupportNotWithdrawn,
+        100,
+        seed => SwarmOptions.Draw(seed) with
+        {
+            Nodes = 3,
+            Voters = 3,
+            Groups = 1,
+            Keys = 1,
+            Clients = 8,
+            OperationsPerClient = 150,
+            LeaseReads = false,
+            Network = new NetworkFaults(50, 1_000, Loss: 0.1, Duplicate: 0, Straggle: 0.2, MaxStraggleMicros: 300_000),
+            Moves = [NemesisMove.TransferLeadership, NemesisMove.OneWayCut],
+            NemesisMicros = 200_000,
+            CheckInside = false,
+        });
+
     /// <summary>
     /// The product's own replica comparison must find the fault, not the oracle, which sees all replicas, or a client that reads from that replica.
     /// </summary>

@@ -1,3 +1,5 @@
+using ActorCluster.Raft.Actors;
+
 namespace ActorCluster.Keyspace.Batching;
 
 /// <summary>

@@ -4,6 +4,7 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
+using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Keyspace.Actors;
 
@@ -62,7 +63,7 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <summary>Gets or sets the source of the kind aliases that clients get with the partition map.</summary>
     internal Func<IEnumerable<KeyValuePair<string, string>>>? KindAliases { get; set; }
 
-    internal Batching.RoundStarter Rounds { get; } = new();
+    internal RoundStarter Rounds { get; } = new();
 
     public NodeUid Self => self;
 

@@ -3,6 +3,7 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
+using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Actors;
@@ -11,7 +12,6 @@ namespace ActorCluster.Keyspace.Actors;
 public sealed partial class PartitionReplica
 {
     WriteRounds? _writes;
-    ReadRounds? _reads;
 
     /// <summary>The node's view of the cluster, or null if requests never share a round.</summary>
     internal KeyspaceState? Cluster { get; init; }
@@ -46,18 +46,17 @@ public sealed partial class PartitionReplica
         return result;
     }
 
-    /// <summary>Runs a linearizable read of one key, which may share its confirmation.</summary>
+    /// <summary>Runs a linearizable read of one key. It needs no thread switch once it is confirmed, unless the replica is busy.</summary>
     internal ValueTask<(T? Value, Failure? Failure)> ReadSharedAsync<T>(
         string key, Func<PartitionStateMachine, T> read, bool continuesInline, CancellationToken ct)
     {
         Asked(key);
-        if (Cluster is null || group.Status is not { Role: RaftRole.Leader } status) return ReadAsync(key, lastHash: null, read, ct);
+        if (group is not ReplicaGroup hosted) return ReadAsync(key, lastHash: null, read, ct);
         if (!TryAdmit()) return new((default, TooMany()));
         if (group.TryBeginLeaseRead() is { } lease) return new(ReadUnder(lease, key, read));
-        var request = new ReadRounds.Read<T>(this, key, read, RequestMetrics.Begin(time), continuesInline || IsSingleThreaded);
-        var result = request.WaitAsync(ct);
-        (_reads ?? LazyInitializer.EnsureInitialized(ref _reads, () => new(this, machine))).Add(request, status.Term);
-        return result;
+        var request = new KeyRead<T>(this, machine, key, read, RequestMetrics.Begin(time), continuesInline);
+        hosted.Read(request, ct);
+        return request.Result;
     }
 
     (T? Value, Failure? Failure) ReadUnder<T>(IDisposable lease, string key, Func<PartitionStateMachine, T> read)

@@ -15,6 +15,7 @@ sealed class Following(
     SelfSuspicion suspicion,
     PendingWrites writes,
     Lease lease,
+    GivenSupport support,
     Priorities priorities,
     ElectionTimer timer,
     Eligibility eligibility,
@@ -86,6 +87,7 @@ sealed class Following(
         if (suspicion.RemembersItsTerm)
         {
             response.ReadContext = heartbeat.ReadContext;
+            support.Give(from, response);
             if (lease.TryGive(heartbeat)) response.SentAt = heartbeat.SentAt;
         }
 

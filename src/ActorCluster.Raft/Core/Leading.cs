@@ -14,6 +14,7 @@ sealed class Leading(
     PendingWrites writes,
     Lease lease,
     Reads reads,
+    ReceivedSupport support,
     Sleep sleep,
     ElectionTimer timer,
     Heartbeats heartbeats,
@@ -87,6 +88,7 @@ sealed class Leading(
         var checksForLoss = response.ReadContext == 0 || from.CheckedAtTick != clock.Now;
         if (checksForLoss && from.CheckForLoss(log.LastIndex, clock.Now)) appendsDue.Want();
         if (response.SentAt != 0) from.Echo(Math.Min(response.SentAt, lease.Now));
+        support.Take(response, from);
         reads.Confirm(response.ReadContext, from);
         sleep.NoteAsleep(response.Asleep, from);
     }

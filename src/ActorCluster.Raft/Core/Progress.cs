@@ -1,4 +1,5 @@
 using ActorCluster.Protocol;
+using ActorCluster.Raft.Support;
 
 namespace ActorCluster.Raft.Core;
 
@@ -86,6 +87,9 @@ sealed class Progress(NodeUid uid, Inflights inflights)
     /// <summary>Gets the latest read context that the replica has confirmed.</summary>
     public ulong ConfirmedReadContext { get; private set; }
 
+    /// <summary>Gets the epoch in which the replica last gave support in this term, if it did.</summary>
+    public SupportEpoch Support { get; private set; }
+
     /// <summary>Gets the latest sleep attempt that the replica has agreed to.</summary>
     public ulong AsleepInAttempt { get; private set; }
 
@@ -114,6 +118,7 @@ sealed class Progress(NodeUid uid, Inflights inflights)
         Next = next;
         SentCommit = 0;
         ConfirmedReadContext = 0;
+        Support = default;
         AsleepInAttempt = 0;
         EchoedSentAt = Never;
         HeardAtTick = Never;
@@ -174,6 +179,8 @@ sealed class Progress(NodeUid uid, Inflights inflights)
     public void OwnLogIsDurable(ulong index) => Match = index;
 
     public void ConfirmReads(ulong context) => ConfirmedReadContext = Math.Max(ConfirmedReadContext, context);
+
+    public void SetSupport(SupportEpoch epoch) => Support = epoch;
 
     public void FallAsleep(ulong attempt) => AsleepInAttempt = attempt;
 

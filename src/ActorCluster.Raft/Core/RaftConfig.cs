@@ -1,4 +1,5 @@
 using ActorCluster.Protocol;
+using ActorCluster.Raft.Support;
 
 namespace ActorCluster.Raft;
 
@@ -87,6 +88,9 @@ public sealed record RaftConfig(GroupId Group, NodeUid Self)
     /// snapshot is larger than this value, its size is the limit instead.
     /// </summary>
     public long KeepForSnapshotBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>The epochs of the replica's node, or null if that node does not respond to pings.</summary>
+    internal ISupportEpochs? SupportEpochs { get; init; }
 
     /// <summary>Validates the settings, and throws an exception that names the first invalid one.</summary>
     public RaftConfig Validated()

@@ -45,6 +45,9 @@ static class RaftLimits
     /// <summary>The maximum size of a log batch, chosen so that its length fits in a signed 32-bit field with a margin.</summary>
     public const long LogBatchBytes = 1L << 30;
 
+    /// <summary>The withdrawals of support that a node keeps, and that it remembers of each peer. Each takes about 32 bytes.</summary>
+    public const int SupportWithdrawals = 4096;
+
     /// <summary>The maximum content size of a snapshot chunk that a receiver accepts.</summary>
     public const int SnapshotChunkBytes = 1024 * 1024;
 

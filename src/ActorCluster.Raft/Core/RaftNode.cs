@@ -2,6 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft.Core;
 using ActorCluster.Raft.Storage;
+using ActorCluster.Raft.Support;
 using Google.Protobuf;
 
 namespace ActorCluster.Raft;
@@ -27,6 +28,8 @@ public sealed class RaftNode
     readonly Outbox _outbox;
     readonly Lease _lease;
     readonly Reads _reads;
+    readonly GivenSupport _givenSupport;
+    readonly ReceivedSupport _receivedSupport;
     readonly Sleep _sleep;
     readonly Eligibility _eligibility;
     readonly Terms _terms;
@@ -49,7 +52,8 @@ public sealed class RaftNode
         // State that the other components read.
         _clock = new TickClock(config);
         _log = RaftLog.Recover(recovered, appliedIndex);
-        _roleState = new RoleState(config, term, vote);
+        _givenSupport = new GivenSupport(config);
+        _roleState = new RoleState(config, _givenSupport, term, vote);
         var transfer = new Transfer(config);
         _membership = new Membership(config, ConfigHistory.Recover(recovered), _log, _roleState, transfer);
         var snapshot = new OwnSnapshot(recovered.Snapshot);
@@ -65,6 +69,7 @@ public sealed class RaftNode
         var appendsDue = new AppendsDue();
         var heartbeats = new Heartbeats(config, _clock, _log, _membership, _lease, _outbox);
         _reads = new Reads(config, _clock, _log, _roleState, _membership, _lease, appendsDue, _outbox);
+        _receivedSupport = new ReceivedSupport(config, _log, _roleState, _membership);
         _sleep = new Sleep(config, _clock, _log, _roleState, _membership, transfer, suspicion, _writes, _reads, timer, heartbeats, appendsDue);
 
         // The behavior of each role.
@@ -78,14 +83,15 @@ public sealed class RaftNode
         var replication = new Replication(
             config, _clock, _log, _roleState, _membership, transfer, appendsDue, leaderLog, changes, handOver, snapshots, _outbox);
         _leading = new Leading(
-            _clock, _log, _roleState, _membership, transfer, _writes, _lease, _reads, _sleep, timer, heartbeats, appendsDue, roles,
+            _clock, _log, _roleState, _membership, transfer, _writes, _lease, _reads, _receivedSupport, _sleep, timer, heartbeats, appendsDue, roles,
             leaderLog, handOver, changes, snapshots, replication);
         _elections = new Elections(
             config, _log, _roleState, _membership, _writes, _lease, priorities, timer, turns, _eligibility, _sleep, _reads, _outbox, roles, _leading);
         _voting = new Voting(_log, _roleState, suspicion, _writes, _lease, timer, turns, _outbox, _elections);
         _terms = new Terms(_roleState, _voting, roles, _outbox);
         _following = new Following(
-            _log, _roleState, _membership, snapshot, suspicion, _writes, _lease, priorities, timer, _eligibility, _sleep, _outbox, roles, leaderLog);
+            _log, _roleState, _membership, snapshot, suspicion, _writes, _lease, _givenSupport, priorities, timer, _eligibility, _sleep, _outbox,
+            roles, leaderLog);
         _compaction = new Compaction(config, _log, _roleState, _membership, snapshot);
         roles.BecomeFollower();
     }
@@ -293,6 +299,15 @@ public sealed class RaftNode
         _sleep.StayAwake();
         _reads.Begin(readId);
     }
+
+    /// <summary>Gets the support with which <see cref="ReadConfirmations{TRead}"/> can confirm this leader's reads, or null.</summary>
+    internal LeaderSupport? Support => _receivedSupport.Current;
+
+    /// <summary>Returns whether a read that a support has confirmed is linearizable at the current commit index.</summary>
+    internal bool LeadsWith(LeaderSupport support) => _receivedSupport.LeadsWith(support);
+
+    /// <summary>Withdraws the support that this replica has given. Call this before another core replaces it in the same process.</summary>
+    internal void WithdrawSupport() => _givenSupport.Withdraw();
 
     /// <summary>Requests a membership change. The request can be repeated at any time, and the latest one wins.</summary>
     /// <param name="voters">The target voters.</param>

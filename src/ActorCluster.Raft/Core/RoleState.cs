@@ -7,7 +7,7 @@ namespace ActorCluster.Raft.Core;
 /// <see cref="RoleChanges"/> modify it, as does <see cref="Membership"/> when a follower gains or loses voter status. Invariants: the term never
 /// decreases, and the vote is set at most once per term.
 /// </summary>
-sealed class RoleState(RaftConfig config, ulong term, NodeUid vote)
+sealed class RoleState(RaftConfig config, GivenSupport support, ulong term, NodeUid vote)
 {
     public NodeUid Self => config.Self;
     public GroupId Group => config.Group;
@@ -28,6 +28,7 @@ sealed class RoleState(RaftConfig config, ulong term, NodeUid vote)
     public void EnterTerm(ulong term)
     {
         Invariant.Check(term > Term, $"term must increase, but changes from {Term} to {term}");
+        support.Withdraw();
         Term = term;
         Vote = NodeUid.None;
     }
@@ -59,8 +60,8 @@ sealed class RoleState(RaftConfig config, ulong term, NodeUid vote)
     /// <summary>Starts a new term as a candidate and votes for this replica.</summary>
     public void BecomeCandidate()
     {
+        EnterTerm(Term + 1);
         Role = RaftRole.Candidate;
-        Term++;
         Vote = Self;
         Leader = NodeUid.None;
     }

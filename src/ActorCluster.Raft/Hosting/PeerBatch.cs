@@ -33,6 +33,16 @@ sealed class PeerBatch(NodeUid to, RaftLinks links)
         }
     }
 
+    /// <summary>Sends the batch immediately, with a ping or the response to one.</summary>
+    public void SendWith(SupportPing? ping, SupportResponse? response)
+    {
+        lock (_gate)
+        {
+            (_batch.Ping, _batch.PingResponse) = (ping, response);
+            Send();
+        }
+    }
+
     /// <summary>Sends a batch as a keep-alive, even an empty one, unless a batch was sent since the last call.</summary>
     public void Beat()
     {

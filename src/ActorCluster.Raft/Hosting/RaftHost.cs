@@ -7,6 +7,7 @@ using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft.Actors.Replicas;
 using ActorCluster.Raft.Snapshots;
 using ActorCluster.Raft.Storage;
+using ActorCluster.Raft.Support;
 using Microsoft.Extensions.Logging;
 using Proto;
 using Proto.Mailbox;
@@ -98,6 +99,7 @@ public sealed partial class RaftHost : IAsyncDisposable
         _ = _failed.Task.ContinueWith(
             static task => _ = task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         Watch = new PeerWatch(this, time);
+        Support = new SupportService(this, random.NextUInt64() >> 1);
         Links = new RaftLinks(this, links, system.Root, time);
         log.SnapshotWanted += AskForSnapshot;
         PartialSnapshot.RemoveLeftovers(options.Snapshots.ScratchFiles, options.Snapshots.ScratchDirectory, self);
@@ -134,6 +136,8 @@ public sealed partial class RaftHost : IAsyncDisposable
     internal INodeDirectory Directory { get; }
     internal RaftLinks Links { get; }
     internal PeerWatch Watch { get; }
+
+    internal SupportService Support { get; }
     internal SnapshotFailures SnapshotFailures => _outbox.Failures;
 
     /// <summary>The node's monotonic clock in microseconds, never 0.</summary>
@@ -251,7 +255,7 @@ public sealed partial class RaftHost : IAsyncDisposable
             CheckRuns();
             var core = new RaftNode(CoreConfig(recovered.Group), recovered, machine.AppliedIndex, new Xoshiro256(_random.NextUInt64()));
             recovered.HandOver();
-            var group = new ReplicaGroup(recovered.Group, _system.Root, Options, Picture(core))
+            var group = new ReplicaGroup(recovered.Group, _system.Root, Options, Support, Picture(core))
             {
                 FirstConfig = recovered.InitialConfig,
                 Peers = PeersIn(core),
@@ -337,6 +341,7 @@ public sealed partial class RaftHost : IAsyncDisposable
         Log.SnapshotWanted -= AskForSnapshot;
         await Task.WhenAll(_groups.Select(group => _system.Root.StopAsync(group.Pid!))).ConfigureAwait(false);
         foreach (var group in _groups) group.Close("the node is stopping");
+        Support.Close();
 
         // A snapshot write must not overlap with the node's next incarnation, which may start in this process.
         await Task.WhenAny(Task.WhenAll(_blocking.Keys), Task.Delay(BlockingTimeout, _time)).ConfigureAwait(false);
@@ -436,6 +441,7 @@ public sealed partial class RaftHost : IAsyncDisposable
         MaxPendingReads = Options.MaxPendingReads,
         KeepTailEntries = Options.KeepTailEntries,
         KeepTailBytes = Options.KeepTailBytes,
+        SupportEpochs = Support,
     };
 
     internal ReplicaGroup? GroupOf(GroupId id)
@@ -479,6 +485,7 @@ public sealed partial class RaftHost : IAsyncDisposable
             CheckDisk();
             var groups = _groups;
             if (Options.SleepAfterTicks > 0) Watch.Tick(groups);
+            Support.Tick();
             foreach (var group in groups) group.SendTick();
         }
         catch (Exception e)

@@ -61,6 +61,8 @@ sealed class RaftLinks : IDisposable
         }
     }
 
+    public void Send(NodeUid to, SupportPing ping) => BatchFor(to).SendWith(ping, null);
+
     /// <summary>Sends a keep-alive to a node, unless a batch was sent to it since the last call.</summary>
     public void Beat(NodeUid to) => BatchFor(to).Beat();
 
@@ -114,7 +116,11 @@ sealed class RaftLinks : IDisposable
         if (batch.To != _host.Self.Value) return;
 
         // Notify the watch first, so that the groups learn of a peer's restart before they receive the messages in the batch.
-        if (!_host.Watch.Hear(new NodeUid(batch.From), batch.Incarnation)) return;
+        var from = new NodeUid(batch.From);
+        if (!_host.Watch.Hear(from, batch.Incarnation)) return;
+
+        if (batch.Ping is { } ping) BatchFor(from).SendWith(null, _host.Support.Respond(from, ping));
+        if (batch.PingResponse is { } response) _host.Support.Receive(from, batch.Incarnation, response);
         foreach (var message in batch.Messages)
         {
             (message.From, message.To) = (batch.From, batch.To);

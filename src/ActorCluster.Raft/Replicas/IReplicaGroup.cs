@@ -34,7 +34,7 @@ public interface IReplicaGroup
     Task<ProposalResult> ProposeAsync(ByteString command, CancellationToken ct);
 
     /// <summary>
-    /// Performs a linearizable read. Runs <paramref name="read"/> on the state machine after a ReadIndex confirmation that started after this call,
+    /// Performs a linearizable read. Runs <paramref name="read"/> on the state machine after a confirmation that started after this call,
     /// and after the replica has applied the log up to the confirmed index. This also works on followers. The delegate must not block or keep
     /// references to mutable state.
     /// </summary>

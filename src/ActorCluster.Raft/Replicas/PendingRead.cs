@@ -1,12 +1,25 @@
 using ActorCluster.Protocol;
+using ActorCluster.Raft.Support;
 
 namespace ActorCluster.Raft.Actors;
 
 /// <summary>A linearizable read whose result a caller is waiting for.</summary>
 abstract class PendingRead : Pending
 {
+    /// <summary>Gets or sets the support that has confirmed the read, or null if it needs a ReadIndex round.</summary>
+    public LeaderSupport? Confirmation { get; set; }
+
+    /// <summary>Gets whether the read is short enough to run among those of other groups, instead of in its group's actor.</summary>
+    public virtual bool IsShort => false;
+
     /// <summary>Runs the read on a state machine that has reached the confirmed index.</summary>
     public abstract void Run(IStateMachine stateMachine, ulong index);
+
+    /// <summary>Follows <see cref="Run"/>, so that the caller resumes without the replica's lock.</summary>
+    /// <param name="mayRunInline">Whether the current thread is free to run the caller's continuation.</param>
+    public virtual void Resume(bool mayRunInline)
+    {
+    }
 }
 
 /// <inheritdoc cref="PendingRead"/>

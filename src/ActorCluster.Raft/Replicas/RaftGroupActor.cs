@@ -32,6 +32,7 @@ sealed class RaftGroupActor : IActor
     readonly ApplyPace _pace = new();
     readonly HandoverWaiters _handingOver;
     readonly StatusReport _status;
+    readonly ReplicaLock _lock;
     readonly Behavior _behavior = new();
 
     /// <summary>The pending shutdown request, if this replica was removed from its group.</summary>
@@ -69,7 +70,7 @@ sealed class RaftGroupActor : IActor
         _check.Recover();
         if (core.Suspicion is { IsForgotten: true, TermIsLost: false }) RaftLogging.Rejoining(logger, core.Group);
         else if (core.Suspicion is { } suspicion) RaftLogging.Suspect(logger, core.Group, suspicion);
-        if (host.Options.LeaseReads) handle.Lease = new LeaseGate(() => !divergence.IsOwn && IsCurrentUnderLease());
+        handle.Lock = _lock = new ReplicaLock(core, stateMachine, () => !divergence.IsOwn && IsCurrent());
     }
 
     /// <summary>Gets a value that indicates whether the actor has work that needs ticks even while the core is asleep.</summary>
@@ -79,14 +80,13 @@ sealed class RaftGroupActor : IActor
 
     public Task ReceiveAsync(IContext context)
     {
-        if (_handle.Lease is not { } lease) return HandleAsync(context);
-        lock (lease.Owner) return HandleAsync(context);
+        lock (_lock.Owner) return HandleAsync(context);
     }
 
-    bool IsCurrentUnderLease()
+    bool IsCurrent()
     {
         ReadClock();
-        return !_handle.IsClosed && _core.HasLease && _core.AppliedIndex == _core.CommitIndex && !_snapshots.IsRestoring;
+        return !_handle.IsClosed && _core.AppliedIndex == _core.CommitIndex && !_snapshots.IsRestoring;
     }
 
     Task HandleAsync(IContext context)
@@ -108,6 +108,7 @@ sealed class RaftGroupActor : IActor
                 FlushNow();
             }
 
+            _handle.Support = _core.Support;
             _handle.SetAsleep(_core.IsAsleep, NeedsTicks);
             if (NeedsFlush) _flush.Post();
             return handled;
@@ -196,6 +197,8 @@ sealed class RaftGroupActor : IActor
             if (pending is PendingRead read) _reads.Add(read);
             else take(this, (PendingProposal)pending!);
         }
+
+        _reads.RunSupported();
     }
 
     void Step(RaftMessage message)
@@ -345,6 +348,8 @@ sealed class RaftGroupActor : IActor
     void End(string reason)
     {
         _handle.Close(reason);
+        // A replica that replaces this one can vote, and would not know of the support.
+        _core.WithdrawSupport();
         _proposals.Abandon(ErrorCode.NodeStopping, reason);
         _reads.Refuse(ErrorCode.NodeStopping, reason);
         _sendings.Stop();

@@ -2,7 +2,7 @@ using ActorCluster.Protocol;
 
 namespace ActorCluster.Raft.Actors.Replicas;
 
-/// <summary>Tracks pending linearizable reads. All reads that arrive before a flush share one ReadIndex confirmation.</summary>
+/// <summary>Tracks pending linearizable reads. Those that no support has confirmed share one ReadIndex round per flush.</summary>
 /// <param name="core">Confirms the reads.</param>
 /// <param name="stateMachine">Serves the reads.</param>
 /// <param name="handle">Counts the pending reads.</param>
@@ -18,6 +18,7 @@ sealed class ReadBatches(
     readonly List<(ulong Index, List<PendingRead> Reads)> _confirmed = [];
     readonly Stack<List<PendingRead>> _spareLists = new();
     List<PendingRead> _open = [];
+    List<PendingRead> _supported = [];
     ulong _nextId = firstId;
 
     /// <summary>Gets a value that indicates whether any reads are waiting for the next flush.</summary>
@@ -26,7 +27,18 @@ sealed class ReadBatches(
     public void Add(PendingRead read)
     {
         if (divergence.IsOwn) refusals.Refuse(read, ErrorCode.NotLeader, Refusals.Diverged);
+        else if (read.Confirmation is { } support && core.LeadsWith(support)) _supported.Add(read);
         else _open.Add(read);
+    }
+
+    /// <summary>Runs the reads that were added with a confirmation, as soon as the current commit index is applied.</summary>
+    public void RunSupported()
+    {
+        if (_supported.Count == 0) return;
+
+        _confirmed.Add((core.CommitIndex, _supported));
+        _supported = NewList();
+        Run();
     }
 
     /// <summary>Requests a confirmation from the core for the open batch of reads.</summary>
@@ -35,7 +47,7 @@ sealed class ReadBatches(
         if (_open.Count == 0) return;
         var id = _nextId++;
         _confirming.Add(id, _open);
-        _open = _spareLists.TryPop(out var spare) ? spare : [];
+        _open = NewList();
         core.ReadIndex(id);
     }
 
@@ -64,6 +76,7 @@ sealed class ReadBatches(
             {
                 handle.Release(read);
                 read.Run(stateMachine, index);
+                read.Resume(mayRunInline: false);
             }
 
             Recycle(reads);
@@ -75,6 +88,7 @@ sealed class ReadBatches(
     public void Refuse(ErrorCode error, string message)
     {
         Refuse(_open, error, message);
+        Refuse(_supported, error, message);
         foreach (var reads in _confirming.Values) Refuse(reads, error, message);
         foreach (var (_, reads) in _confirmed) Refuse(reads, error, message);
         _confirming.Clear();
@@ -86,6 +100,8 @@ sealed class ReadBatches(
         foreach (var read in reads) refusals.Refuse(read, error, message);
         reads.Clear();
     }
+
+    List<PendingRead> NewList() => _spareLists.TryPop(out var spare) ? spare : [];
 
     void Recycle(List<PendingRead> reads)
     {

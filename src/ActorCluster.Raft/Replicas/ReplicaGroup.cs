@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Support;
 using Google.Protobuf;
 using Proto;
 
@@ -10,7 +11,7 @@ namespace ActorCluster.Raft.Actors;
 /// The handle through which callers reach a group actor. Requests go through a separate queue, and a single mailbox message wakes the actor for all
 /// of them. This batches the requests, and it lets the handle complete those that are still queued when the actor stops.
 /// </summary>
-sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, GroupStatus initial) : IReplicaGroup
+sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, SupportService confirmations, GroupStatus initial) : IReplicaGroup
 {
     readonly ConcurrentQueue<Pending> _submitted = new();
 
@@ -18,6 +19,7 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Gr
     readonly ConcurrentDictionary<TaskCompletionSource<MembershipChange>, bool> _changes = new();
 
     volatile GroupStatus _status = initial;
+    volatile LeaderSupport? _support;
     volatile string? _closed;
     volatile bool _asleep;
     volatile bool _needsTicks;
@@ -34,8 +36,15 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Gr
 
     public PID? Pid { get; set; }
 
-    /// <summary>Gets or sets the gate of a replica that uses leases.</summary>
-    public LeaseGate? Lease { get; set; }
+    /// <summary>Gets or sets the lock of the replica, which exists once its actor does.</summary>
+    public ReplicaLock? Lock { get; set; }
+
+    /// <inheritdoc cref="RaftNode.Support"/>
+    public LeaderSupport? Support
+    {
+        get => _support;
+        set => _support = value;
+    }
 
     /// <summary>The configuration that the replica was created with.</summary>
     public required GroupConfig FirstConfig { get; init; }
@@ -69,19 +78,41 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Gr
     public Task<ReadResult<T>> ReadAsync<T>(Func<IStateMachine, T> read, CancellationToken ct)
     {
         var pending = new PendingRead<T>(read);
-        if (Interlocked.Increment(ref _reads) > options.MaxPendingReads)
-        {
-            Interlocked.Decrement(ref _reads);
-            pending.Refuse(ErrorCode.Overloaded, NodeUid.None, $"group {id} has reached its limit of {options.MaxPendingReads} pending reads");
-            return pending.Outcome;
-        }
-
-        pending.Observe(ct);
-        Submit(pending);
+        Read(pending, ct);
         return pending.Outcome;
     }
 
-    public IDisposable? TryBeginLeaseRead() => Lease?.TryBeginRead();
+    /// <summary>Starts a linearizable read.</summary>
+    public void Read(PendingRead read, CancellationToken ct)
+    {
+        if (Interlocked.Increment(ref _reads) > options.MaxPendingReads)
+        {
+            Release(read);
+            read.Refuse(ErrorCode.Overloaded, NodeUid.None, $"group {id} has reached its limit of {options.MaxPendingReads} pending reads");
+            return;
+        }
+
+        read.Observe(ct);
+        if (_support is not { } support) Submit(read);
+        else if (support.Needed == 0) Continue(read, support);
+        else confirmations.Confirm(this, read, support);
+    }
+
+    /// <summary>Runs a read on this thread if it is confirmed and the replica is idle, and otherwise passes it to the actor.</summary>
+    public void Continue(PendingRead read, LeaderSupport? confirmation)
+    {
+        if (confirmation is not null && read.IsShort && Lock?.TryRun(read, confirmation) == true)
+        {
+            Release(read);
+            read.Resume(mayRunInline: true);
+            return;
+        }
+
+        read.Confirmation = confirmation;
+        Submit(read);
+    }
+
+    public IDisposable? TryBeginLeaseRead() => options.LeaseReads ? Lock?.TryBeginLeaseRead() : null;
 
     public Task<MembershipChange> ChangeMembersAsync(IReadOnlyCollection<NodeUid> voters, IReadOnlyCollection<NodeUid> learners, ulong plan)
     {

@@ -68,4 +68,7 @@ public enum InjectedFault
 
     /// <summary>A memory or code fault on one node applies some entries differently.</summary>
     StateGoesWrong,
+
+    /// <summary>A replica leaves a term without incrementing its node's support epoch, so the node keeps confirming the old leader's reads.</summary>
+    SupportNotWithdrawn,
 }

@@ -26,6 +26,7 @@ sealed class SimNode
     readonly long _clockStart;
     NodeStorage? _storage;
     SimPeers? _peers;
+    SimSupport? _support;
     SimLogWriter? _writer;
     bool _wasDamaged;
 
@@ -83,6 +84,8 @@ sealed class SimNode
     /// <summary>Whether even the disk's reserve cannot take commands from a leader.</summary>
     public bool IsNearlyOutOfSpace => _storage!.Log.IsNearlyOutOfSpace;
 
+    public SimSupport Support => _support!;
+
     public IEnumerable<SimReplica> Replicas => _replicas.Values;
 
     public SimReplica? Replica(GroupId group) => _replicas.GetValueOrDefault(group);
@@ -123,6 +126,7 @@ sealed class SimNode
 
             _storage = storage;
             _writer = new SimLogWriter(this, _simulation, storage.Log);
+            _support = new SimSupport(this, _simulation);
             if (_simulation.Options.SleepAfterTicks > 0) _peers = new SimPeers(this, _simulation);
             _simulation.Trace("started groups life", this, default, (ulong)storage.Groups.Count, (ulong)_life);
             _simulation.Oracle.Recovered(Uid, storage.Groups, _wasDamaged);
@@ -172,6 +176,7 @@ sealed class SimNode
         _storage = null;
         _writer = null;
         _peers = null;
+        _support = null;
         _replicas.Clear();
         _forgotten.Clear();
         _forgetting.Clear();
@@ -312,6 +317,16 @@ sealed class SimNode
         }));
     }
 
+    /// <summary>Sends a ping or its response. A node that has lost its disk ignores what is addressed to its old uid.</summary>
+    public void Send(NodeUid uid, Action<SimSupport> receive)
+    {
+        var to = _simulation.NodeOf(uid.Value);
+        _simulation.Network.Send(Index, to.Index, () => to.Arrive(to._life, () =>
+        {
+            if (to.Uid == uid) receive(to.Support);
+        }));
+    }
+
     /// <summary>Sends a node heartbeat to all other nodes.</summary>
     public void SendBeats()
     {
@@ -333,6 +348,7 @@ sealed class SimNode
     void ScheduleTick() => After(TickMicros, () =>
     {
         _peers?.Tick();
+        Support.Tick();
         foreach (var replica in _replicas.Values)
         {
             replica.Tick();

@@ -2,6 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Storage;
+using ActorCluster.Raft.Support;
 using ActorCluster.Simulation.Histories;
 using Google.Protobuf;
 
@@ -51,6 +52,7 @@ sealed class SimReplica
             LeaseReads = simulation.Options.LeaseReads,
             MaxClockDrift = simulation.Options.MaxClockDrift,
             TickMicros = simulation.Options.TickMicros,
+            SupportEpochs = node.Support,
         };
         Core = new RaftNode(config, recovered, AppliedIndex, node.RandomFor($"core/{Group}")) { Now = node.ClockMicros };
         _check = new SimCheck(simulation, node, this);
@@ -207,7 +209,20 @@ sealed class SimReplica
         }
 
         _reads.Add(readId, end);
-        EnterCore().ReadIndex(readId);
+        if (Core.Support is { } support) _node.Support.Confirm(support, confirmation => ContinueRead(readId, confirmation));
+        else EnterCore().ReadIndex(readId);
+    }
+
+    void ContinueRead(ulong readId, LeaderSupport? confirmation)
+    {
+        if (_hasEnded) return;
+
+        var isConfirmed = confirmation is not null && Core.LeadsWith(confirmation);
+        _simulation.Coverage.Count(isConfirmed ? "read confirmed by support" : "support was not enough");
+        if (isConfirmed && Core.IsAsleep) _simulation.Coverage.Count("read of a sleeping group");
+        if (isConfirmed) _reads.Ended(new FinishedRead(readId, Core.CommitIndex, Rejected: false));
+        else EnterCore().ReadIndex(readId);
+        Pump();
     }
 
     /// <summary>Notifies the core that a write is durable, which an injected fault may claim falsely.</summary>
@@ -310,6 +325,7 @@ sealed class SimReplica
     public void End()
     {
         _hasEnded = true;
+        Core.WithdrawSupport();
         _proposals.Abandon();
         _reads.Refuse();
     }

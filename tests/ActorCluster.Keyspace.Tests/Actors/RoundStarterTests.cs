@@ -1,4 +1,5 @@
 using ActorCluster.Keyspace.Batching;
+using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Keyspace.Tests.Actors;
 

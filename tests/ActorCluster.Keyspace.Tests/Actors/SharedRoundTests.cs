@@ -84,23 +84,8 @@ public sealed class SharedRoundTests
         Assert.Equal(ErrorCode.NotLeader, (await old).Failure?.Code);
     }
 
-    [Fact]
-    public async Task A_read_never_uses_a_confirmation_that_began_before_it()
-    {
-        var early = Read(machine => machine.AppliedIndex);
-        _ = Put("key");
-        var (late, failing) = (Read(machine => machine.AppliedIndex), Read(_ => throw new InvalidDataException()));
-
-        Assert.Equal(3, await _group.RunAsync());
-
-        Assert.Equal((0UL, 1UL), ((await early).Value, (await late).Value));
-        await Assert.ThrowsAsync<InvalidDataException>(() => failing);
-    }
-
     void UseLevel(uint level) =>
         _cluster.Update(MembershipSnapshot.Empty(Self) with { Partitions = PartitionMapView.BuildFirst(1, 1, [Self]), Capability = level });
-
-    Task<(ulong Value, Failure? Failure)> Read(Func<PartitionStateMachine, ulong> read) => _replica.ReadAsync("key", read, default).AsTask();
 
     Task<(CommandReply? Reply, Failure? Failure, ulong Index)> Put(string key, int bytes = 1, CancellationToken ct = default)
     {
@@ -108,7 +93,7 @@ public sealed class SharedRoundTests
         return _replica.ProposeSharedAsync(Commands.Of(request, null, 1), ct).AsTask();
     }
 
-    /// <summary>A leader that commits and confirms only when the test lets it.</summary>
+    /// <summary>A leader that commits only when the test lets it.</summary>
     sealed class SteppedLeader(IStateMachine machine) : IReplicaGroup
     {
         readonly Queue<Action> _pending = new();
@@ -135,8 +120,7 @@ public sealed class SharedRoundTests
             return new ProposalResult(ProposalOutcome.Committed, entry.Index, Term, machine.Apply(entry), ErrorCode.None, Self, "");
         });
 
-        public Task<ReadResult<T>> ReadAsync<T>(Func<IStateMachine, T> read, CancellationToken ct) =>
-            Later(() => new ReadResult<T>(true, read(machine), machine.AppliedIndex, ErrorCode.None, Self, ""));
+        public Task<ReadResult<T>> ReadAsync<T>(Func<IStateMachine, T> read, CancellationToken ct) => throw new NotSupportedException();
 
         public Task<MembershipChange> ChangeMembersAsync(IReadOnlyCollection<NodeUid> voters, IReadOnlyCollection<NodeUid> learners, ulong plan) =>
             throw new NotSupportedException();

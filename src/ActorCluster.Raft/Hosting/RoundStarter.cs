@@ -1,7 +1,7 @@
-namespace ActorCluster.Keyspace.Batching;
+namespace ActorCluster.Raft.Actors;
 
 /// <summary>
-/// Starts the rounds of a node's partitions together, after the work that is already runnable. That work is likely to add requests, and rounds that
+/// Starts the rounds of a node's groups together, after the work that is already runnable. That work is likely to add requests, and rounds that
 /// start together share network frames and syncs. Nothing waits while a processor is idle. This class is thread-safe.
 /// </summary>
 sealed class RoundStarter : IThreadPoolWorkItem
