@@ -73,7 +73,7 @@ sealed class GrainFeatures
         shared.State.KindAliases = () => shared.Hosts.Catalog.Aliases;
         client.StreamBytes = environment.Keyspace.Memory.Streams;
         shared.Execution.StatisticsOf = shared.Statistics.Of;
-        if (shared.Kinds.HasWorkers) client.UseWorkers(new StatelessWorkers(calls.HasWorkers, calls.CallWorkerAsync));
+        if (shared.Kinds.HasWorkers) client.UseWorkers(new StatelessWorkers(calls.Workers.Has, calls.CallWorkerAsync));
         _stops.Push(() => calls.DisposeAsync().AsTask());
 
         var host = StopLater(GrainHost.Spawn(system, shared));

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
@@ -92,7 +93,7 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
     {
         if (message.Question != 0)
         {
-            _ = AnswerAsync(peer, message, answers);
+            Answer(peer, message, answers);
             return;
         }
 
@@ -106,29 +107,52 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
         }
     }
 
-    async Task AnswerAsync(LinkPeer peer, LinkMessage question, SendQueue answers)
+    void Answer(LinkPeer peer, LinkMessage question, SendQueue answers)
     {
-        var number = question.Question;
-        var bytes = RequestSizes.OfRemote(question);
-        if (bytes > 0 && options.Questions?.TryTake(bytes) == false)
+        var request = new IncomingRequest(peer, answers, question.Question, RequestSizes.OfRemote(question));
+        if (request.Bytes > 0 && options.Questions?.TryTake(request.Bytes) == false)
         {
-            Reply(new LinkMessage { Failure = options.Questions.Refusal(bytes) }, number, answers);
+            Reply(new LinkMessage { Failure = options.Questions.Refusal(request.Bytes) }, request.Number, answers);
             return;
         }
 
+        PendingAnswer.Await(this, request, AnswerAsync(peer, question));
+    }
+
+    ValueTask<LinkMessage> AnswerAsync(LinkPeer peer, LinkMessage question)
+    {
+        // A handler that is not an async method would leave its ambient values to the next request.
+        var ambient = ExecutionContext.Capture();
         try
         {
-            Reply(await links.Handlers.AnswerAsync(peer, question).ConfigureAwait(false), number, answers);
+            return links.Handlers.AnswerAsync(peer, question);
         }
         catch (Exception e)
         {
-            LogFailed(e, peer);
-            var failure = new Failure { Outcome = OutcomeKind.Unknown, Code = ErrorCode.Internal, Message = $"{e.GetType().Name}: {e.Message}" };
-            Reply(new LinkMessage { Failure = failure }, number, answers);
+            return ValueTask.FromException<LinkMessage>(e);
         }
         finally
         {
-            if (bytes > 0) options.Questions?.Give(bytes);
+            if (ambient is not null) ExecutionContext.Restore(ambient);
+        }
+    }
+
+    /// <summary>Sends the response of a handler that has completed.</summary>
+    public void Respond(in IncomingRequest request, ConfiguredValueTaskAwaitable<LinkMessage>.ConfiguredValueTaskAwaiter response)
+    {
+        try
+        {
+            Reply(response.GetResult(), request.Number, request.Answers);
+        }
+        catch (Exception e)
+        {
+            LogFailed(e, request.Peer);
+            var failure = new Failure { Outcome = OutcomeKind.Unknown, Code = ErrorCode.Internal, Message = $"{e.GetType().Name}: {e.Message}" };
+            Reply(new LinkMessage { Failure = failure }, request.Number, request.Answers);
+        }
+        finally
+        {
+            if (request.Bytes > 0) options.Questions?.Give(request.Bytes);
         }
     }
 

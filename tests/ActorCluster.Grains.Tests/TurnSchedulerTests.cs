@@ -105,7 +105,7 @@ public sealed class TurnSchedulerTests
         var admission = _scheduler.Decide(call);
         if (admission == Admission.Wait) _scheduler.Enqueue(call);
         if (admission is not (Admission.Start or Admission.Nest)) return admission;
-        call.Turn = _turns.NewTurn(call.Request, CancellationToken.None);
+        call.Turn = _turns.NewTurn(call.Request, tokens: null);
         call.TryMove(CallPhase.Queued, CallPhase.Running);
         if (admission == Admission.Start) _scheduler.Begin(new Batch(BatchKind.Single, [call], _turns));
         else Nest(call, _scheduler.Stack!);

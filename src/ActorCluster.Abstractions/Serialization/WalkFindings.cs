@@ -8,8 +8,12 @@ sealed class WalkFindings
     /// <summary>Up to this number of objects, a linear search is faster than giving each a hash code.</summary>
     const int FewObjects = 64;
 
+    /// <summary>The first object, which is often the only one. The list holds the later ones.</summary>
+    object? _first;
+
     List<object>? _few;
     HashSet<object>? _seen;
+    Unusual? _unusual;
 
     /// <summary>Gets the findings of a walk that compares only values, and ignores which objects occur twice.</summary>
     public static WalkFindings Untracked { get; } = new();
@@ -30,28 +34,38 @@ sealed class WalkFindings
     public bool HasUnstableOrder { get; set; }
 
     /// <summary>Gets or sets the name of a property that has generated a stored value on its first use, or null.</summary>
-    public string? Generated { get; set; }
+    public string? Generated { get => _unusual?.Generated; set => Rare.Generated = value; }
 
     /// <summary>Gets or sets the positions of computed properties in the JSON, in order, or null if it has none.</summary>
-    public List<Range>? Computed { get; set; }
+    public List<Range>? Computed { get => _unusual?.Computed; set => Rare.Computed = value; }
 
     /// <summary>Gets the objects of the graph that a program can distinguish from a copy.</summary>
-    public HashSet<object> Seen => _seen ??= new(_few ?? [], ReferenceEqualityComparer.Instance);
+    public HashSet<object> Seen => _seen ??= Collect();
 
     /// <summary>Gets or sets the numbers of the objects that occur more than once, or null if there are none.</summary>
-    public Dictionary<object, int>? Shared { get; set; }
+    public Dictionary<object, int>? Shared { get => _unusual?.Shared; set => Rare.Shared = value; }
 
     /// <summary>Gets or sets the views of arrays in a state, or null if it has none.</summary>
-    public ArrayViews? Views { get; set; }
+    public ArrayViews? Views { get => _unusual?.Views; set => Rare.Views = value; }
 
     /// <summary>Gets the elements of lazy sequences, which must be enumerated only once.</summary>
-    public Dictionary<object, List<object?>> Snapshots => field ??= new(ReferenceEqualityComparer.Instance);
+    public Dictionary<object, List<object?>> Snapshots => Rare.Snapshots ??= new(ReferenceEqualityComparer.Instance);
+
+    Unusual Rare => _unusual ??= new();
 
     /// <summary>Adds an object to <see cref="Seen"/>, and returns false if it has occurred before.</summary>
     public bool Add(object value)
     {
         if (this == Untracked) return true;
         if (_seen is not null || _few?.Count == FewObjects) return Seen.Add(value);
+        if (_first is null)
+        {
+            _first = value;
+            return true;
+        }
+
+        if (_first == value) return false;
+
         _few ??= [];
         foreach (var earlier in CollectionsMarshal.AsSpan(_few))
             if (earlier == value) return false;
@@ -59,5 +73,27 @@ sealed class WalkFindings
         if (_few.Count == 4) _few.Capacity = FewObjects / 2;
         _few.Add(value);
         return true;
+    }
+
+    HashSet<object> Collect()
+    {
+        var seen = new HashSet<object>(1 + (_few?.Count ?? 0), ReferenceEqualityComparer.Instance);
+        if (_first is not null) seen.Add(_first);
+        foreach (var later in CollectionsMarshal.AsSpan(_few)) seen.Add(later);
+        return seen;
+    }
+
+    /// <summary>What few graphs have. Every turn walks its state, so the findings themselves are kept small.</summary>
+    sealed class Unusual
+    {
+        public string? Generated { get; set; }
+
+        public List<Range>? Computed { get; set; }
+
+        public Dictionary<object, int>? Shared { get; set; }
+
+        public ArrayViews? Views { get; set; }
+
+        public Dictionary<object, List<object?>>? Snapshots { get; set; }
     }
 }

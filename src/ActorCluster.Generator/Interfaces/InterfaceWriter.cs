@@ -110,7 +110,8 @@ static class InterfaceWriter
             { Returns: "void" } =>
                 $"static (grain, message, ct) => {{ {call}; return global::System.Threading.Tasks.Task.FromResult(new {Empty}()); }}",
             { Reply: "" } => $"static async (grain, message, ct) => {{ await {call}; return new {Empty}(); }}",
-            _ => $"static async (grain, message, ct) => await {call}",
+            { IsValueTask: true } => $"static async (grain, message, ct) => await {call}",
+            _ => $"static (grain, message, ct) => {call}",
         };
     }
 }

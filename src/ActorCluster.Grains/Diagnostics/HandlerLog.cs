@@ -25,8 +25,6 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     /// <summary>Gets the latest faults, including those that the log left out.</summary>
     public RecentFaults Recent { get; } = new(node, time);
 
-    public bool LogsWaits => logger.IsEnabled(LogLevel.Debug);
-
     /// <summary>Logs an exception of a grain's code and records it on the turn's span.</summary>
     public void Threw(string kind, string identity, string method, Exception error, Activity? span = null, ExceptionDetail? described = null)
     {
@@ -141,9 +139,6 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
 
     /// <summary>Logs an attribute or an option of a kind that cannot take effect.</summary>
     public void Ineffective(string kind, string problem) => LogIneffective(logger, kind, problem);
-
-    public void Waits(string kind, string identity, string method, string cause, int queued) =>
-        LogWaits(logger, Printable.Of(method), kind, Printable.Of(identity), Printable.Of(cause), queued);
 
     static string? TextOf(Repetition? repetition) => repetition switch
     {
@@ -262,7 +257,4 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}")]
     static partial void LogSerializerWarning(ILogger logger, string problem);
-
-    [LoggerMessage(Level = LogLevel.Debug, Message = "{Method} of grain {GrainKind}/{GrainIdentity} waits for {Cause}; the queue has {Queued} calls")]
-    static partial void LogWaits(ILogger logger, string method, string grainKind, string grainIdentity, string cause, int queued);
 }

@@ -4,7 +4,7 @@ using Failure = ActorCluster.Protocol.Failure;
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>The actor of an activation, as the parts that run its calls see it.</summary>
-interface IActivationActor
+interface IActivationActor : IActivationInbox
 {
     /// <summary>Sends a message to the actor. This is safe from any thread.</summary>
     void Post(object message);

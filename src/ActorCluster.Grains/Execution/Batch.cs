@@ -47,6 +47,9 @@ sealed class Batch(BatchKind kind, IReadOnlyList<Invocation> calls, GrainTurns t
 
     public IReadOnlyList<Invocation> Calls => calls;
 
+    /// <summary>Gets its call if it is a single turn, or null.</summary>
+    public Invocation? Single => kind == BatchKind.Single ? calls[0] : null;
+
     /// <summary>Gets the version of the state that it began from.</summary>
     public ulong Seen { get; } = turns.Version;
 

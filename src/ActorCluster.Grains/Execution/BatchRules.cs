@@ -64,7 +64,7 @@ readonly struct BatchRules(CallDispatcher calls)
         // The runtime cannot hold back a handler's own HTTP or database request, so by default such a handler starts on committed state.
         if (handler.MayAwait && !handler.Traits.HasGroupCommit && !Grain.Methods.Traits.HasGroupCommit) return "it can await and lacks [GroupCommit]";
         if (call.MayHaveCommitted && Services.Capability < Capabilities.BatchedKeys) return "not all nodes are upgraded";
-        if (Services.Crashes.IsSuspect(call.Retried)) return "a crash has interrupted the call";
+        if (Services.Crashes.IsSuspect(call.Retried?.Work)) return "a crash has interrupted the call";
         if (call.IsDuplicate) return "the call is a duplicate";
         return Services.BatchExclusions.IsExcluded(Grain.Kind, handler.Key) ? "it has blocked on a call of its own" : null;
     }

@@ -14,7 +14,7 @@ enum Lateness
 
 /// <summary>The deadline of a call that has its turn, with the tokens that its handler sees. It is safe to use from any thread.</summary>
 /// <remarks>Almost every call ends long before its deadline, so a call gets its own timer only shortly before that, or after 10 s.</remarks>
-sealed class CallDeadline
+sealed class CallDeadline : ITurnTokens
 {
     /// <summary>The time before the deadline at which the shared token is due. It may fire one slice late.</summary>
     const int LeadMs = 2 * DeadlineTokens.GranularityMs;
@@ -24,10 +24,10 @@ sealed class CallDeadline
 
     readonly CallDispatcher _calls;
     readonly Invocation _call;
-    readonly CancellationTokenSource _signal = new();
-    readonly CancellationTokenSource _expired = new();
     readonly CancellationTokenRegistration _approach;
     readonly long _latestMs;
+    CancellationTokenSource? _signal;
+    CancellationTokenSource? _expired;
     CancellationTokenRegistration _cancellation;
     ITimer? _timer;
     long _expiresMs;
@@ -37,10 +37,10 @@ sealed class CallDeadline
     /// <param name="calls">The dispatcher, which a timer notifies when the call becomes late.</param>
     /// <param name="call">The call.</param>
     /// <param name="expiresMs">The deadline, by the node's own clock.</param>
-    public CallDeadline(CallDispatcher calls, Invocation call, long expiresMs)
+    /// <param name="nowMs">The current time, by that clock.</param>
+    public CallDeadline(CallDispatcher calls, Invocation call, long expiresMs, long nowMs)
     {
         (_calls, _call, _expiresMs) = (calls, call, expiresMs);
-        var nowMs = Services.NowMs;
         _latestMs = nowMs + (long)CallTimeouts.Longest.TotalMilliseconds;
         if (expiresMs - nowMs > LeadMs)
         {
@@ -52,11 +52,9 @@ sealed class CallDeadline
         lock (this) CheckAfter(Until(expiresMs, nowMs));
     }
 
-    /// <summary>Becomes <see cref="Turn.Deadline"/>.</summary>
-    public CancellationToken Signal => _signal.Token;
+    public CancellationToken Signal => SourceIn(ref _signal).Token;
 
-    /// <summary>Becomes <see cref="Turn.Expired"/>.</summary>
-    public CancellationToken Expired => _expired.Token;
+    public CancellationToken Expired => SourceIn(ref _expired).Token;
 
     /// <summary>Whether the caller canceled the call.</summary>
     public bool IsCanceled { get; private set; }
@@ -81,7 +79,7 @@ sealed class CallDeadline
             if (!_hasExpired && expiresMs < _expiresMs) CheckAfter(Until(_expiresMs = expiresMs, Services.NowMs));
         }
 
-        Services.Scheduler.Schedule(() => Trigger(_signal));
+        Services.Scheduler.Schedule(() => Trigger(SourceIn(ref _signal)));
     }
 
     /// <summary>Follows the token of a local caller. That token is also its deadline, so the grace period must start at some time after it.</summary>
@@ -145,8 +143,8 @@ sealed class CallDeadline
 
     void TriggerBoth()
     {
-        Trigger(_signal);
-        Trigger(_expired);
+        Trigger(SourceIn(ref _signal));
+        Trigger(SourceIn(ref _expired));
     }
 
     void Trigger(CancellationTokenSource source)
@@ -160,6 +158,9 @@ sealed class CallDeadline
             Services.FaultLog.CancellationCallbackThrew(e);
         }
     }
+
+    static CancellationTokenSource SourceIn(ref CancellationTokenSource? source) =>
+        source ?? Interlocked.CompareExchange(ref source, new(), null) ?? source;
 
     static TimeSpan Until(long atMs, long nowMs) => TimeSpan.FromMilliseconds(Math.Max(1, atMs - nowMs));
 }

@@ -106,11 +106,13 @@ sealed class CallDispatcher
     {
         if (Scheduler.Find(call.Key) is { } original && original.Request.Hash == call.Request.Hash)
         {
+            call.Log(Services.CallLog, Turns.Grain, "joins its earlier attempt");
             original.Attach(call);
             return;
         }
 
-        if (call is { Retried: { } work, Request.Call.Chain: { } chain } && Services.Crashes.Check(work, chain, ErrorCode.GrainFailed) is { } crash)
+        if (call is { Retried.Work: var work, Request.Call.Chain: { } chain }
+            && Services.Crashes.Check(work, chain, ErrorCode.GrainFailed) is { } crash)
         {
             call.Reply(CallResponse.Of(crash));
             return;
@@ -209,8 +211,8 @@ sealed class CallDispatcher
     /// <summary>Logs why a call waits, and watches for a deadlock if other turns wait for the call.</summary>
     public void NoteWaiting(Invocation call)
     {
-        if (Services.FaultLog.LogsWaits && Scheduler.Writer is { } writer)
-            Services.FaultLog.Waits(Activation.Kind, Activation.Identity, call.Method, writer.Describe(), Scheduler.Waiting);
+        if (Services.CallLog.IsEnabled && Scheduler.Writer is { } writer)
+            call.Log(Services.CallLog, Turns.Grain, $"waits for {writer.Describe()}; the queue has {Scheduler.Waiting} calls");
         if (!call.HasChain) return;
         Deadlocks ??= DeadlockDetector.Start(this);
         if (call.Mode != CallMode.JoinsTransaction) Transactions?.Advance();
@@ -315,7 +317,7 @@ sealed class CallDispatcher
 
         var batch = new Batch(kind, calls, Turns) { BlocksReads = calls[0].Request.Origin == CallOrigin.Lifecycle };
         Begin(batch);
-        if (kind == BatchKind.Single && calls[0].MayHaveCommitted) _ = StartUnlessCommittedAsync(batch);
+        if (batch.Single is { MayHaveCommitted: true }) _ = StartUnlessCommittedAsync(batch);
         else if (kind == BatchKind.Group && calls.Any(call => call.MayHaveCommitted)) _ = StartNewCallsAsync(batch);
         else Runner.Start(batch);
     }

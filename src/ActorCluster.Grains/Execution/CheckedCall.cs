@@ -8,21 +8,15 @@ namespace ActorCluster.Grains.Actors;
 /// A call that <see cref="GrainService"/> passes to a local activation. Its caller and its chain of waiting turns can be trusted. Any sender that
 /// knows an activation's PID can send it a plain <see cref="GrainCall"/>, so those fields are not trusted without this wrapper.
 /// </summary>
-/// <param name="Call">The call.</param>
-/// <param name="ConfirmedVersion">The grain's version, if a majority has confirmed it since the call arrived at this node.</param>
-sealed record CheckedCall(GrainCall Call, ulong? ConfirmedVersion = null) : IIgnoreDeadLetterLogging
+abstract class CheckedCall(GrainCall call) : IIgnoreDeadLetterLogging
 {
-    /// <summary>Receives the reply, or null if the reply goes to the message's sender. Its continuation runs in the mailbox.</summary>
-    public TaskCompletionSource<GrainReply>? Reply { get; init; }
+    public GrainCall Call => call;
 
-    /// <summary>The token of a caller in this process, which has no session through which it could cancel.</summary>
-    public CancellationToken Cancellation { get; init; }
+    /// <summary>The grain's version, if a majority has confirmed it since the call arrived at this node.</summary>
+    public ulong? ConfirmedVersion { get; set; }
 
-    /// <summary>Whether the call is a retry that extends the deadline of its original, and must not run if that has ended.</summary>
-    public bool OnlyAttaches { get; init; }
-
-    /// <summary>The ID by which the sending leader knows an activation that it has adopted, or null.</summary>
-    public string? AdoptedId { get; init; }
+    /// <summary>Receives the reply, or null if the reply goes to the message's sender.</summary>
+    public abstract IReplyReceiver? Reply { get; }
 
     /// <summary>Removes the unverified claims of a call that was sent directly. Its session belongs to the client that the headers name.</summary>
     public static GrainCall Strip(GrainCall call, MessageHeader headers)
@@ -35,4 +29,19 @@ sealed record CheckedCall(GrainCall Call, ulong? ConfirmedVersion = null) : IIgn
         plain.Session?.Principal = PrincipalHeader.Read(headers);
         return plain;
     }
+}
+
+/// <summary>A call that a pool passes to one of its workers, or that a partition's leader has sent to a placed grain.</summary>
+sealed class ForwardedCall(GrainCall call, IReplyReceiver? reply = null) : CheckedCall(call)
+{
+    public override IReplyReceiver? Reply => reply;
+
+    /// <summary>The token of a caller in this process, which has no session through which it could cancel.</summary>
+    public CancellationToken Cancellation { get; init; }
+
+    /// <summary>Whether the call is a retry that extends the deadline of its original, and must not run if that has ended.</summary>
+    public bool OnlyAttaches { get; init; }
+
+    /// <summary>The ID by which the sending leader knows an activation that it has adopted, or null.</summary>
+    public string? AdoptedId { get; init; }
 }

@@ -32,7 +32,7 @@ readonly record struct BatchOutcome(CallResponse? Replacement = null, string? En
 
 /// <summary>
 /// Commits or confirms all batches of an activation. A batch that changed something is committed before its replies are sent. Any other is confirmed
-/// by a ReadIndex or a commit that began after its calls arrived.
+/// by a linearizable read or a commit that began after its calls arrived.
 /// A superseded activation therefore cannot reply (guarantee G3).
 /// </summary>
 sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog log, IActivationActor actor, ExecutionServices services)
@@ -58,9 +58,14 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         actor.Post(new MailboxAction(ExceptionDispatchInfo.Capture(error).Throw));
     }
 
-    public void Report(Batch batch, CommitReport report)
+    /// <summary>Has the actor conclude a batch.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="report">How it has ended.</param>
+    /// <param name="mayRunInline">Whether this thread is free to do that if the actor is idle.</param>
+    public void Report(Batch batch, CommitReport report, bool mayRunInline = true)
     {
-        if (batch.TrySetReport(report)) actor.Post(batch);
+        if (!batch.TrySetReport(report)) return;
+        if (!mayRunInline || !actor.TryReceive(batch)) actor.Post(batch);
     }
 
     /// <summary>Reads the record that an earlier attempt of a call has left, and returns null if the call must run.</summary>
@@ -126,7 +131,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
-            var single = batch.Kind == BatchKind.Single ? batch.Calls[0] : null;
+            var single = batch.Single;
             var records = single is null ? SessionRecords.Of(batch) : null;
             // Empty effects give the grain a new version, which keeps every other activation from acting on an outdated record.
             if (batch.Kind == BatchKind.Segments && records?.Calls.Count > 0) batch.Add(TurnResult.Nothing with { Effects = new TurnEffects() });
@@ -139,6 +144,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
             }
             else if (batch.Changes.ChangesSomething)
             {
+                LogStep(batch, "waits for its commit");
                 var entry = EntryOf(batch.Changes);
                 entry.Records = records;
                 Report(batch, ReportOf(await ProposeAsync(entry, session, hash, single?.Trace)));
@@ -147,15 +153,28 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
             {
                 Report(batch, ReportOf(await local.ReadVersionAsync(records.Calls, Deadline)));
             }
+            else if (!NeedsConfirmation(batch))
+            {
+                Report(batch, CommitReport.Empty);
+            }
             else
             {
-                Report(batch, NeedsConfirmation(batch) ? ReportOf(await log.ReadVersionAsync(session, hash, Deadline)) : CommitReport.Empty);
+                LogStep(batch, "has changed nothing, and waits for its confirmation");
+                if (log is LocalGrainLog leader) leader.Replica.Read(new BatchConfirmation(this, leader, batch), Deadline);
+                else Report(batch, ReportOf(await log.ReadVersionAsync(session, hash, Deadline)));
             }
         }
         catch (Exception e)
         {
             Fail(batch, e);
         }
+    }
+
+    void LogStep(Batch batch, string step)
+    {
+        if (!services.CallLog.IsEnabled) return;
+
+        for (var i = 0; i < batch.Reached; i++) batch.Calls[i].Log(services.CallLog, turns.Grain, step);
     }
 
     ValueTask<(CommandReply?, Failure?, ulong)> ProposeAsync(GrainCommand entry, SessionRef? session, ulong hash, Activity? trace) =>

@@ -32,6 +32,8 @@ sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, Gr
 
     public HandlerLog FaultLog { get; } = new(Proto.Log.CreateLogger("ActorCluster.Grains"), time, nodeName);
 
+    public CallLog CallLog { get; } = new(Proto.Log.CreateLogger("ActorCluster.Grains"));
+
     public CrashGuard Crashes { get => field ?? throw NotStarted(); set; }
 
     public InMemoryRecords InMemoryRecords { get; } = new(() => (long)time.GetElapsedTime(0).TotalMilliseconds);

@@ -50,7 +50,6 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     CallResponse? _response;
     LazyTask<Invocation> _handlerEnded;
     Turn? _turn;
-    CrashGuard.Running _crashMark;
     volatile CallPhase _phase;
 
     public GrainRequest Request => request;
@@ -67,8 +66,8 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     /// <summary>Gets or sets the position in its chain, from 1, of the waiting turn that it has changed as a callback, or 0.</summary>
     public uint JoinedDepth { get; set; }
 
-    /// <summary>Gets what identifies it after a crash, or null if the runtime would not retry it.</summary>
-    public RetriedWork? Retried { get; init; }
+    /// <summary>Gets what marks it for the case of a crash, or null if the runtime would not retry it.</summary>
+    public RetriedCall? Retried { get; init; }
 
     /// <summary>Gets the session under which its turn is recorded.</summary>
     public SessionRef? RecordedSession => request.Session is { Nested: { } nested } session && _turn?.Nested?.JoinedDepth is > 0 and { } depth
@@ -165,13 +164,12 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         var turns = calls.Turns;
         var nowMs = calls.Services.NowMs;
         var timeout = Timeout ?? TimeSpan.FromMilliseconds(_expiresMs - nowMs);
-        Deadline = new CallDeadline(calls, this, nowMs + (long)timeout.TotalMilliseconds);
+        Deadline = new CallDeadline(calls, this, nowMs + (long)timeout.TotalMilliseconds, nowMs);
         if (Cancellation.CanBeCanceled) Deadline.CancelWith(Cancellation);
-        Turn = turns.NewTurn(request, Deadline.Signal);
-        Turn.Expired = Deadline.Expired;
+        Turn = turns.NewTurn(request, Deadline);
         Turn.Timeout = timeout;
         Turn.Requests.Transaction = Transaction?.Begin(Turn);
-        if (Retried is { } work) _crashMark = calls.Services.Crashes.Begin(work);
+        Retried?.Mark(calls.Services.Crashes);
         Trace ??= GrainTracing.Turn(turns.Grain.Kind, turns.Grain.Identity, Method, request.Call);
     }
 
@@ -182,6 +180,11 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         Deadline = null;
         _turn = null;
         Unmark();
+    }
+
+    public void Log(CallLog log, ReplicatedGrain grain, string step)
+    {
+        if (log.IsEnabled) log.Step(grain.Kind, grain.Identity, Method, request.Call, step);
     }
 
     /// <summary>Moves to the next phase unless another thread has moved first.</summary>
@@ -254,9 +257,5 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     ReplyTarget Caller => caller;
 
-    void Unmark()
-    {
-        _crashMark.End(hasFinished: _phase == CallPhase.Returned);
-        _crashMark = default;
-    }
+    void Unmark() => Retried?.Unmark(hasFinished: _phase == CallPhase.Returned);
 }

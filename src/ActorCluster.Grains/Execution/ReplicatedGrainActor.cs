@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.InMemory;
@@ -14,17 +15,24 @@ namespace ActorCluster.Grains.Actors;
 /// One activation of a replicated grain. The actor turns messages into calls for its <see cref="CallDispatcher"/>, and begins and ends the
 /// activation. After a turn that cannot be committed or confirmed, the next request gets a new activation, built from the applied state.
 /// </summary>
+/// <remarks>
+/// The lock of this object orders all its work, and code that holds it is said to run in the mailbox. Only the mailbox's own thread waits for the
+/// lock, so activations cannot deadlock.
+/// </remarks>
 sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 {
     const int LongQueue = 16;
 
-    static readonly MailboxProducer SmallMailbox = static () => new DefaultMailbox(new SmallQueue(), new SmallQueue());
+    /// <summary>A larger message is deserialized in the mailbox, so that the calls behind it on its link need not wait.</summary>
+    const int MaxInlineBytes = 1024;
+
     static readonly MessageEnvelope Nothing = new(new object(), null);
 
     readonly CallDispatcher _calls;
     readonly IRootContext _root;
     readonly PID _self;
     readonly PID _host;
+    readonly ActivationMailbox _mailbox;
     Deactivation? _deactivation;
 
     /// <summary>Why <c>OnActivateAsync</c> failed, until the call that caused the activation has arrived to get that failure.</summary>
@@ -32,7 +40,11 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     bool _hasBegun;
 
-    ReplicatedGrainActor(IContext context, Activation activation, GrainTurns turns, IGrainLog log, ExecutionServices services, PID host)
+    /// <summary>Whether a message has thrown an exception, so that the supervisor is about to end the activation.</summary>
+    bool _hasThrown;
+
+    ReplicatedGrainActor(
+        IContext context, ActivationMailbox mailbox, Activation activation, GrainTurns turns, IGrainLog log, ExecutionServices services, PID host)
     {
         var survivor = activation.Survives ? NewSurvivor(turns.Grain, activation, log, services) : null;
         log = InMemoryLog.For(turns.Grain, survivor?.Log ?? log, services.InMemoryRecords);
@@ -40,6 +52,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         _root = context.System.Root;
         _self = context.Self;
         _host = host;
+        _mailbox = mailbox;
         Grain.Host = this;
     }
 
@@ -49,14 +62,75 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     ExecutionServices Services => _calls.Services;
 
-    public static Props PropsOf(Activation activation, GrainTurns turns, IGrainLog log, ExecutionServices services, PID host) =>
-        Props.Empty.WithProducer((_, context) => new ReplicatedGrainActor(context, activation, turns, log, services, host)).WithMailbox(SmallMailbox);
+    public static Props PropsOf(Activation activation, GrainTurns turns, IGrainLog log, ExecutionServices services, PID host)
+    {
+        var mailbox = new ActivationMailbox();
+        return Props.Empty
+            .WithProducer((_, context) => new ReplicatedGrainActor(context, mailbox, activation, turns, log, services, host))
+            .WithMailbox(() => mailbox.Mailbox);
+    }
 
     public Task ReceiveAsync(IContext context)
     {
+        lock (this)
+        {
+            try
+            {
+                return Handle(context);
+            }
+            catch
+            {
+                _hasThrown = true;
+                throw;
+            }
+        }
+    }
+
+    public bool TryReceive(object message)
+    {
+        // No message may overtake another one, or enter in the middle of one that this thread is handling.
+        if (!_mailbox.IsIdle || Monitor.IsEntered(this) || !Monitor.TryEnter(this)) return false;
+
+        // An await in the mailbox must not resume in a grain's context.
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            return !_calls.HasEnded && !_hasThrown && TryHandle(message);
+        }
+        catch (Exception e)
+        {
+            // Only an exception in the mailbox reaches the supervisor.
+            _hasThrown = true;
+            Post(new MailboxAction(ExceptionDispatchInfo.Capture(e).Throw));
+            return true;
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+            Monitor.Exit(this);
+        }
+    }
+
+    bool TryHandle(object message)
+    {
+        if (message is Batch batch) _calls.Conclude(batch);
+        else if (message is CheckedCall call && IsQuickToRead(call.Call)) Receive(call.Call, new ReplyTarget(call.Reply), call);
+        else return false;
+
+        EndMessage();
+        return true;
+    }
+
+    /// <summary>The thread may be the reader of a link, which no constructor or converter of the application must hold up.</summary>
+    bool IsQuickToRead(GrainCall call) =>
+        call is { Message.Length: <= MaxInlineBytes, UsesNumber: false } && Grain.Find(call.MessageType) is { HasScalarArguments: true };
+
+    Task Handle(IContext context)
+    {
         switch (context.Message)
         {
-            case CheckedCall { OnlyAttaches: true } retry when _calls.Scheduler.Find(CallKey.Of(retry.Call)) is null:
+            case ForwardedCall { OnlyAttaches: true } retry when _calls.Scheduler.Find(CallKey.Of(retry.Call)) is null:
                 break;
             case CheckedCall call:
                 Receive(call.Call, ReplyTarget.Of(context), call);
@@ -75,6 +149,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
                 break;
             case Started:
                 Grain.IsActive = true;
+                Activation.Inbox = this;
                 // OnActivateAsync must not store a deleted grain again for an event that no longer concerns it.
                 if (!TopicSubscriptions.HaveEnded(_calls.Turns) || Grain.Options.IsSingleton) Begin();
                 break;
@@ -111,10 +186,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
                 break;
         }
 
-        _calls.EndMessage();
-        CountMemory();
-        Activation.HasLongQueue = _calls.Scheduler.Waiting >= LongQueue;
-        if (_calls.Scheduler.IsIdle) Activation.AwaitsOverloaded = false;
+        EndMessage();
 
         // Proto.Actor keeps an actor's last message until the next one arrives, which for an idle grain takes long.
         context.Apply(new CapturedContext(Nothing, context));
@@ -147,6 +219,14 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         else Stop(reason);
     }
 
+    void EndMessage()
+    {
+        _calls.EndMessage();
+        CountMemory();
+        Activation.HasLongQueue = _calls.Scheduler.Waiting >= LongQueue;
+        if (_calls.Scheduler.IsIdle) Activation.AwaitsOverloaded = false;
+    }
+
     /// <summary>Starts the timers of the constructor, and runs <c>OnActivateAsync</c> as the first turn.</summary>
     void Begin()
     {
@@ -158,7 +238,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
         var timeout = Grain.Methods.Activate?.Timeout ?? Services.Options.ActivationTimeout;
         var request = HandlerDelegates.RequestOf("OnActivateAsync", ct => Grain.RunActivationAsync(storesState, ct));
-        var work = RetriedWork.OfActivation(Activation, RetriedWork.ActivationHook);
+        var work = new RetriedCall(RetriedWork.OfActivation(Activation, RetriedWork.ActivationHook));
         _calls.Admit(new Invocation(request, default, DeadlineAfter(timeout)) { Timeout = timeout, DiscardsChanges = isWorker, Retried = work });
     }
 
@@ -174,7 +254,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     void Receive(IMessage message, ReplyTarget caller, CheckedCall? local)
     {
-        if (_calls.Survivor?.Check(local?.AdoptedId) is { } moved)
+        if (_calls.Survivor?.Check((local as ForwardedCall)?.AdoptedId) is { } moved)
         {
             caller.Answer(CallResponse.Of(moved));
             return;
@@ -259,9 +339,9 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             Transaction = isWorkerInTransaction ? Services.Transactions.NewWorkerPart() : null,
             Timeout = request.Handler.Traits.Timeout ?? (isBackground ? Services.Options.BackgroundTimeout : null),
             NeedsConfirmation = checksVersion && !(local?.ConfirmedVersion <= _calls.Turns.Version),
-            Cancellation = local?.Cancellation ?? default,
+            Cancellation = (local as ForwardedCall)?.Cancellation ?? default,
             Timer = timer,
-            Retried = IsRetriedByRuntime(request) ? new RetriedWork(request.Hash | 1, Grain.Kind, Grain.Identity, request.MessageType) : null,
+            Retried = IsRetriedByRuntime(request) ? new(new RetriedWork(request.Hash | 1, Grain.Kind, Grain.Identity, request.MessageType)) : null,
         };
     }
 
@@ -302,6 +382,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     Task StopAsync()
     {
+        Activation.Inbox = null;
         if (_deactivation is null)
         {
             _deactivation = new Deactivation(_calls, Failures.NotExecuted(ErrorCode.StaleEpoch, $"{Activation.Address} has ended: it was stopped"));

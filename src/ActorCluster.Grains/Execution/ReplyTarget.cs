@@ -49,35 +49,49 @@ readonly record struct CallResponse(GrainReply Reply, IMessage? Plain)
     }
 }
 
-/// <summary>The sender that waits for a response, and the form in which it expects the response.</summary>
-/// <param name="System">This node's actor system.</param>
-/// <param name="Activation">The activation that responds.</param>
-/// <param name="Sender">The sender, or null if the message has none.</param>
-/// <param name="HasEnvelope">Whether the message arrived as a <see cref="GrainCall"/>.</param>
-readonly record struct ReplyTarget(ActorSystem System, PID Activation, PID? Sender, bool HasEnvelope)
+/// <summary>Waits for the response to a call. It gets that in the mailbox, so it must neither block nor run application code.</summary>
+interface IReplyReceiver
 {
-    /// <inheritdoc cref="CheckedCall.Reply"/>
-    TaskCompletionSource<GrainReply>? Direct { get; init; }
+    void Receive(in CallResponse response);
+}
 
+/// <summary>The sender that waits for a response. The default value stands for a message that has none.</summary>
+readonly struct ReplyTarget(IReplyReceiver? receiver)
+{
     /// <summary>Whether a caller waits for the response.</summary>
-    public bool IsAwaited => Sender is not null || Direct is not null;
+    public bool IsAwaited => receiver is not null;
 
-    public static ReplyTarget Of(IContext context) => new(context.System, context.Self, context.Sender, context.Message is GrainCall or CheckedCall)
+    /// <summary>Whether the caller expects a <see cref="GrainReply"/>, because its message arrived as a <see cref="GrainCall"/>.</summary>
+    public bool HasEnvelope => receiver is not ActorSender { HasEnvelope: false };
+
+    public static ReplyTarget Of(IContext context)
     {
-        Direct = (context.Message as CheckedCall)?.Reply,
-    };
+        if (context.Message is CheckedCall { Reply: { } direct }) return new(direct);
 
-    public static ReplyTarget Of(TaskCompletionSource<GrainReply> reply) => new() { HasEnvelope = true, Direct = reply };
+        var hasEnvelope = context.Message is GrainCall or CheckedCall;
+        return context.Sender is { } sender ? new(new ActorSender(context.System, context.Self, sender, hasEnvelope)) : default;
+    }
 
-    public void Answer(in CallResponse answer)
+    public static ReplyTarget Of(TaskCompletionSource<GrainReply> reply) => new(ReceiverOf(reply));
+
+    /// <summary>Returns a receiver that completes a task, whose continuations run in the mailbox.</summary>
+    public static IReplyReceiver ReceiverOf(TaskCompletionSource<GrainReply> reply) => new Completion(reply);
+
+    public void Answer(in CallResponse answer) => receiver?.Receive(answer);
+
+    sealed class Completion(TaskCompletionSource<GrainReply> reply) : IReplyReceiver
     {
-        Direct?.CompleteWithoutContext(answer.Reply);
-        if (Sender is not { } sender) return;
-        // A plain message that was not executed because the activation has ended is treated like any message to a stopped actor: the sender's cluster
-        // looks the grain up again and retries.
-        object message = HasEnvelope
-            ? answer.Reply
-            : answer.IsActivationGone ? new DeadLetterResponse { Target = Activation } : answer.Plain ?? answer.Reply;
-        System.Root.Send(sender, message);
+        public void Receive(in CallResponse response) => reply.CompleteWithoutContext(response.Reply);
+    }
+
+    sealed record ActorSender(ActorSystem System, PID Activation, PID Sender, bool HasEnvelope) : IReplyReceiver
+    {
+        public void Receive(in CallResponse response)
+        {
+            if (HasEnvelope) System.Root.Send(Sender, response.Reply);
+            // As for any message to a stopped actor, the sender's cluster then looks the grain up again and retries.
+            else if (response.IsActivationGone) System.Root.Send(Sender, new DeadLetterResponse { Target = Activation });
+            else System.Root.Send(Sender, response.Plain ?? response.Reply);
+        }
     }
 }

@@ -14,7 +14,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     ReplicatedGrain Grain => turns.Grain;
 
     /// <summary>Runs the turns of a batch, and then passes it to the commit pipeline.</summary>
-    public void Start(Batch batch) => Context.Post(_ => Advance(batch), null);
+    public void Start(Batch batch) => Context.Post(new BatchStart(this, batch));
 
     /// <summary>Continues the turn of a group's suspended call in its own batch. The handler may have returned meanwhile.</summary>
     public void HandOver(Batch group, Batch rest) => Context.Post(
@@ -76,16 +76,33 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         }
     }
 
+    /// <summary>Returns the call whose turn is next in a batch, or null if the batch is complete.</summary>
     Invocation? NextOf(Batch batch, long endsMs)
     {
+        // Nothing of a discarded batch commits, and no turn may begin from the open turn of a suspended call.
         if (batch.IsDiscarded || batch.Suspended is not null) return null;
-        if (batch.Kind == BatchKind.Group && batch.Calls.ElementAtOrDefault(batch.Reached) is { IsDuplicate: true }) return null;
+
+        var next = batch.Reached < batch.Calls.Count ? batch.Calls[batch.Reached] : null;
+        // The state machine would reject the whole group for one duplicate.
+        if (batch.Kind == BatchKind.Group && next is { IsDuplicate: true }) return null;
+        // The limits below must not keep a batch from making progress.
         if (batch.Reached == 0) return batch.Calls[batch.Reached++];
-        if (!batch.HasCapacity || !Grain.Options.GroupCommit || services.NowMs >= endsMs) return null;
+
+        // The replies of the earlier turns wait for the commit, so a batch is bounded in size and in time.
+        var isFull = !batch.HasCapacity || services.NowMs >= endsMs;
+        if (isFull || !Grain.Options.GroupCommit) return null;
+
         var last = batch.Calls[batch.Reached - 1];
+        // The later calls belong to the next activation.
         if (last is { Result: not null, Turn.EndsActivation: true }) return null;
-        if (last.Result is null && last.Segments?.Continuations.HasWork == true && !last.Turn.RunsBlock) return last;
-        return batch.Reached < batch.Calls.Count && batch.Calls[batch.Reached].IsInOrder(last) ? batch.Calls[batch.Reached++] : null;
+        // A reentrant call whose await has already completed continues first. A transaction block needs a batch of its own.
+        var isReadyAgain = last.Result is null && last.Segments?.Continuations.HasWork == true;
+        if (isReadyAgain && !last.Turn.RunsBlock) return last;
+        // A message must not overtake the previous one of its sender, which may have failed.
+        if (next is null || !next.IsInOrder(last)) return null;
+
+        batch.Reached++;
+        return next;
     }
 
     void BeginTurn(Batch batch, Invocation call)
@@ -103,13 +120,16 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         }
 
         batch.Current = call;
+        call.Log(services.CallLog, Grain, isFirst ? "starts" : "resumes");
         if (!batch.IsRead) GrainTurns.Consume(call.Request, work);
         if (batch.Kind == BatchKind.Segments) HoldRequests(batch, call);
         Bind(call, work);
         if (call.Segments is not { } segments) StartHandler(batch, call);
-        else if (isFirst) segments.Continuations.Run(_ => StartHandler(batch, call), null);
+        else if (isFirst) StartFirstSegment(batch, call, segments);
         else Resume(segments);
     }
+
+    void StartFirstSegment(Batch batch, Invocation call, Segments segments) => segments.Continuations.Run(_ => StartHandler(batch, call), null);
 
     /// <summary>Returns the result of a call whose code must not run, or null.</summary>
     static TurnResult? SkippedResultOf(Invocation call, UnitOfWork work, bool isFirst = true)
@@ -362,5 +382,10 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     void DiscardBlocked(Batch batch)
     {
         if (batch.Current is { } call && batch.TryDiscard()) services.BatchExclusions.Exclude(Grain.Kind, call.Handler.Key);
+    }
+
+    sealed class BatchStart(TurnRunner runner, Batch batch) : ActivationContext.WorkItem
+    {
+        public override void Run() => runner.Advance(batch);
     }
 }

@@ -14,10 +14,11 @@ sealed class UnloggedReplies(CallDispatcher calls)
 
     public static void Remember(CallDispatcher calls, Invocation call, GrainReply reply)
     {
+        if (call.Result?.ChangesSomething != false || !call.Turn.Requests.MayHaveWritten || call.Handler.Shape?.IsStream == true) return;
+        if (call.Request.Call is not { UsesNumber: false, Transaction: null, Session: { } session }) return;
         // The log of an in-memory grain and the pool of a worker keep the replies themselves.
         if (calls.Turns.Grain is InMemoryGrain or { Options.Workers: > 0 }) return;
-        if (call.Request.Call is not { UsesNumber: false, Transaction: null, Session: { } session }) return;
-        if (call.Result?.ChangesSomething != false || !call.Turn.Requests.MayHaveWritten || call.Handler.Shape?.IsStream == true) return;
+
         var kept = calls.UnloggedReplies ??= Start(calls);
         kept._isInUse = true;
         kept._replies.Add(session, call.Request.Hash, reply);

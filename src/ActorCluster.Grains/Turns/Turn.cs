@@ -16,6 +16,7 @@ public sealed class Turn : ICallingTurn
 
     readonly GrainRequest _request;
     readonly GrainTurns _turns;
+    readonly ITurnTokens? _tokens;
     volatile UnitOfWork? _work;
     volatile int _confinedTo;
     volatile bool _hasStopped;
@@ -26,12 +27,12 @@ public sealed class Turn : ICallingTurn
     volatile bool _hadLateRequest;
     NestedCalls? _nested;
 
-    internal Turn(ulong number, GrainRequest request, GrainTurns turns, CancellationToken deadline)
+    internal Turn(ulong number, GrainRequest request, GrainTurns turns, ITurnTokens? tokens)
     {
         _request = request;
         _turns = turns;
         Number = number;
-        Deadline = Expired = deadline;
+        _tokens = tokens;
         Requests = new CallScope(this);
     }
 
@@ -47,13 +48,13 @@ public sealed class Turn : ICallingTurn
     public DateTimeOffset Now { get; internal set; }
 
     /// <summary>Gets a token that is canceled when the caller cancels the call, when its deadline passes, or when the activation ends.</summary>
-    public CancellationToken Deadline { get; }
+    public CancellationToken Deadline => _tokens?.Signal ?? default;
 
     /// <summary>
     /// Like <see cref="Deadline"/>, but the caller's cancellation does not affect it. Calls without a token of their own end with it, so
     /// that a handler that ignores cancellation is not stopped halfway.
     /// </summary>
-    internal CancellationToken Expired { get; set; }
+    internal CancellationToken Expired => _tokens?.Expired ?? default;
 
     /// <summary>The requests that the handler has made through the runtime.</summary>
     internal CallScope Requests { get; }
@@ -165,7 +166,7 @@ public sealed class Turn : ICallingTurn
         // Async-local changes stay inside an async method, so the turn is current in the handler but not in the caller.
         Enter(this);
         if (trace is not null) Activity.Current = trace;
-        return handler.RunAsync is { } run ? await run(argument, Deadline) : handler.Run?.Invoke(argument);
+        return handler.RunAsync is { } run ? await run(argument, handler.IgnoresToken ? default : Deadline) : handler.Run?.Invoke(argument);
     }
 
     /// <summary>Notes that the handler has returned. This is safe from any thread.</summary>

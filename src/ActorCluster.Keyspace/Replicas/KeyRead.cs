@@ -1,83 +1,75 @@
-using System.Threading.Tasks.Sources;
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Keyspace.Actors;
 
-/// <summary>A linearizable read of one key or grain. The first result counts, and the caller awaits it once. This class is thread-safe.</summary>
-/// <param name="replica">The replica.</param>
-/// <param name="machine">Its state.</param>
-/// <param name="key">The key, which the partition must still own.</param>
-/// <param name="read">Reads the state.</param>
-/// <param name="began">The timestamp for the metrics, if any.</param>
-/// <param name="continuesInline">Whether the caller's continuation is short and runs no application code.</param>
-sealed class KeyRead<T>(
-    PartitionReplica replica, PartitionStateMachine machine, string key, Func<PartitionStateMachine, T> read, long? began, bool continuesInline)
-    : PendingRead, IValueTaskSource<(T? Value, Failure? Failure)>
+/// <summary>A linearizable read of one key or grain, which ends once. This class is thread-safe.</summary>
+abstract class KeyRead(PartitionReplica replica) : PendingRead
 {
-    ManualResetValueTaskSourceCore<(T? Value, Failure? Failure)> _completion;
-    (T? Value, Failure? Failure) _result;
-    Exception? _error;
+    /// <summary>The <see cref="Failure"/> or the exception with which <see cref="Run"/> has ended, or null.</summary>
+    object? _fault;
 
     /// <summary>Whether a run, a rejection or the deadline has claimed the read.</summary>
     bool _isClaimed;
 
     bool _hasRun;
 
-    public ValueTask<(T? Value, Failure? Failure)> Result => new(this, _completion.Version);
+    /// <summary>Gets the key, which the partition must still own.</summary>
+    public abstract string Key { get; }
 
-    public override bool IsShort => true;
+    /// <summary>Gets or sets the timestamp for the metrics, if any.</summary>
+    public long? Began { get; set; }
 
-    public override void Run(IStateMachine stateMachine, ulong index)
+    public sealed override bool IsShort => true;
+
+    public sealed override void Run(IStateMachine stateMachine, ulong index)
     {
         _hasRun = TryClaim();
         if (!_hasRun) return;
 
         try
         {
-            _result = replica.Serves(key, hash: null) ? (read(machine), null) : (default, replica.NotServed());
+            if (replica.Serves(Key, hash: null)) Read(replica.Machine);
+            else _fault = replica.NotServed();
         }
         catch (Exception e)
         {
-            // The exception comes from the caller's delegate, so it must not fail the group.
-            _error = e;
+            // The exception comes from the caller's code, so it must not fail the group.
+            _fault = e;
         }
     }
 
-    public override void Resume(bool mayRunInline)
+    public sealed override void Resume(bool mayRunInline)
     {
-        if (_hasRun) Complete(mayRunInline);
+        if (_hasRun) End(_fault, mayRunInline);
     }
 
-    public override void Refuse(ErrorCode error, NodeUid leader, string message) => Fail(PartitionReplica.Rejection(error, message));
+    public sealed override void Refuse(ErrorCode error, NodeUid leader, string message) => Fail(PartitionReplica.Rejection(error, message));
 
-    protected override void OnCancelled() => Fail(replica.NotConfirmed());
+    /// <summary>Ends the read without running it.</summary>
+    public void Fail(Failure failure)
+    {
+        if (TryClaim()) End(failure, mayRunInline: false);
+    }
+
+    /// <summary>Reads the state, while no entry is being applied.</summary>
+    protected abstract void Read(PartitionStateMachine machine);
+
+    /// <summary>Reports the end of the read.</summary>
+    /// <param name="failure">Why the state was not read, or null.</param>
+    /// <param name="error">What <see cref="Read"/> has thrown, or null.</param>
+    /// <param name="mayRunInline">Whether the current thread is free to continue the caller's work.</param>
+    protected abstract void Complete(Failure? failure, Exception? error, bool mayRunInline);
+
+    protected sealed override void OnCancelled() => Fail(replica.NotConfirmed());
 
     bool TryClaim() => !Interlocked.Exchange(ref _isClaimed, true);
 
-    void Fail(Failure failure)
-    {
-        if (!TryClaim()) return;
-
-        _result = (default, failure);
-        Complete(mayRunInline: false);
-    }
-
-    void Complete(bool mayRunInline)
+    void End(object? fault, bool mayRunInline)
     {
         StopObserving();
-        replica.EndRead(began);
-        _completion.RunContinuationsAsynchronously = !(continuesInline && mayRunInline);
-        if (_error is null) _completion.SetResult(_result);
-        else _completion.SetException(_error);
+        replica.EndRead(Began);
+        Complete(fault as Failure, fault as Exception, mayRunInline);
     }
-
-    (T? Value, Failure? Failure) IValueTaskSource<(T? Value, Failure? Failure)>.GetResult(short token) => _completion.GetResult(token);
-
-    ValueTaskSourceStatus IValueTaskSource<(T? Value, Failure? Failure)>.GetStatus(short token) => _completion.GetStatus(token);
-
-    void IValueTaskSource<(T? Value, Failure? Failure)>.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _completion.OnCompleted(continuation, state, token, flags);
 }

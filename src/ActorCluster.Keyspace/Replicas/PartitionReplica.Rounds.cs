@@ -8,7 +8,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Actors;
 
-// The requests that share rounds of consensus. Any that cannot, or that must wait or be rejected, take the ordinary path.
+// The writes that share rounds of consensus. Any that cannot, or that must wait or be rejected, take the ordinary path.
 public sealed partial class PartitionReplica
 {
     WriteRounds? _writes;
@@ -44,32 +44,5 @@ public sealed partial class PartitionReplica
         var result = write.WaitAsync(ct);
         (_writes ?? LazyInitializer.EnsureInitialized(ref _writes, () => new(this))).Add(write, status.Term, command.Length);
         return result;
-    }
-
-    /// <summary>Runs a linearizable read of one key. It needs no thread switch once it is confirmed, unless the replica is busy.</summary>
-    internal ValueTask<(T? Value, Failure? Failure)> ReadSharedAsync<T>(
-        string key, Func<PartitionStateMachine, T> read, bool continuesInline, CancellationToken ct)
-    {
-        Asked(key);
-        if (group is not ReplicaGroup hosted) return ReadAsync(key, lastHash: null, read, ct);
-        if (!TryAdmit()) return new((default, TooMany()));
-        if (group.TryBeginLeaseRead() is { } lease) return new(ReadUnder(lease, key, read));
-        var request = new KeyRead<T>(this, machine, key, read, RequestMetrics.Begin(time), continuesInline);
-        hosted.Read(request, ct);
-        return request.Result;
-    }
-
-    (T? Value, Failure? Failure) ReadUnder<T>(IDisposable lease, string key, Func<PartitionStateMachine, T> read)
-    {
-        var began = RequestMetrics.Begin(time);
-        try
-        {
-            return Serves(key, hash: null) ? (read(machine), null) : (default, NotServed());
-        }
-        finally
-        {
-            lease.Dispose();
-            EndRead(began);
-        }
     }
 }

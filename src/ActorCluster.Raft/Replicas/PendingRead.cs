@@ -6,6 +6,9 @@ namespace ActorCluster.Raft.Actors;
 /// <summary>A linearizable read whose result a caller is waiting for.</summary>
 abstract class PendingRead : Pending
 {
+    /// <summary>Gets or sets the replica, while the read waits for its confirmation.</summary>
+    public ReplicaGroup? Group { get; set; }
+
     /// <summary>Gets or sets the support that has confirmed the read, or null if it needs a ReadIndex round.</summary>
     public LeaderSupport? Confirmation { get; set; }
 

@@ -19,7 +19,7 @@ sealed class SupportService(RaftHost host, ulong lastPing) : ISupportEpochs
     /// <summary>Protects all fields below.</summary>
     readonly Lock _gate = new();
 
-    readonly ReadConfirmations<(ReplicaGroup Group, PendingRead Read)> _reads = new(lastPing, host.Options.ElectionTicks);
+    readonly ReadConfirmations<PendingRead> _reads = new(lastPing, host.Options.ElectionTicks);
     readonly List<(NodeUid To, SupportPing Ping)> _pings = [];
     Action? _sendPings;
     bool _isSendScheduled;
@@ -46,9 +46,10 @@ sealed class SupportService(RaftHost host, ulong lastPing) : ISupportEpochs
     /// <summary>Starts to confirm a read, which then returns to <see cref="ReplicaGroup.Continue"/>.</summary>
     public void Confirm(ReplicaGroup group, PendingRead read, LeaderSupport support)
     {
+        read.Group = group;
         lock (_gate)
         {
-            _reads.Add((group, read), support);
+            _reads.Add(read, support);
             // No tick would end the wait.
             if (_isClosed) _reads.Clear();
             ScheduleOutput();
@@ -88,16 +89,16 @@ sealed class SupportService(RaftHost host, ulong lastPing) : ISupportEpochs
     void ScheduleOutput()
     {
         // A read may wait for the disk, which the reader of a link must not.
-        if (_reads.TakeEnded() is { } ended) ThreadPool.UnsafeQueueUserWorkItem(Continue, ended, preferLocal: false);
+        if (_reads.TakeEnded() is { Count: > 0 } ended) ThreadPool.UnsafeQueueUserWorkItem(Continue, ended, preferLocal: false);
         if (!_reads.HasPings || _isSendScheduled) return;
 
         _isSendScheduled = true;
         _starter.Schedule(_sendPings ??= SendPings);
     }
 
-    static void Continue(List<WaitingRead<(ReplicaGroup Group, PendingRead Read)>> ended)
+    static void Continue(List<WaitingRead<PendingRead>> ended)
     {
-        foreach (var waiting in ended) waiting.Read.Group.Continue(waiting.Read.Read, waiting.Confirmation);
+        foreach (var waiting in ended) waiting.Read.Group!.Continue(waiting.Read, waiting.Confirmation);
     }
 
     void SendPings()

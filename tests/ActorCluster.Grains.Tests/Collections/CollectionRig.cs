@@ -166,7 +166,7 @@ sealed class CollectionRig
 
     static TurnResult Run(GrainTurns turns, GrainRequest request, UnitOfWork work, Func<GrainRequest, object?> handler)
     {
-        var turn = turns.NewTurn(request, CancellationToken.None);
+        var turn = turns.NewTurn(request, tokens: null);
         turn.Now = DateTimeOffset.UnixEpoch;
         turn.Bind(work);
         object? reply;

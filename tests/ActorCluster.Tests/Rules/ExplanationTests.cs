@@ -16,7 +16,7 @@ public interface ITurnstile : IGrain
     Task Linger();
 }
 
-/// <summary>The log explains why a call waits, and which attributes have no effect.</summary>
+/// <summary>The log explains the steps of a call, why it waits, and which attributes have no effect.</summary>
 public sealed class ExplanationTests
 {
     readonly Signals _signals = new();
@@ -33,6 +33,21 @@ public sealed class ExplanationTests
         _signals.Released.SetResult();
         await Task.WhenAll(holding, passing);
         Assert.Matches("Pass.* waits for .*Hold.* to return", entry);
+    }
+
+    [Fact]
+    public async Task The_debug_log_follows_a_call_from_its_arrival_to_its_reply()
+    {
+        await using var app = await StartAsync(new GrainKindOptions());
+        await app.Grains.Turnstile("a").Pass();
+
+        var last = await app.LoggedAsync("turnstile/a has succeeded").WaitAsync(WaitTimeout);
+
+        var call = last[..last.IndexOf(':', StringComparison.Ordinal)];
+        var entries = app.Log.Select(entry => entry.Text).Where(text => text.StartsWith(call + ":", StringComparison.Ordinal));
+        Assert.Equal(
+            ["has arrived from this node", "starts", "has changed nothing, and waits for its confirmation", "has succeeded"],
+            entries.Select(text => text.Split("turnstile/a ")[1]));
     }
 
     [Theory]

@@ -35,7 +35,7 @@ sealed record CallSignature(bool ExpectsValue, string Parameters)
     /// <summary>Returns the arguments of a message that has exactly the given encoded signature and no guard, or null.</summary>
     public static ByteString? TrySplit(ByteString message, ByteString encoded) =>
         message.Span is var bytes && bytes.EndsWith(encoded.Span) && bytes[0] != Guard && IndexIn(bytes) == bytes.Length - encoded.Length
-            ? UnsafeByteOperations.UnsafeWrap(message.Memory[..^encoded.Length])
+            ? bytes.Length == encoded.Length ? ByteString.Empty : UnsafeByteOperations.UnsafeWrap(message.Memory[..^encoded.Length])
             : null;
 
     public static string ParametersOf(IEnumerable<(string Name, bool IsDefault)> arguments) =>

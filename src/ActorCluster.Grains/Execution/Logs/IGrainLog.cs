@@ -52,6 +52,17 @@ interface IGrainLog
 /// <summary>The log of a partition that this node leads.</summary>
 sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IGrainLog
 {
+    // Only reads use these, and the replica runs those one at a time.
+    byte[]? _row;
+    ulong _rowVersion;
+
+    /// <summary>The fence: the applied index at which the row had <see cref="_rowVersion"/>. Any later entry may have changed the row.</summary>
+    ulong? _rowSeenAt;
+
+    public PartitionReplica Replica => replica;
+
+    public string Identity => activation.Identity;
+
     public bool IsSuperseded => !replica.Leads(activation.Epoch.Generation, activation.Epoch.Term);
 
     public ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
@@ -87,11 +98,11 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
         (await replica.ReadAsync(activation.Identity, machine => machine.Batches.FindNew(calls), deadline)).Value;
 
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
-        replica.ReadSharedAsync(
-            activation.Identity,
-            m => VersionIn(m) with { Stored = session is null ? null : m.Look(session, hash) },
-            continuesInline: true,
-            deadline);
+        replica.ReadSharedAsync(activation.Identity, machine => ReadVersion(machine, session, hash), continuesInline: true, deadline);
+
+    /// <summary>Does the work of a read once it is confirmed.</summary>
+    public GrainVersionRead ReadVersion(PartitionStateMachine machine, SessionRef? session, ulong hash) =>
+        VersionIn(machine) with { Stored = session is null ? null : machine.Look(session, hash) };
 
     /// <summary>Pending messages are stored state too, so rejecting their turns could keep a node full forever.</summary>
     async ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> ProposeIfItFitsAsync(
@@ -115,7 +126,13 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
         var (part, kind, identity) = (machine.Part<GrainStatePart>(), activation.Kind, activation.Identity);
         var locked = part.Locks.Find(kind, identity);
         if (locked is not null && Epoch.From(locked.Turn.Epoch) != activation.Epoch) return new(ulong.MaxValue, null);
-        return new(part.Find(kind, identity).ConfirmedVersion, null) { Locked = locked?.Version ?? 0 };
+        if (_rowSeenAt != machine.AppliedIndex)
+        {
+            _row ??= GrainRows.Of(GrainStatePart.KeyOf(kind, identity));
+            (_rowVersion, _rowSeenAt) = (part.ConfirmedVersionOf(_row), machine.AppliedIndex);
+        }
+
+        return new(_rowVersion, null) { Locked = locked?.Version ?? 0 };
     }
 
     static bool IsWholeWithKey(BatchedCall call) => call is { Record: CallRecord.Whole, Session.IdempotencyKey.Length: > 0 };

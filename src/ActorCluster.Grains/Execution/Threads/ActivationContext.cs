@@ -11,13 +11,15 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
     bool _isScheduled;
     long _itemsStarted;
     long _runningItem;
+    Action? _runNext;
 
     /// <summary>The number of the work item that runs now; 0 when none does.</summary>
     public long RunningItem => Volatile.Read(ref _runningItem);
 
-    public override void Post(SendOrPostCallback d, object? state)
+    public override void Post(SendOrPostCallback d, object? state) => Post(new Callback(d, state));
+
+    public void Post(WorkItem item)
     {
-        var item = new WorkItem(d, state);
         lock (this)
         {
             item.Next = _last?.Next ?? item;
@@ -27,7 +29,7 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
             _isScheduled = true;
         }
 
-        services.Scheduler.Schedule(RunNext);
+        services.Scheduler.Schedule(_runNext ??= RunNext);
     }
 
     /// <summary>
@@ -44,7 +46,7 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
             if (!_isScheduled) return;
         }
 
-        services.Scheduler.Schedule(RunNext);
+        services.Scheduler.Schedule(_runNext ??= RunNext);
     }
 
     void RunNext()
@@ -78,10 +80,16 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
         ContinueWithout(item);
     }
 
-    sealed class WorkItem(SendOrPostCallback callback, object? state)
+    /// <summary>Code that runs once in the context. It is its own node in the queue.</summary>
+    public abstract class WorkItem
     {
         public WorkItem Next { get; set; } = null!;
 
-        public void Run() => callback(state);
+        public abstract void Run();
+    }
+
+    sealed class Callback(SendOrPostCallback callback, object? state) : WorkItem
+    {
+        public override void Run() => callback(state);
     }
 }

@@ -23,7 +23,9 @@ sealed record CodeScheduler(Action<Action> Schedule, Action<Task>? Watch = null)
     /// <summary>Gets the options of a task whose continuations must leave the thread that completes it, if there are other threads.</summary>
     public TaskCreationOptions Continuations { get; private init; }
 
+    /// <summary>Gets whether there are other threads, which a simulation lacks.</summary>
+    public bool HasThreads => Continuations != TaskCreationOptions.None;
+
     /// <summary>Leaves a mailbox or a replica's thread, before application code or slow work continues.</summary>
-    public ConfiguredTaskAwaitable YieldAsync() =>
-        Task.CompletedTask.ConfigureAwait(Continuations == TaskCreationOptions.None ? default : ConfigureAwaitOptions.ForceYielding);
+    public ConfiguredTaskAwaitable YieldAsync() => Task.CompletedTask.ConfigureAwait(HasThreads ? ConfigureAwaitOptions.ForceYielding : default);
 }

@@ -30,8 +30,8 @@ sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, Nam
                 return await InBackground(() => new DeploymentReply { Failure = Bind(request.Bind) }).ConfigureAwait(false);
             case Op.ChooseHost:
                 return await InBackground(() => new GrainPlacer(shared).Choose(request.ChooseHost)).ConfigureAwait(false);
-            case Op.CallWorker when grains.HasWorkers(request.CallWorker.Kind):
-                var reply = await grains.CallPoolAsync(request.CallWorker, default).ConfigureAwait(false);
+            case Op.CallWorker when grains.Workers.Has(request.CallWorker.Kind):
+                var reply = await grains.Workers.CallAsync(request.CallWorker, default).ConfigureAwait(false);
                 return new DeploymentReply { Reply = reply };
             case Op.CallNamed:
                 return await named.ServeAsync(from.SystemId, request.CallNamed).ConfigureAwait(false);

@@ -22,7 +22,7 @@ sealed class ParticipantCalls(NodeTransactions node, GrainService grains)
         var message = new LinkMessage { GrainRequest = request, TimeLeftMs = call.PatienceMs };
         // On this node, the steps of the called grain would otherwise resume in the context of the calling one.
         SynchronizationContext.SetSynchronizationContext(null);
-        if (grains.HasWorkers(request.Kind)) return await grains.CallAsync(message, cancellation: ct).ConfigureAwait(false);
+        if (grains.Workers.Has(request.Kind)) return await grains.CallAsync(message, cancellation: ct).ConfigureAwait(false);
         call.Session = new SessionRef { SessionId = (node.Caller.DrawNumber() >> 1) | 1, Sequence = 1, LowestPending = 1 };
         if (ct.IsCancellationRequested || node.LeaderOf(request.Identity) is not { } leader)
             return await RetryAsync(request, mayBeRunning: false, ct).ConfigureAwait(false);
@@ -36,7 +36,7 @@ sealed class ParticipantCalls(NodeTransactions node, GrainService grains)
     /// <summary>Aborts an attempt on the node of a grain that has not replied to it.</summary>
     public void AbortAt(ulong attempt, CallGrain target)
     {
-        if (grains.HasWorkers(target.Kind)) return;
+        if (grains.Workers.Has(target.Kind)) return;
         var abort = new GrainCall { MessageType = target.Call.MessageType, Transaction = new TransactionContext { Attempt = attempt, Abort = true } };
         _ = node.Caller.CallAsync(RequestOf(target, abort, Effect.Harmless), CancellationToken.None).AsTask();
     }

@@ -38,8 +38,8 @@ sealed class PlacedGrainService(ActorSystem system, GrainHost.Shared shared)
                 return await AskHostAsync(GrainHost.ActorName, request, deadline);
             case PlacedGrain.WhatOneofCase.Call:
                 request.Call.TimeLeftMs = message.TimeLeftMs;
-                var call = new CheckedCall(request.Call) { AdoptedId = request.IsAdopted ? request.Id : null };
-                return new PlacedReply { Reply = await GrainService.AskAsync(system, pid, call, deadline) };
+                var call = new ForwardedCall(request.Call) { AdoptedId = request.IsAdopted ? request.Id : null };
+                return new PlacedReply { Reply = await CallRouter.AskAsync(system, pid, call, deadline) };
             case PlacedGrain.WhatOneofCase.Unload:
                 return new PlacedReply { Failure = Unload(pid, request.Id, request.Unload) };
             case PlacedGrain.WhatOneofCase.Ended:

@@ -12,9 +12,9 @@ sealed class LocalActivations
     /// <summary>The activations by kind and identity. Only hosted kinds have an entry.</summary>
     readonly ConcurrentDictionary<string, ConcurrentDictionary<string, Activation>> _kinds = new(StringComparer.Ordinal);
 
-    /// <summary>Returns the PID of a grain's activation, unless it has none or that activation began before the given term.</summary>
-    public PID? Find(string kind, string identity, ulong term) =>
-        Find(kind, identity) is { } activation && activation.Epoch.Term >= term ? activation.Pid : null;
+    /// <summary>Returns a grain's activation, unless it has none or that activation began before the given term.</summary>
+    public Activation? Find(string kind, string identity, ulong term) =>
+        Find(kind, identity) is { } activation && activation.Epoch.Term >= term ? activation : null;
 
     public void Add(Activation activation) => OfKind(activation.Kind)[activation.Identity] = activation;
 

@@ -123,7 +123,7 @@ sealed class WorkerPool(string kind, GrainHost.Shared shared) : IActor
     {
         call.ExpiresMs = expiresMs;
         if (_workers.Find(worker => worker.Call == call)?.Activation.Pid is { } pid)
-            context.Send(pid, new CheckedCall(cause) { OnlyAttaches = true });
+            context.Send(pid, new ForwardedCall(cause) { OnlyAttaches = true });
     }
 
     void Assign(IContext context)
@@ -187,7 +187,7 @@ sealed class WorkerPool(string kind, GrainHost.Shared shared) : IActor
         var self = context.Self;
         var reply = new TaskCompletionSource<GrainReply>();
         OnReply(reply, result => root.Send(self, new Replied(worker, call, result)));
-        context.Send(pid, new CheckedCall(call.Envelope) { Reply = reply, Cancellation = call.Cancellation });
+        context.Send(pid, new ForwardedCall(call.Envelope, ReplyTarget.ReceiverOf(reply)) { Cancellation = call.Cancellation });
     }
 
     void Finish(Worker worker, Call call, GrainReply reply)

@@ -35,6 +35,9 @@ public sealed class Activation(string kind, string identity, uint partition, Epo
     /// <summary>The actor of a replicated grain, once it is active.</summary>
     internal Proto.PID? Pid { get; set; }
 
+    /// <summary>The same actor, from its start to its end, if it runs the grain's code.</summary>
+    internal IActivationInbox? Inbox { get; set; }
+
     /// <summary>The reason for the deactivation. It is set before the activation is stopped.</summary>
     internal DeactivationReason Reason { get; set; } = DeactivationReason.Failed;
 

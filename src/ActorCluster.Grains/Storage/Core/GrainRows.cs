@@ -86,6 +86,14 @@ static class GrainRows
         return trailer == 0 ? grain : grain with { IndexValues = UnsafeByteOperations.UnsafeWrap(value.Memory[^trailer..^LengthBytes]) };
     }
 
+    /// <summary>Returns the <see cref="StoredGrain.ConfirmedVersion"/> of a row, and usually decodes only its header.</summary>
+    public static ulong ConfirmedVersionOf(ByteString value)
+    {
+        var metadata = value.Span.Slice(LengthBytes, BinaryPrimitives.ReadInt32BigEndian(value.Span) & ~HasIndexValues);
+        // The idle mark would follow the header.
+        return GrainRowHeader.Read(metadata, out _, out var version, out _, out _) == metadata.Length ? version : GrainOf(value).ConfirmedVersion;
+    }
+
     static StoredGrain GrainOf(ReadOnlyMemory<byte> metadata, ByteString state)
     {
         var length = GrainRowHeader.Read(metadata.Span, out var epoch, out var version, out var stateVersion, out var changes);

@@ -94,6 +94,9 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
     /// <summary>Returns a grain's applied state, or <see cref="StoredGrain.New"/> if it has none.</summary>
     public StoredGrain Find(string kind, string identity) => _store.TryGet(KeyOf(kind, identity), out var grain) ? grain : StoredGrain.New;
 
+    /// <summary>Returns the <see cref="StoredGrain.ConfirmedVersion"/> of the grain with a row key.</summary>
+    internal ulong ConfirmedVersionOf(byte[] row) => _store.Rows.TryGet(row, out var value) ? GrainRows.ConfirmedVersionOf(value) : 0;
+
     /// <summary>Returns a grain's applied state together with its collections, for an activation on this node.</summary>
     internal StoredGrain Open(string kind, string identity) => _store.TryGet(KeyOf(kind, identity), out var grain)
         ? grain with { Collections = _store.Collections.HasRows ? _published.Open(_store.Rows, _range, kind, identity) : _published.Empty }

@@ -160,8 +160,12 @@ public abstract partial class ReplicatedGrain : IAddressable
     internal GrainHandler? Find(GrainCall call)
     {
         var first = Find(call.MessageType);
-        if (first?.Shape?.Event is null) return first;
-        var accepting = Array.FindAll(_handlers, other => other.Key == first.Key && other.Shape?.Event?.Accepts(call.Message) == true);
+        return first?.Shape?.Event is null ? first : FindEventHandler(first.Key, call);
+    }
+
+    GrainHandler? FindEventHandler(string key, GrainCall call)
+    {
+        var accepting = Array.FindAll(_handlers, other => other.Key == key && other.Shape?.Event?.Accepts(call.Message) == true);
         return accepting is [var only] ? only : null;
     }
 

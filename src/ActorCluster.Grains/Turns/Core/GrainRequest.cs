@@ -14,6 +14,14 @@ namespace ActorCluster.Grains;
 public sealed record GrainRequest(IMessage Message, string MessageType, SessionRef? Session, ulong Hash)
 {
     readonly object? _argument;
+    readonly IMessage? _message = Message;
+
+    /// <summary>Gets the message, or its bytes if the handler does not take protobuf messages.</summary>
+    public IMessage Message
+    {
+        get => _message ?? new BytesValue { Value = Call!.Message };
+        init => _message = value;
+    }
 
     /// <summary>The argument that the handler receives.</summary>
     internal object Argument

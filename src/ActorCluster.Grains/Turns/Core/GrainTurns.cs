@@ -93,7 +93,7 @@ public sealed class GrainTurns
             throw new ArgumentException(
                 $"the handler of {request.MessageType} is asynchronous; Run supports only synchronous handlers", nameof(request));
 
-        var turn = NewTurn(request with { Handler = handler }, CancellationToken.None);
+        var turn = NewTurn(request with { Handler = handler }, tokens: null);
         var work = BeginWork(_grain.Committed, handler.IsReadOnly);
         Consume(request, work);
         turn.Now = now;
@@ -101,7 +101,7 @@ public sealed class GrainTurns
         return Complete(work, request.MessageType, ReplyOf(turn, HandlerOutcome.OfSynchronous(turn)), request);
     }
 
-    internal Turn NewTurn(GrainRequest request, CancellationToken deadline) => new(++_turns, request, this, deadline);
+    internal Turn NewTurn(GrainRequest request, ITurnTokens? tokens) => new(++_turns, request, this, tokens);
 
     /// <summary>Begins the work of a turn. A writing turn continues with the objects that suspended methods refer to.</summary>
     internal UnitOfWork BeginWork(GrainBasis basis, bool isReadOnly = false)
@@ -138,7 +138,7 @@ public sealed class GrainTurns
         {
             var reply = outcome.Reply ?? throw new InvalidOperationException($"the handler of {method} returned null");
             // A reply can be a deferred query that reads State when it is enumerated.
-            using var current = Turn.Enter(turn);
+            using Turn.Scope? current = turn.Request.Handler.HasScalarReply ? null : Turn.Enter(turn);
             using var stored = WrittenObjects.Use((turn.Work?.UsedState as JsonCopy)?.Original?.Written);
             var written = turn.Request.Handler.Write(reply);
             if (RequestValidation.CheckValue("reply", written.Bytes.Length) is { } tooLarge) return TurnResult.Of(tooLarge);

@@ -4,7 +4,6 @@ using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
-using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains;
 
@@ -30,8 +29,8 @@ static class RequestReader
         {
             var argument = handler.Read(CallSignature.MessageOf(call));
             handler = handler.Select?.Invoke(argument) ?? handler;
-            var message = argument as IMessage ?? new BytesValue { Value = call.Message };
-            var request = new GrainRequest(message, name, call.Session, HashOf(grain.Kind, grain.Identity, call))
+            // Without a message, the request derives one from the call.
+            var request = new GrainRequest((argument as IMessage)!, name, call.Session, HashOf(grain.Kind, grain.Identity, call))
             {
                 Argument = argument,
                 Handler = handler,

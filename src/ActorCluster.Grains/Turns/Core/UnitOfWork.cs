@@ -24,8 +24,8 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     EffectsOfTurn? _effects;
     Checkpoint? _continued;
     HashSet<WorkingCopy>? _rolledBack;
-    (ByteString State, int Reminders)? _atDeletion;
-    (Revision Revision, Action Restore)? _kept;
+    Deletion? _atDeletion;
+    KeptChanges? _kept;
     ByteString? _acceptedState;
     volatile bool _hasEnded;
     volatile bool _isSealed;
@@ -121,7 +121,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     public void KeepChanges()
     {
         if (Fault is not null) throw new InvalidOperationException("The turn has failed, so its changes cannot be kept.", Fault);
-        _kept = (Save(), CaptureChanges());
+        _kept = new(Save(), CaptureChanges());
     }
 
     /// <summary>Undoes everything after <see cref="KeepChanges"/>, and returns whether anything is left to commit.</summary>
@@ -141,7 +141,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     public void DeleteState()
     {
         Effects.Recorded.DeleteState = true;
-        _atDeletion = (Save().State, Effects.RemindersSet);
+        _atDeletion = new(Save().State, Effects.RemindersSet);
     }
 
     /// <summary>Returns whether the turn set a reminder or wrote more than a new state after its deletion, which discards that too.</summary>
@@ -271,4 +271,8 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     static InvalidOperationException CannotUndo() =>
         new("A change cannot be rolled back, because it is inside a framework type with a custom converter. Replace that value instead.");
+
+    sealed record Deletion(ByteString State, int Reminders);
+
+    sealed record KeptChanges(Revision Revision, Action Restore);
 }

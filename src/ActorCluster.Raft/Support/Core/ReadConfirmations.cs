@@ -60,6 +60,7 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
 
         peer.Support.Receive(incarnation, response);
         peer.EndPing(now);
+        _ended ??= new(peer.Covered.Count);
         foreach (var (read, given) in peer.Covered) Count(read, peer.Support.Stands(read.Support.Group, given));
         peer.Covered.Clear();
         HasPings |= peer.NeedsPing;

@@ -26,6 +26,15 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
 
     public bool MayAwait => Run is null && !NeverAwaits;
 
+    /// <summary>Whether <see cref="RunAsync"/> is known not to use its token.</summary>
+    public bool IgnoresToken { get; init; }
+
+    /// <summary>Whether <see cref="Read"/> is known to run no application code.</summary>
+    public bool HasScalarArguments { get; init; }
+
+    /// <summary>Whether <see cref="Write"/> is known to run no application code.</summary>
+    public bool HasScalarReply { get; init; }
+
     /// <summary>Whether the handler only waits for a stream to have items, and runs no application code.</summary>
     public bool IsLongPoll { get; init; }
 

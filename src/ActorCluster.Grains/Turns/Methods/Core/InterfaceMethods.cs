@@ -17,11 +17,15 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
         var declared = codec.Method.Method;
         var target = TargetOf(declared);
+        Box<TMessage>? noArguments = null;
         add(new GrainHandler(method.Name, Read, Write)
         {
             RunAsync = InterfaceCall.For(call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
             IsReadOnly = method.IsReadOnly,
+            IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),
+            HasScalarArguments = codec.Method.Parameters.All(parameter => IsScalar(parameter.Type)),
+            HasScalarReply = typeof(TReply) == typeof(Empty) || IsScalar(typeof(TReply)),
             Traits = MethodTraits.Read(target, declared, declared.DeclaringType, typeof(TInterface)),
             Shape = new MethodShape(typeof(TMessage), typeof(TReply), codec),
         });
@@ -29,7 +33,10 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         object Read(ByteString bytes)
         {
             var (message, discardsReply) = codec.Read(bytes);
-            return new Box<TMessage>(message, discardsReply);
+            if (codec.Method.Parameters.Count > 0) return new Box<TMessage>(message, discardsReply);
+
+            // All calls without arguments are alike.
+            return noArguments is { } known && known.DiscardsReply == discardsReply ? known : noArguments = new(message, discardsReply);
         }
 
         // A caller whose version of the method returns Task accepts only Empty.
@@ -47,6 +54,11 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             throw new InvalidOperationException($"{codec.Method} returns a stream, so it cannot have [Transaction]. Return a list instead.");
         add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(traits));
     }
+
+    /// <summary>An interface with its own JSON options may have a converter for any type.</summary>
+    static bool IsScalar(Type type) =>
+        GrainJsonAttribute.SerializerOf(typeof(TInterface)) == GrainJsonAttribute.SerializerOf(null)
+        && (type.IsPrimitive || type == typeof(string) || type == typeof(decimal) || type == typeof(Guid));
 
     /// <summary>Returns the implementation of a method, which a base interface may declare.</summary>
     MethodInfo? TargetOf(MethodInfo declared)

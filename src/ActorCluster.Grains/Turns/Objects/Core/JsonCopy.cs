@@ -16,7 +16,7 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
     public byte[]? Normalized { get; set; }
 
     /// <summary>Gets or sets a plain value that equals the bytes and that no application code has seen, or null.</summary>
-    public Decoded? Original { get; set; }
+    public PlainOriginal? Original { get; set; }
 
     public override IReadOnlySet<object> Parts => (_walk ?? Encode().Findings).Seen;
 
@@ -52,9 +52,9 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
 
     bool EqualsOriginal()
     {
-        if (HasGeneratedValues || Original is not { Plan: { } plan } original) return false;
+        if (HasGeneratedValues || Original is not { } original) return false;
         var walk = new WalkFindings();
-        if (!plan.SameRoot(Value, original.Value, walk)) return false;
+        if (!original.Plan.SameRoot(Value, original.Value, walk)) return false;
         _walk = walk;
         return true;
     }
@@ -74,3 +74,9 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
         return encoded;
     }
 }
+
+/// <summary>A plain value that the copies of many turns are compared with.</summary>
+/// <param name="Value">The value.</param>
+/// <param name="Plan">Compares it.</param>
+/// <param name="Written">The JSON of its innermost objects, or null.</param>
+sealed record PlainOriginal(object? Value, Plan Plan, WrittenObjects? Written);

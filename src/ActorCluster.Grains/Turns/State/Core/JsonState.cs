@@ -40,7 +40,7 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
         {
             Unknown = spare.State.Unknown,
             Normalized = spare.Normalized,
-            Original = spare.IsPlain ? spare.State : null,
+            Original = spare.Original,
         };
     }
 
@@ -105,8 +105,9 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
     {
         protected override void OnVerified(Decoded readBack)
         {
-            Original = readBack.Plan is null ? null : readBack;
-            model.SetSpare(Bytes, new SpareState(Bytes, readBack) { Normalized = Normalized });
+            var spare = new SpareState(Bytes, readBack) { Normalized = Normalized };
+            Original = spare.Original;
+            model.SetSpare(Bytes, spare);
         }
     }
 }

@@ -16,6 +16,9 @@ sealed class SpareState(ByteString bytes, Decoded state)
 
     public bool IsPlain => state.Plan is not null;
 
+    /// <inheritdoc cref="JsonCopy.Original"/>
+    public PlainOriginal? Original { get; } = state.Plan is { } plan ? new(state.Value, plan, state.Written) : null;
+
     /// <inheritdoc cref="JsonCopy.Normalized"/>
     public byte[]? Normalized { get; init; }
 

@@ -1,0 +1,26 @@
+using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Protocol;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Confirms a batch without changes on its partition's leader, and passes the result to the pipeline.</summary>
+sealed class BatchConfirmation(CommitPipeline pipeline, LocalGrainLog log, Batch batch) : KeyRead(log.Replica)
+{
+    CommitReport _report = CommitReport.Empty;
+
+    public override string Key => log.Identity;
+
+    protected override void Read(PartitionStateMachine machine)
+    {
+        var read = log.ReadVersion(machine, batch.Single?.RecordedSession, batch.Single?.Request.Hash ?? 0);
+        // Usually the grain is as the batch saw it and the call is new, which leaves nothing to report.
+        if (read.Version != batch.Seen || read.Stored is not null) _report = new CommitReport { Read = read };
+    }
+
+    protected override void Complete(Failure? failure, Exception? error, bool mayRunInline)
+    {
+        if (error is not null) pipeline.Fail(batch, error);
+        else pipeline.Report(batch, failure is null ? _report : new CommitReport { Failure = failure }, mayRunInline);
+    }
+}

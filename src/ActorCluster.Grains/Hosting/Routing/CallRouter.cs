@@ -1,0 +1,174 @@
+using ActorCluster.Grains.Deployments;
+using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Links;
+using Proto;
+using Proto.Cluster;
+using Failure = ActorCluster.Protocol.Failure;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Passes the attempts of calls to their activations or workers, and handles replies that call for another step. Thread-safe.</summary>
+sealed class CallRouter(ActorSystem system, GrainHost.Shared shared, ReplicatedIdentityLookup lookup, GrainMover mover, LocalWorkers workers)
+{
+    readonly RequestDispatcher _dispatcher = new(shared.State, shared.Deadlines);
+    readonly GrainFinder _finder = new(system, shared);
+    readonly RemoteWorkers _remoteWorkers = new(shared);
+
+    public TimeProvider Time => shared.Time;
+
+    public CallLog Log => shared.Execution.CallLog;
+
+    /// <summary>Returns the final reply, or null if the attempt has gone to an activation, which will reply to it.</summary>
+    public async ValueTask<GrainReply?> RouteAsync(CallAttempt attempt, CancellationToken cancellation)
+    {
+        var request = attempt.Request;
+        if (shared.Hosts.OptionsOf(request.Kind).Workers > 0) return await CallWorkerAsync(attempt, cancellation);
+
+        // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
+        var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
+        if (admission.IsRejected) return Fail(admission.Failure);
+        if (attempt.Calls is not null && CheckSession(admission.Replica, request) is { } expired) return Fail(expired);
+
+        var isRemote = attempt.From is { } from && from.Address != system.Address;
+        // A handler may run for longer than the request timeout, so only the caller's deadline applies.
+        attempt.Deadline = _dispatcher.Deadline(TimeSpan.FromMilliseconds(attempt.TimeLeftMs));
+        if (attempt.Calls is { ConfirmsFirst: true })
+        {
+            var (version, unconfirmed) = await ReadVersionAsync(admission.Replica, request, isRemote, attempt.Deadline);
+            if (unconfirmed is not null) return Fail(unconfirmed);
+
+            attempt.ConfirmedVersion = version;
+            // The confirmation may belong to a later term, in which the activations of this one have ended.
+            admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
+            if (admission.IsRejected) return Fail(admission.Failure);
+        }
+
+        var active = shared.Active.Find(request.Kind, request.Identity, admission.Term);
+        var isReplicated = active is not null || _finder.IsReplicated(request.Kind);
+        attempt.Activation = active?.Pid;
+        if (attempt.Activation is null && await ActivateAsync(attempt, isReplicated, admission.Term, admission.Partition) is { } rejection)
+            return rejection;
+        if (shared.Transactions.Methods.StartsOne(request)) return await shared.Transactions.Methods.RunAsync(request, isRemote);
+
+        // The continuation of a caller in this process is application code, which must not run in a mailbox.
+        attempt.ResumesElsewhere = !isRemote && request.Call.Transaction is null && shared.Execution.Scheduler.HasThreads;
+        if (!isReplicated) return await FollowUpAsync(attempt, await AskAsync(system, attempt.Activation!, request.Call, attempt.Deadline));
+
+        attempt.AwaitReply();
+        // The thread of a local caller has that caller's ambient values, which the activation must not capture.
+        if (!isRemote || active?.Inbox?.TryReceive(attempt) != true) system.Root.Send(attempt.Activation!, attempt);
+        return null;
+    }
+
+    /// <summary>Returns the final reply for the reply of an activation.</summary>
+    public async ValueTask<GrainReply?> FollowUpAsync(CallAttempt attempt, GrainReply reply)
+    {
+        if (reply.Failure is not { } failure) return reply;
+        if (!attempt.HasMoved && GrainMover.LacksCode(failure)) return await MoveAsync(attempt, reply);
+
+        if (failure.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping)
+            await ForgetAsync(attempt.Request, attempt.Activation!);
+        return failure.NeedsTransaction ? await shared.Transactions.Methods.RunAsync(attempt.Request) : reply;
+    }
+
+    /// <summary>Sends a call to a local activation and returns its reply.</summary>
+    public static async ValueTask<GrainReply> AskAsync(ActorSystem system, PID activation, object call, CancellationToken deadline)
+    {
+        try
+        {
+            return await system.Root.RequestAsync<GrainReply>(activation, call, deadline);
+        }
+        catch (DeadLetterException)
+        {
+            return Gone(activation);
+        }
+        catch (Exception e) when (e is TimeoutException or OperationCanceledException)
+        {
+            return Late(activation);
+        }
+    }
+
+    public static GrainReply Gone(PID activation) =>
+        Fail(Failures.NotExecuted(ErrorCode.StaleEpoch, $"activation {activation.Id} has been deactivated"));
+
+    public static GrainReply Late(PID activation) =>
+        Fail(Failures.Unknown(ErrorCode.DeadlineExceeded, $"activation {activation.Id} did not reply before the deadline"));
+
+    async ValueTask<GrainReply> CallWorkerAsync(CallAttempt attempt, CancellationToken cancellation)
+    {
+        var request = attempt.Request;
+        var isOwn = attempt.From is null;
+        if (!isOwn && request.Call.Session?.IdempotencyKey.Length is not > 0 && shared.Transactions.Methods.StartsOne(request))
+            return await shared.Transactions.Methods.RunAsync(request);
+
+        var local = workers.Has(request.Kind) ? await workers.CallAsync(request, cancellation).ConfigureAwait(false) : null;
+        // Outside a transaction, a caller on this node sends the call to a partition if the local workers lack its method.
+        if (isOwn && local is not null && request.Call.Transaction is null) return local;
+
+        var reply = await _remoteWorkers.CompleteAsync(request, local);
+        return reply.Failure is { NeedsTransaction: true } ? await shared.Transactions.Methods.RunAsync(request) : reply;
+    }
+
+    /// <summary>
+    /// The commit would find an expired session only after the handler has run. A retry is looked up in the log anyway, and an in-memory grain
+    /// continues without its session.
+    /// </summary>
+    Failure? CheckSession(PartitionReplica replica, CallGrain request)
+    {
+        if (request.Call is not { Repeated: false, UsesNumber: false, Transaction: null, Session: { } session }) return null;
+        return replica.CheckSession(session.SessionId) is { } expired && !shared.Hosts.IsInMemory(request.Kind) ? expired : null;
+    }
+
+    static ValueTask<(ulong Version, Failure? Failure)> ReadVersionAsync(
+        PartitionReplica replica, CallGrain request, bool continuesInline, CancellationToken deadline) => replica.ReadSharedAsync(
+            request.Identity, m => m.Part<GrainStatePart>().Find(request.Kind, request.Identity).ConfirmedVersion, continuesInline, deadline);
+
+    /// <summary>Has the host find or create a local activation. Returns null if the attempt now has one, and otherwise its final reply.</summary>
+    async ValueTask<GrainReply?> ActivateAsync(CallAttempt attempt, bool isReplicated, ulong term, PartitionView partition)
+    {
+        var request = attempt.Request;
+        mover.PrepareActivation(request);
+        var identity = ClusterIdentity.Create(request.Identity, request.Kind);
+        var (activation, failure) = await lookup.FindAsync(identity, attempt.From?.Address ?? "", !isReplicated, attempt.Deadline);
+        if (activation is not null && (activation.Address != system.Address || IsOfEarlierTerm(activation, term)))
+        {
+            // The activation belongs to an earlier leader, possibly this node, and may reply late or never. The next attempt looks it up again.
+            await ForgetAsync(request, activation);
+            return Fail(shared.State.NotLeader(partition));
+        }
+
+        attempt.Activation = activation;
+        if (!attempt.HasMoved && GrainMover.MayHelp(failure)) return await MoveAsync(attempt, Fail(failure!));
+
+        return activation is null ? Fail(failure ?? shared.State.NotLeader(partition)) : null;
+    }
+
+    /// <summary>Executes a rejected call again after its grain has moved to a node that has the code, if such a node exists.</summary>
+    async ValueTask<GrainReply> MoveAsync(CallAttempt attempt, GrainReply rejection)
+    {
+        var request = attempt.Request;
+        request.Kind = mover.HostedKind(request.Kind, request.Call); // An advertisement may have arrived since the rejection.
+        if (await mover.MoveAsync(request, rejection.Failure, attempt.Activation, attempt.Deadline) is { } failure)
+            return ReferenceEquals(failure, rejection.Failure) ? rejection : Fail(failure);
+
+        var question = new LinkMessage { GrainRequest = request, TimeLeftMs = attempt.TimeLeftMs };
+        var second = new CallAttempt(this, question, attempt.From) { HasMoved = true };
+        second.Start(calls: null);
+        var reply = await second.ReplyAsync();
+        return GrainMover.LacksCode(reply.Failure) ? Fail(GrainMover.StillMoving(request)) : reply;
+    }
+
+    Task ForgetAsync(CallGrain request, PID activation)
+    {
+        shared.Active.Remove(request.Kind, request.Identity, activation);
+        return lookup.RemovePidAsync(ClusterIdentity.Create(request.Identity, request.Kind), activation, CancellationToken.None);
+    }
+
+    static bool IsOfEarlierTerm(PID activation, ulong term) =>
+        Epoch.TryParse(activation.Id.AsSpan(activation.Id.LastIndexOf('@') + 1), out var epoch) && epoch.Term < term;
+
+    static GrainReply Fail(Failure failure) => new() { Failure = failure };
+}

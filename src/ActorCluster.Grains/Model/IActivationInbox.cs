@@ -1,0 +1,8 @@
+namespace ActorCluster.Grains;
+
+/// <summary>Lets a thread do the work of an idle activation's actor itself, which saves a thread switch.</summary>
+interface IActivationInbox
+{
+    /// <summary>Handles a message on this thread, and returns false if it must be sent to the actor instead. It never waits.</summary>
+    bool TryReceive(object message);
+}

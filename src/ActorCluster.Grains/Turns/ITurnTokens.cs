@@ -1,0 +1,11 @@
+namespace ActorCluster.Grains;
+
+/// <summary>Creates the cancellation tokens of a turn when they are first needed, which for most turns is never. Thread-safe.</summary>
+interface ITurnTokens
+{
+    /// <summary>Gets <see cref="Turn.Deadline"/>.</summary>
+    CancellationToken Signal { get; }
+
+    /// <summary>Gets <see cref="Turn.Expired"/>.</summary>
+    CancellationToken Expired { get; }
+}

@@ -1,0 +1,74 @@
+using ActorCluster.Protocol;
+using ActorCluster.Raft.Actors;
+
+namespace ActorCluster.Keyspace.Actors;
+
+// The reads of one key or grain. They need no thread switch once they are confirmed, unless the replica is busy.
+public sealed partial class PartitionReplica
+{
+    /// <summary>The state, for a read that the group lets run.</summary>
+    internal PartitionStateMachine Machine => machine;
+
+    /// <summary>Runs a linearizable read of one key.</summary>
+    internal ValueTask<(T? Value, Failure? Failure)> ReadSharedAsync<T>(
+        string key, Func<PartitionStateMachine, T> read, bool continuesInline, CancellationToken ct)
+    {
+        var request = new AwaitedKeyRead<T>(this, key, read, continuesInline) { IsSingleThreaded = IsSingleThreaded };
+        Read(request, ct);
+        return request.Result;
+    }
+
+    /// <summary>Starts a read, which may end before this method returns.</summary>
+    internal void Read(KeyRead read, CancellationToken ct)
+    {
+        Asked(read.Key);
+        Interlocked.Increment(ref _requests);
+        // The read counts as in flight until it ends, even if it is rejected here.
+        if (Interlocked.Increment(ref _inFlight) > options.MaxInFlightPerPartition)
+        {
+            read.Fail(TooMany());
+            return;
+        }
+
+        read.Began = RequestMetrics.Begin(time);
+        if (group.TryBeginLeaseRead() is { } lease)
+        {
+            using (lease) read.Run(machine, machine.AppliedIndex);
+            read.Resume(mayRunInline: true);
+        }
+        else if (group is ReplicaGroup hosted)
+        {
+            hosted.Read(read, ct);
+        }
+        else
+        {
+            _ = ReadThroughInterfaceAsync(read, ct);
+        }
+    }
+
+    /// <summary>Adapts a read to any other implementation of the group, such as that of a simulation.</summary>
+    async Task ReadThroughInterfaceAsync(KeyRead read, CancellationToken ct)
+    {
+        try
+        {
+            var result = await group.ReadAsync(RunRead, ct);
+            if (!result.Ok) read.Refuse(result.Error, result.Leader, result.Message);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            read.Fail(NotConfirmed());
+        }
+        catch (Exception e)
+        {
+            read.Fail(Failures.NotExecuted(ErrorCode.Internal, $"{e.GetType()}: {e.Message}"));
+        }
+
+        read.Resume(mayRunInline: true);
+
+        bool RunRead(Raft.IStateMachine state)
+        {
+            read.Run(state, state.AppliedIndex);
+            return true;
+        }
+    }
+}
