@@ -123,7 +123,7 @@ public sealed class InjectedFaultTests(ITestOutputHelper output)
     [Fact]
     public void A_missing_increment_of_the_support_epoch_is_found() => Find(
         InjectedFault.SupportNotWithdrawn,
-        100,
+        60,
         seed => SwarmOptions.Draw(seed) with
         {
             Nodes = 3,
@@ -133,9 +133,8 @@ public sealed class InjectedFaultTests(ITestOutputHelper output)
             Clients = 8,
             OperationsPerClient = 150,
             LeaseReads = false,
-            Network = new NetworkFaults(50, 1_000, Loss: 0.1, Duplicate: 0, Straggle: 0.2, MaxStraggleMicros: 300_000),
-            Moves = [NemesisMove.TransferLeadership, NemesisMove.OneWayCut],
-            NemesisMicros = 200_000,
+            Moves = [NemesisMove.StallLeader],
+            NemesisMicros = 1_500_000,
             CheckInside = false,
         });
 

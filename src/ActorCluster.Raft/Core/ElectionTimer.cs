@@ -43,6 +43,16 @@ sealed class ElectionTimer(RaftConfig config, IRandomSource random, Priorities p
         _timeout = config.ElectionTicks + random.Next(config.ElectionTicks) + (priorities.HoldsBack ? config.ElectionTicks : 0);
     }
 
+    /// <summary>Restarts the timer as if the minimum election timeout had already elapsed, so that only its random part remains.</summary>
+    public void RestartAfterSilence()
+    {
+        Restart();
+        _elapsed = config.ElectionTicks;
+
+        // The other nodes notice the silence on their own ticks. A replica that a vote request wakes before that would reject the request.
+        _timeout += 2;
+    }
+
     /// <summary>Makes the timer expire after the given number of ticks.</summary>
     /// <returns>Whether the timer has already expired.</returns>
     public bool EndIn(int ticks)

@@ -362,7 +362,8 @@ public sealed class RaftNode
     /// </summary>
     public void PeerLost(NodeUid peer)
     {
-        if (_roleState.IsLeader ? _membership.Members.Find(peer) is not null : Leader == peer) _sleep.StayAwake();
+        if (_roleState.IsLeader && _membership.Members.Find(peer) is not null) _sleep.StayAwake();
+        else if (Leader == peer) _sleep.WakeWithoutLeader();
     }
 
     /// <summary>

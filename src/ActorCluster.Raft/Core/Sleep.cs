@@ -10,7 +10,7 @@ namespace ActorCluster.Raft.Core;
 /// <remarks>
 /// A leader sleeps only after every member, including learners, has agreed to the same attempt. At that point all logs end at the same entry and are
 /// durable, committed and applied, under one committed configuration.
-/// Any message other than the sleep handshake wakes a replica. A follower that wakes waits for its leader for one new random election timeout. A
+/// Any message other than the sleep handshake wakes a replica. A follower that it wakes waits for its leader for a new election timeout. A
 /// leader that wakes sends heartbeats immediately, so that a replica that is requesting votes because it knows no leader learns of it.
 /// An awake replica without a leader therefore wakes the others by requesting their votes, and PeerLost wakes a replica that is asleep when its
 /// leader fails. Sleep does not affect safety: once awake, a replica votes and responds normally.
@@ -61,6 +61,17 @@ sealed class Sleep(
         {
             timer.Restart();
         }
+    }
+
+    /// <summary>
+    /// Wakes a follower whose leader's node has restarted, or has been silent for an election timeout. That time counts toward the follower's own
+    /// timeout, so a group that only serves reads fails over about as fast as one that is awake.
+    /// </summary>
+    public void WakeWithoutLeader()
+    {
+        var wasAsleep = IsAsleep;
+        StayAwake();
+        if (wasAsleep) timer.RestartAfterSilence();
     }
 
     /// <summary>Cancels the sleep attempt when this replica stops being the leader.</summary>

@@ -11,10 +11,8 @@ sealed class PeerWatch(RaftHost host, TimeProvider time)
     readonly Lock _gate = new();
     readonly PeerLiveness _liveness = new(host.Options.ElectionTicks);
 
-    /// <summary>
-    /// The keep-alive interval. Two intervals plus some delay are shorter than the election timeout, after which a silent node counts as lost.
-    /// </summary>
-    readonly int _ticksBetweenBeats = Math.Max(host.Options.HeartbeatTicks, host.Options.ElectionTicks * 3 / 10);
+    /// <summary>The keep-alive interval. A sleeping group depends on keep-alives as an awake one does on heartbeats, so both are as frequent.</summary>
+    readonly int _ticksBetweenBeats = host.Options.HeartbeatTicks;
 
     // Used only by the tick callback, except that other threads set _membersChanged.
     readonly HashSet<NodeUid> _sharing = [];

@@ -287,9 +287,16 @@ sealed class Nemesis(GroupSimulation simulation)
     /// </summary>
     void StallLeader(SimNode leader)
     {
+        var ticks = _random.Next(5, 80);
+        var micros = simulation.Options.TickMicros * ticks;
+        if (ticks % 2 == 0 && !simulation.Options.LeaseReads)
+        {
+            leader.StallMailboxes(micros);
+            return;
+        }
+
         leader.Pause();
         simulation.Network.Partition([leader.Index], simulation.Nodes.Count);
-        var micros = simulation.Options.TickMicros * _random.Next(5, 80);
         simulation.World.After(micros, () =>
         {
             if (!_healed) leader.Resume();

@@ -26,6 +26,7 @@ sealed class SimNode
     readonly long _clockStart;
     NodeStorage? _storage;
     SimPeers? _peers;
+    List<RaftMessage>? _stalledMessages;
     SimSupport? _support;
     SimLogWriter? _writer;
     bool _wasDamaged;
@@ -181,6 +182,7 @@ sealed class SimNode
         _forgotten.Clear();
         _forgetting.Clear();
         _deferred.Clear();
+        _stalledMessages = null;
         IsPaused = false;
         _simulation.Trace(powerLoss ? "power loss" : "killed", this, default);
     }
@@ -211,6 +213,20 @@ sealed class SimNode
         IsPaused = false;
         var life = _life;
         while (_deferred.Count > 0 && _life == life && !IsPaused) Guarded(_deferred.Dequeue());
+    }
+
+    /// <summary>
+    /// Keeps ticks and Raft messages from the replicas for a while, as a long queue in their mailboxes does. Reads and pings bypass those.
+    /// </summary>
+    internal void StallMailboxes(int micros)
+    {
+        if (_stalledMessages is not null) return;
+        var stalled = _stalledMessages = [];
+        After(micros, () =>
+        {
+            _stalledMessages = null;
+            foreach (var message in stalled) Replica(new GroupId(message.Group))?.Receive(message);
+        });
     }
 
     /// <summary>Adds a replica of a group to this node.</summary>
@@ -313,7 +329,8 @@ sealed class SimNode
         _simulation.Network.Send(Index, to.Index, () => to.Arrive(to._life, () =>
         {
             if (to._peers is { } peers && SimPeers.Carries(message) && !peers.Hear(new NodeUid(message.From), life)) return;
-            to.Replica(new GroupId(message.Group))?.Receive(message);
+            if (to._stalledMessages is { } stalled) stalled.Add(message);
+            else to.Replica(new GroupId(message.Group))?.Receive(message);
         }));
     }
 
@@ -351,7 +368,7 @@ sealed class SimNode
         Support.Tick();
         foreach (var replica in _replicas.Values)
         {
-            replica.Tick();
+            if (_stalledMessages is null) replica.Tick();
             replica.Pump();
         }
 

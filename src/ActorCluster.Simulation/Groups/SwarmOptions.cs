@@ -267,6 +267,9 @@ public enum NemesisMove
     /// <summary>A node is notified that its connection to a leader broke, which may or may not be true.</summary>
     ConnectionHint,
 
-    /// <summary>A leader's node is paused. When it resumes, it hears only from clients and from no other node for a while.</summary>
+    /// <summary>
+    /// A leader's node is paused. When it resumes, it hears only from clients and from no other node for a while. Without leases, half of these
+    /// moves stall only the mailboxes of its replicas, so that it still serves reads.
+    /// </summary>
     StallLeader,
 }

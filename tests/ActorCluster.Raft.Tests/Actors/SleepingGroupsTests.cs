@@ -11,7 +11,7 @@ public sealed class SleepingGroupsTests
     static readonly RaftOptions Sleepy = new() { Tick = TimeSpan.FromMilliseconds(20), SleepAfterTicks = 20 };
 
     [Fact]
-    public async Task An_idle_group_sleeps_and_wakes_for_writes_and_reads_everywhere()
+    public async Task An_idle_group_sleeps_and_serves_writes_and_reads_everywhere()
     {
         await using var cluster = await TestCluster.StartAsync(3, Sleepy);
         await AllSleepAsync(cluster.Nodes);
@@ -22,6 +22,18 @@ public sealed class SleepingGroupsTests
             Assert.Equal(["one"], await node.ReadAsync());
             await AllSleepAsync(cluster.Nodes);
         }
+    }
+
+    [Fact]
+    public async Task A_group_falls_asleep_while_its_leader_serves_reads()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, Sleepy);
+        await cluster.WriteAsync("one");
+
+        var asleep = AllSleepAsync(cluster.Nodes);
+        while (!asleep.IsCompleted) Assert.Equal(["one"], await (await cluster.LeaderAsync()).ReadAsync());
+
+        await asleep;
     }
 
     [Fact]

@@ -62,6 +62,22 @@ public sealed class LeadershipTimingTests
         Assert.InRange(rang, ready - Tick, ready + (2 * Tick));
     });
 
+    /// <summary>A group that only serves reads is asleep, so it must not take another election timeout to notice the loss.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_followers_of_a_silent_leader_campaign_within_two_election_timeouts(bool sleeps) => Check(sleeps, async cluster =>
+    {
+        await Task.Delay(10 * ElectionTimeout, cluster.Time);
+        var silent = cluster.Run.LeaderOf("a")!;
+        var followers = cluster.Run.Nodes.SelectMany(node => node.Replicas).Where(replica => replica.Core.Leader == silent.Uid).ToList();
+        followers.RemoveAll(replica => replica.Core.Role == RaftRole.Leader);
+
+        silent.Pause();
+
+        await WithinAsync(cluster, (2 * ElectionTimeout) + (2 * Tick), () => followers.TrueForAll(replica => replica.Core.Leader != silent.Uid));
+    });
+
     /// <summary>A node resigns in the same way whether it is stopped or drained.</summary>
     [Fact]
     public void No_call_waits_for_an_election_timeout_while_the_nodes_resign_and_restart() => Check(sleeps: true, async cluster =>
