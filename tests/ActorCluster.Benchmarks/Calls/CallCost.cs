@@ -21,7 +21,10 @@ sealed record CallCost(double PerSecond, Usage Servers, Usage Client)
     };
 
     static Usage Median(Usage[] runs) => new(
-        Median(runs.Select(r => r.CpuMicros)), Median(runs.Select(r => r.AllocatedBytes)), Median(runs.Select(r => r.LogBytes)));
+        Median(runs.Select(r => r.CpuMicros)),
+        Median(runs.Select(r => r.AllocatedBytes)),
+        Median(runs.Select(r => r.LogBytes)),
+        Median(runs.Select(r => r.SentBytes)));
 
     public static double Median(IEnumerable<double> values)
     {

@@ -17,6 +17,10 @@ sealed class RowRuns(string name)
     /// <summary>Returns the median of the pairs' throughput ratios, or null if either system was not measured.</summary>
     public double? Ratio(string system, string peer) => Ratios(system, peer) is [_, ..] ratios ? CallCost.Median(ratios) : null;
 
+    /// <summary>Returns the median of the pairs' ratios of server CPU time per call.</summary>
+    public double CpuRatio(string system, string peer) =>
+        CallCost.Median(Of(system).Zip(Of(peer), (own, other) => own.Servers.CpuMicros / other.Servers.CpuMicros));
+
     /// <summary>Returns a cell with the lowest and the highest of the pairs' throughput ratios.</summary>
     public string RatioRange(string system, string peer) =>
         Ratios(system, peer) is [_, ..] ratios ? $"{Cells.Ratio(ratios.Min())} to {Cells.Ratio(ratios.Max())}" : "-";

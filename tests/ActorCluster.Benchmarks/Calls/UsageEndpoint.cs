@@ -1,23 +1,29 @@
-using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Benchmarks.Calls;
 
-/// <summary>Runs in a server process, and sends its allocated bytes and its log bytes to each connection.</summary>
+/// <summary>Runs in a server process, and sends each connection the bytes that the process has allocated, logged and sent.</summary>
 sealed class UsageEndpoint(IPEndPoint endpoint, Func<long> logBytes) : BackgroundService
 {
+    const int Counters = 3;
+
     /// <summary>Returns the sum of the counters of several processes, without their CPU time.</summary>
     public static async Task<Usage> ReadAsync(IEnumerable<IPEndPoint> endpoints, CancellationToken ct)
     {
-        var (sum, bytes) = (default(Usage), new byte[2 * sizeof(long)]);
+        var sum = default(Usage);
         foreach (var endpoint in endpoints)
         {
             using var connection = new TcpClient();
             await connection.ConnectAsync(endpoint, ct);
-            await connection.GetStream().ReadExactlyAsync(bytes, ct);
-            sum += new Usage(0, BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(sizeof(long))));
+
+            // A baseline build may have fewer counters. The missing ones stay zero.
+            var bytes = new byte[Counters * sizeof(long)];
+            _ = await connection.GetStream().ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
+            var counters = MemoryMarshal.Cast<byte, long>(bytes.AsSpan());
+            sum += new Usage(0, AllocatedBytes: counters[0], LogBytes: counters[1], SentBytes: counters[2]);
         }
 
         return sum;
@@ -27,13 +33,11 @@ sealed class UsageEndpoint(IPEndPoint endpoint, Func<long> logBytes) : Backgroun
     {
         using var listener = new TcpListener(endpoint);
         listener.Start();
-        var bytes = new byte[2 * sizeof(long)];
         while (true)
         {
             using var connection = await listener.AcceptTcpClientAsync(stoppingToken);
-            BinaryPrimitives.WriteInt64LittleEndian(bytes, GC.GetTotalAllocatedBytes());
-            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(sizeof(long)), logBytes());
-            await connection.GetStream().WriteAsync(bytes, stoppingToken);
+            long[] counters = [GC.GetTotalAllocatedBytes(), logBytes(), TcpTraffic.SentBytes()];
+            await connection.GetStream().WriteAsync(MemoryMarshal.AsBytes(counters.AsSpan()).ToArray(), stoppingToken);
         }
     }
 }

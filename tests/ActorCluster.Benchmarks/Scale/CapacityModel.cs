@@ -22,8 +22,8 @@ sealed class CapacityModel(IReadOnlyList<ScaleResult> results, int cores, int gi
     static readonly int[] DataGigabytes = [10, 100, 500];
     static readonly int[] WritePercents = [10, 100];
 
-    readonly double _writeMicros = results.Where(r => r.Partitions <= MaxPartitions).DefaultIfEmpty(results[0]).Max(r => r.Write.Servers.CpuMicros);
-    readonly double _readMicros = results.Where(r => r.Partitions <= MaxPartitions).DefaultIfEmpty(results[0]).Max(r => r.Read.Servers.CpuMicros);
+    readonly double _writeMicros = results.Where(r => r.Partitions <= MaxPartitions).DefaultIfEmpty(results[0]).Max(r => r.WriteMicros);
+    readonly double _readMicros = results.Where(r => r.Partitions <= MaxPartitions).DefaultIfEmpty(results[0]).Max(r => r.ReadMicros);
 
     public Report Report() => new(
         [

@@ -10,6 +10,8 @@ namespace ActorCluster.Benchmarks.Scale;
 /// <summary>The <c>scale</c> command.</summary>
 static class ScaleCommand
 {
+    const int RareReadsPerSecond = 300;
+
     public static Command Make(BenchmarkPlace place)
     {
         var partitions = new Option<string>("--partitions")
@@ -41,7 +43,7 @@ static class ScaleCommand
             (int Nodes, int Partitions)[] clusters =
                 [.. nodeCounts.Select(count => (count, partitionCounts[0])), .. partitionCounts[1..].Select(count => (nodeCounts[0], count))];
             var results = new List<ScaleResult>();
-            List<string> preface = [$"{conditions.Text}, {DiskFileSystem.Of(directory)}", $"Server CPU per call; {schedule.Text} per three nodes"];
+            List<string> preface = [$"{conditions.Text}, {DiskFileSystem.Of(directory)}", $"Per call; {schedule.Text} per three nodes"];
             foreach (var cluster in clusters)
             {
                 try
@@ -59,9 +61,16 @@ static class ScaleCommand
             return
             [
                 new Report(
-                    preface,
-                    ["Nodes", "Partitions", "Write, µs", "Ratio", "Read, µs", "Ratio", "Writes/s", "Reads/s", "Log bytes/write", "Idle node, ms/s"],
-                    [.. results.Select(result => Row(result, results[0]))]),
+                    [.. preface, "Each three nodes have 256 callers. The CPU time excludes that of the idle nodes."],
+                    ["Nodes", "Partitions", "Write, µs", "Ratio", "Read, µs", "Ratio", "Writes/s", "Reads/s", "Idle node, ms/s"],
+                    [.. results.Select(result => Times(result, results[0]))]),
+                new Report(
+                    [$"Bytes per call on all servers. Rare reads arrive at {RareReadsPerSecond} per second. Only awake replicas have ticks."],
+                    [
+                        "Nodes", "Partitions", "Write allocates", "Write logs", "Read allocates", "Read sends", "Ratio", "Rare read sends", "Ratio",
+                        "Awake after reads",
+                    ],
+                    [.. results.Select(result => Counts(result, results[0]))]),
                 new CapacityModel(results, parsed.GetValue(cores), parsed.GetValue(gigabytes)).Report(),
             ];
         }, ct));
@@ -78,17 +87,49 @@ static class ScaleCommand
 
         // Each process compiles its own code on the shared cores, so more nodes need a longer warm-up to reach the same state.
         var meter = new CallMeter(name, system.UsageAsync, schedule with { WarmUp = schedule.WarmUp * nodes / 3 }, progress);
-        var costs = await ShapeLoad.MeasureAsync(system, [Shape.Named("write-256"), Shape.Named("read")], meter, ct);
+        var (write, read) = (Shape.Named("write-256"), Shape.Named("read"));
+        Shape[] shapes =
+        [
+            write with { Callers = write.Callers * nodes / 3 },
+            read with { Callers = read.Callers * nodes / 3 },
+            read with { Name = "rare-read", Rate = RareReadsPerSecond },
+        ];
+        var loads = await ShapeLoad.PrepareAsync(system, shapes, ct);
+        await meter.WarmUpAsync([loads[0], loads[1]], ct);
+        var writes = await MedianAsync(loads[0]);
+
+        // The reads follow the idle time, so they are measured on groups without writes.
+        var idleCpu = await meter.IdleCpuAsync(system.Servers, ct);
+        var reads = await MedianAsync(loads[1]);
+        var rareReads = await MedianAsync(loads[2]);
+        var awake = await system.AwakeReplicasAsync(ct);
+        await loads[0].VerifyAsync();
         progress($"{name}: the nodes lead {string.Join(", ", await system.LeaderCountsAsync(ct))} partitions");
-        return new ScaleResult(nodes, partitions, costs[0], costs[1], await meter.IdleCpuAsync(system.Servers, ct));
+        return new ScaleResult(nodes, partitions, writes, reads, rareReads, idleCpu, awake);
+
+        async Task<CallCost> MedianAsync(CallLoad load)
+        {
+            var runs = new List<CallCost>();
+            for (var run = 1; run <= schedule.Runs; run++) runs.Add(await meter.RunAsync(load, run, ct));
+            return CallCost.Median(runs);
+        }
     }
 
-    static string[] Row(ScaleResult result, ScaleResult first) =>
+    static string[] Times(ScaleResult result, ScaleResult first) =>
     [
         Cells.Number(result.Nodes), Cells.Number(result.Partitions),
-        Cells.Number(result.Write.Servers.CpuMicros), Cells.Ratio(result.Write.Servers.CpuMicros / first.Write.Servers.CpuMicros),
-        Cells.Number(result.Read.Servers.CpuMicros), Cells.Ratio(result.Read.Servers.CpuMicros / first.Read.Servers.CpuMicros),
-        Cells.Number(result.Write.PerSecond), Cells.Number(result.Read.PerSecond),
-        Cells.Number(result.Write.Servers.LogBytes), Cells.Number(result.IdleCpuMs),
+        Cells.Number(result.WriteMicros), Cells.Ratio(result.WriteMicros / first.WriteMicros),
+        Cells.Number(result.ReadMicros), Cells.Ratio(result.ReadMicros / first.ReadMicros),
+        Cells.Number(result.Write.PerSecond), Cells.Number(result.Read.PerSecond), Cells.Number(result.IdleCpuMs),
+    ];
+
+    static string[] Counts(ScaleResult result, ScaleResult first) =>
+    [
+        Cells.Number(result.Nodes), Cells.Number(result.Partitions),
+        Cells.Number(result.Write.Servers.AllocatedBytes), Cells.Number(result.Write.Servers.LogBytes),
+        Cells.Number(result.Read.Servers.AllocatedBytes),
+        Cells.Number(result.Read.Servers.SentBytes), Cells.Ratio(result.Read.Servers.SentBytes / first.Read.Servers.SentBytes),
+        Cells.Number(result.RareRead.Servers.SentBytes), Cells.Ratio(result.RareRead.Servers.SentBytes / first.RareRead.Servers.SentBytes),
+        Cells.Number(result.AwakeReplicas),
     ];
 }

@@ -7,5 +7,16 @@ namespace ActorCluster.Benchmarks.Scale;
 /// <param name="Partitions">The number of partitions.</param>
 /// <param name="Write">The cost of a write.</param>
 /// <param name="Read">The cost of a read.</param>
+/// <param name="RareRead">The cost of a read at a low, fixed rate.</param>
 /// <param name="IdleCpuMs">The CPU time of an idle node, in milliseconds per second.</param>
-sealed record ScaleResult(int Nodes, int Partitions, CallCost Write, CallCost Read, double IdleCpuMs);
+/// <param name="AwakeReplicas">The replicas that were awake after the reads.</param>
+sealed record ScaleResult(int Nodes, int Partitions, CallCost Write, CallCost Read, CallCost RareRead, double IdleCpuMs, int AwakeReplicas)
+{
+    /// <summary>Gets the CPU time that a write adds to that of the idle nodes.</summary>
+    public double WriteMicros => AboveIdle(Write);
+
+    /// <summary>Gets the CPU time that a read adds to that of the idle nodes.</summary>
+    public double ReadMicros => AboveIdle(Read);
+
+    double AboveIdle(CallCost cost) => cost.Servers.CpuMicros - (Nodes * IdleCpuMs * 1000 / cost.PerSecond);
+}

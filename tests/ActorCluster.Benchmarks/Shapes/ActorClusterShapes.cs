@@ -51,6 +51,9 @@ sealed class ActorClusterShapes : IShapeSystem
     /// <inheritdoc cref="ActorClusterSystem.LeaderCountsAsync"/>
     public Task<int[]> LeaderCountsAsync(CancellationToken ct) => _system.LeaderCountsAsync(ct);
 
+    /// <inheritdoc cref="ActorClusterSystem.AwakeReplicasAsync"/>
+    public Task<int> AwakeReplicasAsync(CancellationToken ct) => _system.AwakeReplicasAsync(ct);
+
     public Task<long> AddAsync(string identity, long amount) => Client.Tally(identity).Add(amount);
 
     public Task<long> GetAsync(string identity) => Client.Tally(identity).Get();

@@ -12,16 +12,18 @@ static class ComparisonTables
         conditions,
         $"Calls per second with three processes each; {schedule.Text}",
         "The systems take turns, and a ratio is the median of the ratios of paired runs.",
-        $"Runtime settings of this build's nodes and silos: {ServerHost.RuntimeSettings}",
+        $"Runtime settings of this build's nodes and of the load generator: {ServerHost.RuntimeSettings}",
+        "The silos have .NET's defaults instead of the settings that the package ActorCluster.Server adds.",
     ];
 
     /// <summary>Returns a throughput table for each optional system that was measured.</summary>
     public static IEnumerable<Report> OtherSystems(IReadOnlyList<RowRuns> rows)
     {
         var systems = SystemsOf(rows);
-        if (systems.Contains(Comparison.Baseline)) yield return Throughput(rows, Comparison.Ours, Comparison.Baseline);
-        if (systems.Contains(Comparison.LeaseReads))
-            yield return Throughput(rows, Comparison.LeaseReads, systems.Contains(Comparison.Peer) ? Comparison.Peer : Comparison.Ours);
+        if (systems.Contains(Comparison.Baseline) && systems.Contains(Comparison.Ours))
+            yield return Throughput(rows, Comparison.Ours, Comparison.Baseline);
+        var peer = systems.Contains(Comparison.Peer) ? Comparison.Peer : Comparison.Ours;
+        if (systems.Contains(Comparison.LeaseReads) && systems.Contains(peer)) yield return Throughput(rows, Comparison.LeaseReads, peer);
     }
 
     public static Report Costs(IReadOnlyList<RowRuns> rows) => new(
@@ -35,8 +37,11 @@ static class ComparisonTables
 
     static Report Throughput(IReadOnlyList<RowRuns> rows, string system, string peer) => new(
         [$"Calls per second of {system} and {peer}"],
-        ["Row", system, peer, "Range of ratios", "Ratio"],
-        [.. rows.Select(string[] (row) => [row.Name, .. Rates(row, system, peer), Cells.Ratio(row.Ratio(system, peer))])]);
+        ["Row", system, peer, "Range of ratios", "Ratio", "Ratio of server CPU"],
+        [
+            .. rows.Select(string[] (row) =>
+                [row.Name, .. Rates(row, system, peer), Cells.Ratio(row.Ratio(system, peer)), Cells.Ratio(row.CpuRatio(system, peer))]),
+        ]);
 
     static string[] SystemsOf(IReadOnlyList<RowRuns> rows) => [.. rows.SelectMany(row => row.Systems).Distinct()];
 

@@ -47,6 +47,9 @@ sealed record Shape(string Name, Work Work, int Grains, int Callers, int Entries
     /// <summary>Gets whether ActorCluster keeps the entries in a durable dictionary. Orleans always keeps them in the state.</summary>
     public bool IsCollection { get; init; }
 
+    /// <summary>Gets the fixed number of reads per second, or null for a closed loop.</summary>
+    public int? Rate { get; init; }
+
     public string Text => Work switch
     {
         Work.WriteCounter => "Write a counter",

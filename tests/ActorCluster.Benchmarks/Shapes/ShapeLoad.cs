@@ -36,7 +36,7 @@ sealed class ShapeLoad(IShapeSystem system, Shape shape)
         return shape.Work switch
         {
             Work.WriteCounter => new(shape.Name, shape.Callers, call => system.AddAsync(IdentityOf(call), 1), calls => VerifyAsync(calls, ct)),
-            Work.ReadCounter => new(shape.Name, shape.Callers, ReadCounterAsync),
+            Work.ReadCounter => new(shape.Name, shape.Callers, ReadCounterAsync) { Rate = shape.Rate },
             Work.ReadEntry => new(shape.Name, shape.Callers, ReadEntryAsync),
             _ => new(shape.Name, shape.Callers, ChangeEntryAsync, calls => VerifyAsync(calls, ct)),
         };

@@ -79,6 +79,20 @@ sealed class ActorClusterSystem : KvSystem
         return [.. Servers.Select(server => partitions.Count(p => p.Leader == server.Name))];
     }
 
+    /// <summary>Returns the number of replicas that are awake, on all nodes. The others have no ticks and no messages.</summary>
+    public async Task<int> AwakeReplicasAsync(CancellationToken ct)
+    {
+        var awake = 0;
+        foreach (var server in Servers)
+        {
+            using var response = await AskAsync(server.Http, Workload.Http("GET", "/v1/groups", "", []), ct);
+            var groups = response.RootElement.GetProperty("groups").EnumerateArray();
+            awake += groups.Count(group => !(group.TryGetProperty("asleep", out var asleep) && asleep.GetBoolean()));
+        }
+
+        return awake;
+    }
+
     /// <summary>Returns a function that maps a key to the leader of its partition.</summary>
     public async Task<Func<string, string?>> LeadersAsync(CancellationToken ct)
     {

@@ -48,10 +48,11 @@ sealed class OrleansGrains : GrainSystem
     public override async Task StartAsync(CancellationToken ct)
     {
         _postgres = await PostgresServer.StartAsync(Path.Combine(_directory, "postgres"), connections: 400, ct);
+        var program = ServerHost.WithDefaultRuntime(_directory);
         _servers =
             [.. _silos.Select((silo, i) => new ServerProcess($"silo{i + 1}", _gateways[i], Path.Combine(_directory, $"silo{i + 1}.log"), "dotnet",
         [
-            typeof(OrleansGrains).Assembly.Location, OrleansSilo.Verb, "--silo", silo.ToString(), "--gateway", _gateways[i].ToString(), "--primary",
+            .. program, OrleansSilo.Verb, "--silo", silo.ToString(), "--gateway", _gateways[i].ToString(), "--primary",
             _silos[0].ToString(), "--database", _postgres.Connection, "--usage", _usage[i].ToString(),
             .. _customers is null ? [] : CustomerHostOptions.Arguments(_customers, WebEndpoints[i]),
         ]))];
