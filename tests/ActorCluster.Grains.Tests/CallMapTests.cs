@@ -36,7 +36,8 @@ public sealed class CallMapTests
         }
     }
 
-    static Invocation CallWith(ulong hash) => new(new GrainRequest(new Empty(), "any", null, hash) { Handler = GrainHandler.Of<Empty>() }, default, 0);
+    static Invocation CallWith(ulong hash) =>
+        new(new GrainRequest(new Empty(), "any", null, hash) { Handler = GrainHandler.Of<Empty>() }, default, 0);
 
     readonly struct ByHash : ICallIndex<ulong>
     {

@@ -11,7 +11,7 @@ sealed class PeerWatch(RaftHost host, TimeProvider time)
     readonly Lock _gate = new();
     readonly PeerLiveness _liveness = new(host.Options.ElectionTicks);
 
-    /// <summary>The keep-alive interval. A sleeping group depends on keep-alives as an awake one does on heartbeats, so both are as frequent.</summary>
+    /// <summary>The keep-alive interval. A sleeping group depends on keep-alives as an awake one does on heartbeats.</summary>
     readonly int _ticksBetweenBeats = host.Options.HeartbeatTicks;
 
     // Used only by the tick callback, except that other threads set _membersChanged.

@@ -87,7 +87,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
 
         if (!isReplicated || request.Call.IsCancellation())
         {
-            attempt.Start(calls: null);
+            attempt.Start(calls: null, CancellationToken.None);
             return attempt;
         }
 
