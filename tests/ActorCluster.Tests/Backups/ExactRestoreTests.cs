@@ -213,7 +213,9 @@ public sealed class ExactRestoreTests
         await AssertFailsAsync("--redeliver", node.Client.Backups.RestoreAsync(backup));
         await node.Client.Backups.RestoreWithOptionsAsync(backup, new() { Redeliver = true });
 
-        await UntilAsync(() => node.Client.Teller(TellerGrain.InboxOf("again")).Statement(), inbox => inbox.Ids.Length == 2);
+        // The inbox has the first delivery, and then the marker of ReceiptsAsync.
+        var inbox = await UntilAsync(() => node.Client.Teller(TellerGrain.InboxOf("again")).Statement(), statement => statement.Ids.Length > 2);
+        Assert.Equal(new long[] { 1, 0, 1 }, inbox.Ids);
     }
 
     [Theory]

@@ -43,11 +43,13 @@ public sealed class ExplanationTests
 
         var last = await app.LoggedAsync("turnstile/a has succeeded").WaitAsync(WaitTimeout);
 
+        // Proto.Actor's logger is static, so the log can also have the calls of other tests.
+        var entries = app.Log.Select(entry => entry.Text).Where(text => text.Contains("/Pass of grain turnstile/a ", StringComparison.Ordinal));
         var call = last[..last.IndexOf(':', StringComparison.Ordinal)];
-        var entries = app.Log.Select(entry => entry.Text).Where(text => text.StartsWith(call + ":", StringComparison.Ordinal));
-        Assert.Equal(
-            ["has arrived from this node", "starts", "has changed nothing, and waits for its confirmation", "has succeeded"],
-            entries.Select(text => text.Split("turnstile/a ")[1]));
+        Assert.All(entries, text => Assert.StartsWith(call, text, StringComparison.Ordinal));
+        Assert.Matches(
+            "^has arrived from [^;]+; starts; has changed nothing, and waits for its confirmation; has succeeded$",
+            string.Join("; ", entries.Select(text => text.Split("turnstile/a ")[1])));
     }
 
     [Theory]

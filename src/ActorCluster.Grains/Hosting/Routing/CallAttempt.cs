@@ -105,7 +105,7 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
         }
         catch (Exception e)
         {
-            Fail(e);
+            FinishWith(e);
             return;
         }
 
@@ -129,11 +129,11 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
         }
         catch (Exception e)
         {
-            Fail(e);
+            FinishWith(e);
         }
     }
 
-    void Fail(Exception error)
+    void FinishWith(Exception error)
     {
         Count(Unanswered);
         _completion.SetException(error);
