@@ -77,6 +77,14 @@ public class InstalledPackagesTests(Installation installed)
     }
 
     [Fact]
+    public async Task Publishing_without_precompiled_code_is_reported()
+    {
+        var output = await Command.RunAsync(
+            installed.Folder("Shop"), "dotnet", "publish", "--no-restore", "-p:PublishReadyToRun=", "-o", installed.Folder("portable"));
+        Assert.Matches("warning ACTOR068.*PublishReadyToRun", output);
+    }
+
+    [Fact]
     public void The_first_program_gets_the_runtime_settings_of_a_node() =>
         Assert.Equal((false, 0), RuntimeSettingsOf(installed.Folder("Shop/out") + "/Shop.dll"));
 

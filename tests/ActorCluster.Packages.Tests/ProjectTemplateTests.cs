@@ -1,10 +1,11 @@
 using ActorCluster.Processes.Tests.Fixture;
+using Xunit.Abstractions;
 
 namespace ActorCluster.Packages.Tests;
 
 /// <summary>Uses the application that <c>dotnet new actorcluster</c> creates. This repository restores the packages of its test project.</summary>
 [Collection(InstallationCollection.Name)]
-public sealed class ProjectTemplateTests(Installation installed)
+public sealed class ProjectTemplateTests(Installation installed, ITestOutputHelper output)
 {
     /// <summary>A dot, a dash and a space, which file names keep and a namespace cannot all contain.</summary>
     const string Name = "Contoso.web-shop 2";
@@ -29,9 +30,38 @@ public sealed class ProjectTemplateTests(Installation installed)
             await UntilAsync(async () => (await http.GetAsync("/health/ready")).IsSuccessStatusCode);
         }
 
-        await Command.RunAsync(folder, "dotnet", "publish", Name, "-o", "out");
+        Assert.DoesNotContain("ACTOR068", await Command.RunAsync(folder, "dotnet", "publish", Name, "-o", "out"), StringComparison.Ordinal);
         Assert.Contains($"""ENTRYPOINT ["dotnet", "{Name}.dll"]""", await File.ReadAllLinesAsync(Path.Combine(folder, "Dockerfile")));
         Assert.True(File.Exists(Path.Combine(folder, "out", $"{Name}.dll")));
         Assert.True(File.Exists(Path.Combine(folder, ".gitignore")));
+
+        var compiled = await CountCompiledMethodsAsync(Path.Combine(folder, "out"));
+        output.WriteLine($"The published application compiled {compiled} methods before its first write returned.");
+        Assert.InRange(compiled, 100, 7000);
+    }
+
+    /// <summary>Starts the published application as a one-node cluster, and counts the methods that it compiles until a write has returned.</summary>
+    static async Task<int> CountCompiledMethodsAsync(string folder)
+    {
+        var (list, listen) = (Path.Combine(folder, "compiled.txt"), Ports.TakeAddress());
+        using var http = new HttpClient { BaseAddress = new Uri($"http://{Ports.TakeAddress()}") };
+        using var app = Command.Start(
+            folder,
+            "env",
+            "DOTNET_JitDisasmSummary=1",
+            $"DOTNET_JitStdOutFile={list}",
+            "dotnet",
+            $"{Name}.dll",
+            $"--urls={http.BaseAddress}",
+            "--ActorCluster:Name=n1",
+            "--ActorCluster:Expect=1",
+            $"--ActorCluster:Listen={listen}",
+            $"--ActorCluster:Seeds={listen}",
+            $"--ActorCluster:DataDirectory={Path.Combine(folder, "..", "published-data")}");
+        await app.LineAsync("is Up in cluster");
+        await app.LineAsync("Now listening on");
+        using var added = await http.PostAsync("/carts/alice/book?count=2", content: null);
+        added.EnsureSuccessStatusCode();
+        return File.ReadLines(list).Count();
     }
 }

@@ -1,5 +1,5 @@
 # Three nodes of the shop with one volume each, as an overlay on deploy/kubernetes:
-#   dotnet publish -c Release examples/Shop /t:PublishContainer -p:ContainerRegistry=registry.example.com -p:ContainerImageTag=1.0.0
+#   dotnet publish -c Release examples/Shop --os linux /t:PublishContainer -p:ContainerRegistry=registry.example.com -p:ContainerImageTag=1.0.0
 #   kubectl create namespace shop; kubectl apply -k examples/Shop/kubernetes
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,5 +1,5 @@
 # Publish outside the container, where your NuGet sources are configured, and then build the image:
-#   dotnet publish "ClusterApp.1" -o out
+#   dotnet publish "ClusterApp.1" --os linux -o out
 #   docker build -t app .
 # Run a one-node cluster. In a larger one, each node has its own Name and volume, and a Listen address that the others can reach.
 #   docker run -p 8080:8080 -v app-data:/data -e ActorCluster__Name=n1 -e ActorCluster__Expect=1 \
