@@ -48,6 +48,6 @@ sealed class PendingAnswer
 /// <summary>What the response to a request needs of it.</summary>
 /// <param name="Peer">Its sender.</param>
 /// <param name="Answers">The queue of its connection.</param>
-/// <param name="Number">The number that the response repeats.</param>
+/// <param name="Number">The number that the response must carry.</param>
 /// <param name="Bytes">The memory that it has taken from the budget.</param>
 readonly record struct IncomingRequest(LinkPeer Peer, SendQueue Answers, uint Number, int Bytes);

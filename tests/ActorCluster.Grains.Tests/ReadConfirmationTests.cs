@@ -1,10 +1,12 @@
 using ActorCluster.Grains.Actors;
+using ActorCluster.Keyspace;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Tests;
 
-/// <summary>A commit confirms only the reads that began before its turn.</summary>
+/// <summary>A commit confirms only the reads that began before its turn, and no read is confirmed after another writer's change.</summary>
 public sealed class ReadConfirmationTests
 {
     [Theory]
@@ -32,6 +34,25 @@ public sealed class ReadConfirmationTests
         if (!replies) patience.CancelAfter(TimeSpan.FromMilliseconds(300));
 
         Assert.Equal(replies ? null : typeof(GrainCallException), (await Record.ExceptionAsync(() => calls["read"]))?.GetType());
+    }
+
+    /// <summary>The test commits the repair itself, because the repair service would also end the activation.</summary>
+    [Fact]
+    public async Task G3_An_activation_that_only_reads_is_fenced_by_a_change_to_its_row()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 1, partitions: 1);
+        var runtime = cluster.Nodes[0].Runtime;
+        var replica = runtime.State.Replicas.Single();
+        for (var value = 1; value <= 3; value++)
+        {
+            var state = new CounterState { Value = value }.ToByteString();
+            var repair = new GrainCommand { Kind = "counter", Identity = "x", Repair = new RepairCommand(), HasState = true, State = state };
+            var entry = Commands.Of(GrainStatePart.PartName, repair.ToByteString(), session: null, 0, replica.NowMs, StableHash.Of("x"));
+            var (reply, failure, _) = await replica.ProposeWithIndexAsync(entry, TestCluster.Soon());
+            Assert.Null(failure ?? reply!.Failure);
+
+            Assert.Equal(value, (await runtime.Grains.CallAsync<CounterValue>("counter", "x", new CounterGet(), TestCluster.Soon())).Value);
+        }
     }
 
     sealed class SlowGrain : ReplicatedGrain<CounterState>

@@ -13,7 +13,7 @@ namespace ActorCluster.Raft.Support;
 /// nothing about clocks: the time only ranks the peers. tests/Models checks it exhaustively.
 /// </remarks>
 /// <param name="lastPing">A number that is not reused after a restart, so that a late response to an earlier incarnation confirms nothing.</param>
-/// <param name="timeoutTicks">The number of ticks after which a ping is given up.</param>
+/// <param name="timeoutTicks">The number of ticks after which a ping times out.</param>
 sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
 {
     /// <summary>A peer is forgotten after this many timeouts without a ping. Its next response then lists its withdrawals from the start.</summary>
@@ -66,7 +66,7 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
         HasPings |= peer.NeedsPing;
     }
 
-    /// <summary>Has the reads that are still waiting ask all their supporters, and repeats or gives up the pings that have no response.</summary>
+    /// <summary>Has the reads that are still waiting ask all their supporters, and resends or ends the pings that have no response.</summary>
     public void Tick(long now)
     {
         // Asking can add peers.
