@@ -121,6 +121,25 @@ public sealed class ReadConfirmationsTests
         Assert.Equal([("read", false)], TakeEnded());
     }
 
+    /// <summary>The other voter may be able to confirm a ReadIndex round, as a node of an earlier release is.</summary>
+    [Fact]
+    public void Reads_do_not_wait_for_a_supporter_whose_ping_has_timed_out_until_it_responds()
+    {
+        var support = SupportOf(1) with { Supporters = [(Second, _nodes[Second].Current)] };
+        _reads.Add("first", support);
+        TakePings();
+        for (var tick = 0; tick < TimeoutTicks; tick++) _reads.Tick(now: 0);
+        Assert.Equal([("first", false)], TakeEnded());
+
+        _reads.Add("second", support);
+        Assert.Equal([("second", false)], TakeEnded());
+
+        DeliverAll();
+        _reads.Add("third", support);
+        DeliverAll();
+        Assert.Equal([("third", true)], TakeEnded());
+    }
+
     LeaderSupport SupportOf(ulong group) =>
         new(new GroupId(group), Term: 1, ConfigIndex: 1, Needed: 1, [.. _nodes.Select(node => (node.Key, node.Value.Current))]);
 

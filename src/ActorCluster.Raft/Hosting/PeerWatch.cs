@@ -1,4 +1,5 @@
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Raft;
 
 namespace ActorCluster.Raft.Actors;
 
@@ -58,6 +59,7 @@ sealed class PeerWatch(RaftHost host, TimeProvider time)
         }
 
         if (_lost.Count > 0) WakeForLost(groups);
+        WakeForBlocked(groups);
         if (++_ticksSinceBeat < _ticksBetweenBeats) return;
         _ticksSinceBeat = 0;
         SendBeats(groups);
@@ -87,6 +89,24 @@ sealed class PeerWatch(RaftHost host, TimeProvider time)
         }
 
         _lost.Clear();
+    }
+
+    /// <summary>
+    /// Wakes the followers of sleeping leaders that are blocked, for example by a disk that hangs. The node's keep-alives would hide that.
+    /// </summary>
+    void WakeForBlocked(ReplicaGroup[] groups)
+    {
+        foreach (var group in groups)
+        {
+            if (!group.IsBlockedInSleep()) continue;
+
+            // A leader that was only busy sends heartbeats when it wakes, and so keeps its leadership.
+            group.WakeUp();
+
+            // A message without a body has no other effect than to wake its receiver.
+            foreach (var peer in group.Peers)
+                host.Links.Send(new RaftMessage { Group = group.Id.Value, From = host.Self.Value, To = peer.Value, Term = group.Status.Term });
+        }
     }
 
     void SendBeats(ReplicaGroup[] groups)

@@ -136,8 +136,11 @@ public sealed partial class RaftHost : IAsyncDisposable
     internal INodeDirectory Directory { get; }
     internal RaftLinks Links { get; }
     internal PeerWatch Watch { get; }
-
     internal SupportService Support { get; }
+
+    /// <summary>Gets whether all replicas have stopped. The node must then be silent, because only that wakes the groups that it led.</summary>
+    internal bool HasFailed => _failed.Task.IsFaulted;
+
     internal SnapshotFailures SnapshotFailures => _outbox.Failures;
 
     /// <summary>The node's monotonic clock in microseconds, never 0.</summary>
@@ -484,7 +487,7 @@ public sealed partial class RaftHost : IAsyncDisposable
         {
             CheckDisk();
             var groups = _groups;
-            if (Options.SleepAfterTicks > 0) Watch.Tick(groups);
+            if (Options.SleepAfterTicks > 0 && !HasFailed) Watch.Tick(groups);
             Support.Tick();
             foreach (var group in groups) group.SendTick();
         }

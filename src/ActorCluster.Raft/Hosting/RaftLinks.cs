@@ -119,7 +119,7 @@ sealed class RaftLinks : IDisposable
         var from = new NodeUid(batch.From);
         if (!_host.Watch.Hear(from, batch.Incarnation)) return;
 
-        if (batch.Ping is { } ping) BatchFor(from).SendWith(null, _host.Support.Respond(from, ping));
+        if (batch.Ping is { } ping && !_host.HasFailed) BatchFor(from).SendWith(null, _host.Support.Respond(from, ping));
         if (batch.PingResponse is { } response) _host.Support.Receive(from, batch.Incarnation, response);
         foreach (var message in batch.Messages)
         {

@@ -25,6 +25,9 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
     volatile bool _needsTicks;
     volatile NodeUid[] _peers = [];
 
+    /// <summary>The number of consecutive ticks at which a sleeping leader was busy. Used only by the tick callback.</summary>
+    int _ticksBusy;
+
     /// <summary>The number of ticks skipped while the replica is asleep. Used only by the tick callback.</summary>
     int _ticksSlept;
     int _wakeUpSent;
@@ -171,6 +174,14 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
     public void WakeUp()
     {
         if (_asleep) root.Send(Pid!, Actors.WakeUp.Instance);
+    }
+
+    /// <summary>Returns true once per election timeout for which this sleeping leader has been busy at every tick. Call it on each tick.</summary>
+    public bool IsBlockedInSleep()
+    {
+        var isBusy = _asleep && _status.Role == RaftRole.Leader && Lock?.IsHeld() == true;
+        _ticksBusy = isBusy ? _ticksBusy + 1 : 0;
+        return isBusy && _ticksBusy % options.ElectionTicks == 0;
     }
 
     /// <summary>

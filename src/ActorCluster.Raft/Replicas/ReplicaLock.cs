@@ -12,6 +12,15 @@ sealed class ReplicaLock(RaftNode core, IStateMachine stateMachine, Func<bool> i
     /// <summary>Gets the lock that the actor holds while it handles a message.</summary>
     public Lock Owner { get; } = new();
 
+    /// <summary>Returns whether another thread holds the lock at this moment.</summary>
+    public bool IsHeld()
+    {
+        if (!Owner.TryEnter()) return true;
+
+        Owner.Exit();
+        return false;
+    }
+
     /// <summary>Runs a read that a support has confirmed, and returns false if the actor must do that.</summary>
     public bool TryRun(PendingRead read, LeaderSupport confirmation)
     {

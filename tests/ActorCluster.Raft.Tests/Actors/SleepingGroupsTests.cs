@@ -87,6 +87,43 @@ public sealed class SleepingGroupsTests
         await silent.WhenAsync(_ => silent.Host.Groups.All(g => g.Status.Role != RaftRole.Leader));
     }
 
+    /// <summary>The node keeps sending keep-alives, as it does when a read of its rows waits for a disk that hangs.</summary>
+    [Fact]
+    public async Task D6_A_sleeping_leader_that_is_blocked_in_a_read_is_replaced()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, Sleepy);
+        await cluster.WriteAsync("one");
+        await AllSleepAsync(cluster.Nodes);
+        var blocked = await cluster.LeaderAsync();
+        using var disk = new ManualResetEventSlim();
+        var reading = blocked.Replica.ReadAsync(_ => disk.Wait(Timeout.Infinite), TestCluster.Soon());
+        try
+        {
+            await cluster.LeaderAsync(except: blocked);
+        }
+        finally
+        {
+            disk.Set();
+        }
+
+        await reading;
+        await blocked.WhenAsync(status => status.Role != RaftRole.Leader);
+    }
+
+    /// <summary>The process and its connections may outlive the failure.</summary>
+    [Fact]
+    public async Task D6_A_sleeping_leader_whose_consensus_has_failed_is_replaced()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, Sleepy);
+        await cluster.WriteAsync("one");
+        await AllSleepAsync(cluster.Nodes);
+        var failed = await cluster.LeaderAsync();
+
+        failed.Host.Fail(new IOException("the disk is gone"), "the node's log");
+
+        await AllServeAsync([.. cluster.Nodes.Where(node => node != failed)]);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

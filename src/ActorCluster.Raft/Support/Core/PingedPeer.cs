@@ -30,12 +30,19 @@ sealed class PingedPeer<TRead>(NodeUid uid)
     /// <summary>Gets how long a response is expected to take. It changes only with a tick, so that all groups choose the same peers.</summary>
     public long Delay { get; private set; }
 
-    public bool NeedsPing => InFlight == 0 ? Later.Count > 0 : MustResend;
+    /// <summary>Gets or sets whether the last ping has timed out, so that no read waits for the peer.</summary>
+    public bool IsSilent { get; set; }
+
+    /// <summary>Gets or sets whether a read has skipped the silent peer, which a ping must then check.</summary>
+    public bool WasSkipped { get; set; }
+
+    public bool NeedsPing => InFlight == 0 ? Later.Count > 0 || WasSkipped : MustResend;
 
     public void BeginPing(ulong number, long now)
     {
         (Covered, Later) = (Later, Covered);
         InFlight = number;
+        WasSkipped = false;
         Ticks = 0;
         _sentAt = now;
     }

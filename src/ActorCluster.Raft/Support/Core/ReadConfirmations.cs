@@ -59,6 +59,7 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
         if (_peers.GetValueOrDefault(from) is not { InFlight: > 0 } peer || response.Number != peer.InFlight) return;
 
         peer.Support.Receive(incarnation, response);
+        peer.IsSilent = false;
         peer.EndPing(now);
         _ended ??= new(peer.Covered.Count);
         foreach (var (read, given) in peer.Covered) Count(read, peer.Support.Stands(read.Support.Group, given));
@@ -102,6 +103,7 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
         }
 
         peer.EndPing(now);
+        peer.IsSilent = true;
         foreach (var (read, _) in peer.Covered.Concat(peer.Later)) Count(read, confirms: false);
         peer.Covered.Clear();
         peer.Later.Clear();
@@ -143,6 +145,13 @@ sealed class ReadConfirmations<TRead>(ulong lastPing, int timeoutTicks)
             if (read.HasAsked(i)) continue;
 
             var peer = PeerOf(supporters[i].Voter);
+            if (peer.IsSilent)
+            {
+                peer.WasSkipped = true;
+                HasPings |= peer.NeedsPing;
+                continue;
+            }
+
             var isFaster = fastest is null || peer.Delay < fastest.Delay;
             if (isFaster && peer.Support.Stands(read.Support.Group, supporters[i].Epoch)) (fastest, chosen) = (peer, i);
         }
