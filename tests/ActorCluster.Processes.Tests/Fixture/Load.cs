@@ -43,7 +43,8 @@ sealed class Load : IAsyncDisposable
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
     /// <summary>Starts the workload. A test that calls <see cref="NothingFailed"/> needs a deadline that a busy machine meets too.</summary>
-    public static async Task<Load> StartAsync(ProcessCluster cluster, string prefix, int deadlineMs = HttpNode.DefaultDeadlineMs)
+    public static async Task<Load> StartAsync(
+        ProcessCluster cluster, string prefix, int deadlineMs = HttpNode.DefaultDeadlineMs, bool readsCounters = false)
     {
         var client = await ActorClusterClient.ConnectAsync(
             cluster.Addresses,
@@ -60,6 +61,9 @@ sealed class Load : IAsyncDisposable
             var worker = HttpWorkers + i;
             load._workers.Add(Task.Run(() => load.CountAsync(worker)));
         }
+
+        if (readsCounters)
+            load._workers.AddRange(cluster.Nodes.Select((_, host) => Task.Run(() => load.ReadCountersAsync(host, deadlineMs))));
 
         return load;
     }
@@ -196,6 +200,20 @@ sealed class Load : IAsyncDisposable
         var random = new Xoshiro256((ulong)worker + 1);
         while (!_stop.IsCancellationRequested)
             await PaceAsync(await AddAsync(worker, CounterName(random.Next(Counters)), random.Next(1, 100)));
+    }
+
+    /// <summary>Reads the counters through one node. A read is recorded as an addition of 0, for which a missing counter is 0 too.</summary>
+    async Task ReadCountersAsync(int host, int deadlineMs)
+    {
+        for (var i = 0; !_stop.IsCancellationRequested; i++)
+        {
+            var counter = new HttpCounter(CounterName(i % Counters), IsGrain: true);
+            var pending = History.Invoke(HttpWorkers + CountingWorkers + 1 + host, counter.Name, OperationKind.Add, "0");
+            var value = await counter.ReadAsync(_cluster.Nodes[host], deadlineMs);
+            if (value is null) pending.NotExecuted();
+            else pending.Ok(value.Value.ToString(CultureInfo.InvariantCulture));
+            await PaceAsync(value is null ? OperationOutcome.NotExecuted : OperationOutcome.Ok);
+        }
     }
 
     async Task<OperationOutcome> AddAsync(int worker, string counter, int amount)

@@ -29,6 +29,9 @@ sealed record NodeSettings(
     /// <summary>The program to run, or null for ActorCluster.Node.</summary>
     public string? Program { get; init; }
 
+    /// <summary>The ActorCluster.Node assembly of another release, or null for that of this build.</summary>
+    public string? NodeDll { get; init; }
+
     /// <summary>Whether the node also serves the legacy APIs, on the three ports after the HTTP port: keys, Raft and tables.</summary>
     public bool ServesOlder { get; init; }
 
@@ -72,7 +75,7 @@ sealed class NodeProcess : IDisposable
         var s = Settings;
         string[] command =
         [
-            .. s.Within, "dotnet", .. s.Program is { } program ? [program, "node"] : (string[])[Dll],
+            .. s.Within, "dotnet", .. s.Program is { } program ? [program, "node"] : (string[])[s.NodeDll ?? Dll],
             "--name", s.Name, "--listen", s.Address, "--http", $"{s.Host}:{s.HttpPort}", "--seeds", s.Seeds,
             "--expect", $"{s.Expect}", "--data", s.DataDirectory, "--partitions", $"{s.Partitions}", "--replication-factor", "3",
             "--snapshot-entries", $"{s.SnapshotEntries}", "--placement-interval", s.PlacementInterval, "--lease-reads",
@@ -165,7 +168,7 @@ sealed class NodeProcess : IDisposable
         _paused = false;
     }
 
-    /// <summary>Changes the node's address. The node must be down.</summary>
+    /// <summary>Changes the node's address or release. The node must be down.</summary>
     public void Move(NodeSettings settings)
     {
         Http.Dispose();

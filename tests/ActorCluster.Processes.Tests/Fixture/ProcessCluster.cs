@@ -60,7 +60,8 @@ sealed class ProcessCluster : IDisposable
     /// <summary>
     /// Starts a node on every host of a test network and waits until they serve. <paramref name="more"/> returns extra options by host.
     /// </summary>
-    public static Task<ProcessCluster> StartAsync(TestNetwork network, int nodes, int partitions, Func<int, string[]> more, string? program = null)
+    public static Task<ProcessCluster> StartAsync(
+        TestNetwork network, int nodes, int partitions, Func<int, string[]> more, string? program = null, string? nodeDll = null)
     {
         const int Port = 4050;
         const int Http = 8080;
@@ -73,6 +74,7 @@ sealed class ProcessCluster : IDisposable
                 Within = network.On(i),
                 More = more(i),
                 Program = program,
+                NodeDll = nodeDll,
             }))]));
     }
 

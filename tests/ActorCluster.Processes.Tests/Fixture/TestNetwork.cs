@@ -213,7 +213,7 @@ sealed class TestNetwork : IDisposable
 sealed class NetworkFactAttribute : FactAttribute
 {
     /// <param name="isLong">
-    /// Whether the test only reorders what other tests do. It then runs only if NETWORK_ROUNDS is set, as in <c>.ci/long</c>.
+    /// Whether the test is slow or only reorders what other tests do. It then runs only if NETWORK_ROUNDS is set, as in <c>.ci/long</c>.
     /// </param>
     public NetworkFactAttribute(bool isLong = false) =>
         Skip = isLong && Environment.GetEnvironmentVariable("NETWORK_ROUNDS") is null

@@ -14,7 +14,8 @@ sealed record GroupView(
     ulong FirstIndex,
     ulong LastIndex,
     ulong SnapshotIndex,
-    ulong AppliedEntries)
+    ulong AppliedEntries,
+    bool Asleep)
 {
     public bool IsPartition => Name.StartsWith("partition", StringComparison.Ordinal);
 
@@ -37,7 +38,8 @@ sealed record GroupView(
                 g.GetProperty("firstIndex").GetUInt64(),
                 g.GetProperty("lastIndex").GetUInt64(),
                 g.GetProperty("snapshotIndex").GetUInt64(),
-                g.GetProperty("appliedEntries").GetUInt64())),
+                g.GetProperty("appliedEntries").GetUInt64(),
+                g.GetProperty("asleep").GetBoolean())),
         ];
     }
 }

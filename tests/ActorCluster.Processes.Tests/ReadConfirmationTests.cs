@@ -1,0 +1,178 @@
+using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Rollout.Tests.Fixture;
+using Xunit.Abstractions;
+
+namespace ActorCluster.Processes.Tests;
+
+/// <summary>
+/// Checks that reads of keys and grains stay linearizable when a leader is paused or its links fail in one direction, also while its group sleeps.
+/// </summary>
+[Collection(nameof(TestNetwork))]
+public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposable
+{
+    const int Hosts = 3;
+
+    /// <summary>The deadline of a request that a fault may block. It is short, so that clients keep sending during the fault.</summary>
+    const int ShortDeadlineMs = 300;
+
+    readonly TestNetwork _network = new(Hosts);
+    readonly DirectoryInfo _release = Directory.CreateTempSubdirectory("actorcluster-release-");
+
+    enum Fault
+    {
+        Pause,
+        DropOutgoing,
+        DropIncoming,
+    }
+
+    [NetworkFact(isLong: true)]
+    public async Task C9_A_replaced_leader_serves_no_stale_read()
+    {
+        using var cluster = await ProcessCluster.StartAsync(_network, Hosts, partitions: Hosts, OptionsOf);
+        await ReplaceSleepingLeaderAsync(cluster, sleepsWhileReading: true);
+        await RunMixedLoadAsync(cluster, stage: 0);
+    }
+
+    [NetworkFact(isLong: true)]
+    public async Task C10_No_stage_of_an_upgrade_from_a9154996_serves_a_stale_read()
+    {
+        var release = await Checkout.BuildReleaseAsync("a9154996", _release.FullName);
+        var dll = Path.Combine(release.Root, "src", "ActorCluster.Node", "bin", release.Configuration, "net10.0", "ActorCluster.Node.dll");
+        using var cluster = await ProcessCluster.StartAsync(_network, Hosts, partitions: Hosts, OptionsOf, nodeDll: dll);
+        for (var upgraded = 1; upgraded <= Hosts; upgraded++)
+        {
+            var node = cluster.Nodes[upgraded - 1];
+            Assert.Equal(0, await cluster.StopAsync(node));
+            node.Move(node.Settings with { NodeDll = null });
+            await cluster.RestartAsync(node);
+            output.WriteLine($"{node.Name} is upgraded.");
+
+            // A node of the release gives no support, so reads wake a group until a majority is upgraded.
+            await ReplaceSleepingLeaderAsync(cluster, sleepsWhileReading: upgraded > Hosts / 2);
+            await RunMixedLoadAsync(cluster, stage: upgraded);
+        }
+    }
+
+    public void Dispose()
+    {
+        _network.Dispose();
+        _release.Delete(recursive: true);
+    }
+
+    /// <summary>
+    /// Doubles the first node's election timeout, so that it still considers itself the leader after it was replaced. With equal timeouts it would
+    /// step down at about the time of the election, which would hide a missing confirmation.
+    /// </summary>
+    static string[] OptionsOf(int host) => ["--leader-balance-after", "100ms", "--election-ticks-min", host == 0 ? "20" : "10"];
+
+    /// <summary>Replaces the first node as the leader of a sleeping group with each fault, writes through its successor, and reads at it.</summary>
+    async Task ReplaceSleepingLeaderAsync(ProcessCluster cluster, bool sleepsWhileReading)
+    {
+        var (leader, other) = (cluster.Nodes[0], cluster.Nodes[1]);
+        var group = await FindGroupAsync(cluster, leader);
+        HttpCounter[] counters = [await FindCounterAsync(cluster, group, isGrain: false), await FindCounterAsync(cluster, group, isGrain: true)];
+        var written = await Task.WhenAll(counters.Select(counter => IncrementAsync(cluster, counter, other)));
+        foreach (var fault in Enum.GetValues<Fault>())
+        {
+            var readsInSleep = 0;
+            await cluster.EventuallyAsync(async () =>
+            {
+                var served = !sleepsWhileReading || await ReadAsync("before the fault", HttpNode.DefaultDeadlineMs);
+                var replicas = await Task.WhenAll(cluster.Nodes.Select(node => ReplicaAsync(node, group)));
+                readsInSleep = served && replicas.All(r => r is { Asleep: true } && r.LeaderName == leader.Name) ? readsInSleep + 1 : 0;
+                return readsInSleep >= 3 ? null : $"{group} does not sleep with {leader.Name} as its leader: {string.Join("; ", replicas.ToList())}";
+            });
+
+            await InjectAsync(cluster, fault, host: 0);
+            written = await Task.WhenAll(counters.Select(counter => IncrementAsync(cluster, counter, other)));
+            var role = fault == Fault.Pause ? "paused" : (await ReplicaAsync(leader, group))?.Role;
+            output.WriteLine($"{fault}: after the writes of its successor, {leader.Name} is {role}.");
+
+            // These reads still wait when the fault ends, and then race with the messages that were delayed.
+            var waiting = ReadAsync($"at the end of {fault}", HttpNode.LongDeadlineMs);
+            if (fault != Fault.Pause) await ReadAsync($"during {fault}", ShortDeadlineMs);
+            leader.Resume();
+            _network.Heal();
+            await cluster.EventuallyAsync(async () => await ReadAsync($"after {fault}", ShortDeadlineMs) ? null : $"{leader.Name} serves no reads");
+            await waiting;
+        }
+
+        // Returns whether all reads succeeded. A write with an unknown outcome can raise a value at any time.
+        async Task<bool> ReadAsync(string when, int deadlineMs)
+        {
+            var values = await Task.WhenAll(counters.Select(counter => counter.ReadAsync(leader, deadlineMs)));
+            var stale = counters.Index().Where(c => values[c.Index] < written[c.Index])
+                .Select(c => $"{c.Item} is {values[c.Index]} instead of {written[c.Index]}").ToList();
+            if (stale.Count > 0) Assert.Fail($"{leader.Name} served a stale read {when}: {string.Join(", ", stale)}\n{cluster.Logs()}");
+            return values.All(value => value is not null);
+        }
+    }
+
+    /// <summary>Injects each fault at another node under load. The assignment rotates with the stage.</summary>
+    async Task RunMixedLoadAsync(ProcessCluster cluster, int stage)
+    {
+        await using var load = await Load.StartAsync(cluster, $"stage{stage}", ShortDeadlineMs, readsCounters: true);
+        foreach (var fault in Enum.GetValues<Fault>())
+        {
+            await cluster.BalanceLeadersAsync();
+            await load.MakesProgressAsync(20, ProcessCluster.Patience);
+            await InjectAsync(cluster, fault, host: (stage + (int)fault) % Hosts);
+            await load.MakesProgressAsync(20, ProcessCluster.Patience);
+            _network.Heal();
+            await cluster.RestoreAsync();
+        }
+
+        output.WriteLine(await load.JudgeAsync());
+    }
+
+    /// <summary>Injects a fault at a host, and waits until the other nodes lead all partitions.</summary>
+    Task InjectAsync(ProcessCluster cluster, Fault fault, int host)
+    {
+        var others = Enumerable.Range(0, Hosts).Where(other => other != host).ToList();
+        if (fault == Fault.Pause) cluster.Nodes[host].Pause();
+        else if (fault == Fault.DropOutgoing) others.ForEach(other => _network.Cut(host, other));
+        else others.ForEach(other => _network.Cut(other, host));
+
+        return cluster.EventuallyAsync(async () =>
+        {
+            var groups = await Task.WhenAll(others.Select(other => cluster.Nodes[other].Http.GroupsAsync()));
+            var led = groups.SelectMany(g => g ?? []).Where(g => g.IsPartition && g.Leads).DistinctBy(g => g.Id).Count();
+            return led == Hosts ? null : $"after {fault} at {cluster.Nodes[host].Name}, the other nodes lead {led} of {Hosts} partitions";
+        });
+    }
+
+    /// <summary>Returns the name of a partition's group whose leadership returns to the node after each fault.</summary>
+    static async Task<string> FindGroupAsync(ProcessCluster cluster, NodeProcess node)
+    {
+        List<GroupView>? led = null;
+        await cluster.EventuallyAsync(async () =>
+        {
+            await cluster.BalanceLeadersAsync();
+            led = (await node.Http.GroupsAsync())?.Where(g => g.IsPartition && g.Leads).ToList();
+            return led is [_] ? null : $"{node.Name} does not lead exactly one partition";
+        });
+        return led![0].Name;
+    }
+
+    static async Task<HttpCounter> FindCounterAsync(ProcessCluster cluster, string group, bool isGrain)
+    {
+        for (var i = 0; i < 100; i++)
+        {
+            var counter = new HttpCounter($"number{i}", isGrain);
+            if ($"partition {await counter.PartitionAsync(cluster.Nodes[0])}" == group) return counter;
+        }
+
+        throw new InvalidOperationException($"None of 100 counters is in {group}.\n{cluster.Logs()}");
+    }
+
+    static async Task<long> IncrementAsync(ProcessCluster cluster, HttpCounter counter, NodeProcess node)
+    {
+        long? sum = null;
+        await cluster.EventuallyAsync(async () =>
+            (sum = await counter.IncrementAsync(node, HttpNode.DefaultDeadlineMs)) is null ? $"{node.Name} cannot increment {counter}" : null);
+        return sum!.Value;
+    }
+
+    static async Task<GroupView?> ReplicaAsync(NodeProcess node, string group) =>
+        (await node.Http.GroupsAsync())?.SingleOrDefault(g => g.Name == group);
+}
