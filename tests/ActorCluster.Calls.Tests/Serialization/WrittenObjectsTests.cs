@@ -20,7 +20,7 @@ public sealed class WrittenObjectsTests
     public void Random_changes_give_the_json_of_the_codecs(int seed)
     {
         var random = new Random(seed);
-        var shelf = new Shelf([], [], null);
+        var shelf = new Shelf([], [], null, []);
         WrittenObjects? written = null;
         for (var step = 0; step < 400; step++)
         {
@@ -76,6 +76,20 @@ public sealed class WrittenObjectsTests
         Assert.Equal("""{"Value":"a"}""", JsonOf(Messages, label));
     }
 
+    [Fact]
+    public void A_dictionary_of_scalars_is_copied_only_with_the_same_entries_in_the_same_order()
+    {
+        using var earlier = WrittenObjects.Use(Marked(Prices(("a", 1), ("b", 2))));
+
+        Assert.Equal("""{"A":1,"B":2}""", JsonOf(Trip.States, Prices(("a", 1), ("b", 2))));
+        Assert.Equal("""{"b":2,"a":1}""", JsonOf(Trip.States, Prices(("b", 2), ("a", 1))));
+        Assert.Equal("""{"a":1,"b":2.0}""", JsonOf(Trip.States, Prices(("a", 1), ("b", 2.0m))));
+        Assert.Equal("""{"a":1}""", JsonOf(Trip.States, Prices(("a", 1))));
+
+        static Dictionary<string, decimal> Prices(params (string Name, decimal Price)[] entries) =>
+            entries.ToDictionary(entry => Padding + entry.Name, entry => entry.Price);
+    }
+
     static string JsonOf<T>(GraphSerializer serializer, T value) =>
         Encoding.UTF8.GetString(serializer.Write(typeof(T), value)).Replace(Padding, "", StringComparison.Ordinal);
 
@@ -99,6 +113,7 @@ public sealed class WrittenObjectsTests
             1 => shelf with { Items = items.Reverse() },
             2 => shelf with { Featured = random.Next(2) == 0 ? null : new Holder<Item>(item) },
             3 => shelf with { ByPlace = new(shelf.ByPlace) { [random.Next(5)] = item } },
+            4 => shelf with { Names = new(shelf.Names) { [random.Next(5)] = item.Name } },
             _ => shelf with { Items = items.Insert(at, item) },
         };
     }
@@ -107,7 +122,7 @@ public sealed class WrittenObjectsTests
 
     public sealed record Gift() : Item(Padding + "gift");
 
-    public sealed record Shelf(ImmutableList<Item> Items, Dictionary<int, Item> ByPlace, Holder<Item>? Featured);
+    public sealed record Shelf(ImmutableList<Item> Items, Dictionary<int, Item> ByPlace, Holder<Item>? Featured, Dictionary<int, string> Names);
 
     public sealed record Dated(long Ticks)
     {

@@ -11,6 +11,9 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
 
     public override bool HasGetters => values.HasGetters;
 
+    /// <summary>Gets whether the next version of a state can reuse the dictionary and its JSON as a whole.</summary>
+    bool IsFlat => values is { IsImmutable: true, HasGetters: false };
+
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
         if (!collection.Describes(value) || !walk.Add(value)) return false;
@@ -28,6 +31,8 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
 
     protected override T CopyValue(T plain, WrittenJsonCopier? earlier)
     {
+        if (IsFlat && earlier?.FindEqual(plain, this, depth: 0) is { } equal) return (T)equal.Value;
+
         var entries = EntriesOf(plain);
         if (values.IsImmutable) return (T)(object)new Dictionary<TKey, TValue?>(entries, _comparer);
         var copy = new Dictionary<TKey, TValue?>(entries.Count, _comparer);
@@ -37,8 +42,12 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
 
     protected override bool TryWriteValue(GraphWriter writer, T value)
     {
+        var copier = IsFlat ? writer.Copier : null;
         writer.CheckLimits();
+        if (copier?.TryCopy(writer, value, this) == true) return true;
+
         writer.Json.WriteStartObject();
+        var start = writer.Position - 1;
         foreach (var (key, entry) in EntriesOf(value))
         {
             var name = names.KeyToName(key);
@@ -48,6 +57,7 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
         }
 
         writer.Json.WriteEndObject();
+        copier?.Record(writer, value, this, start);
         return true;
     }
 

@@ -30,6 +30,15 @@ sealed class ObjectPlan<T> : Plan<T>
 
     Action<object, object> CopyFields => field ??= Accessors.FieldCopier(_type);
 
+    /// <summary>The class alone determines the JSON of an object, so a reply can copy what the plan of a state has written.</summary>
+    public override bool WritesLike(object value, in WrittenObject earlier)
+    {
+        if (earlier.Plan != this && !ReferenceEquals(earlier.Value.GetType(), _type)) return false;
+        if (earlier.Value == value) return true;
+        if (_isFlat && value.GetType() == earlier.Value.GetType() && HaveSameFields(value, earlier.Value)) return true;
+        return SameRoot(value, earlier.Value, WalkFindings.Untracked);
+    }
+
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
         if (!typeof(T).IsValueType)
@@ -69,7 +78,7 @@ sealed class ObjectPlan<T> : Plan<T>
         foreach (var member in _members)
             if (!member.TryWrite(writer, ref value)) return false;
         writer.Json.WriteEndObject();
-        copier?.Record(writer, value, start);
+        copier?.Record(writer, value, this, start);
         return true;
     }
 

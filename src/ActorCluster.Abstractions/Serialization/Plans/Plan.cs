@@ -20,6 +20,10 @@ abstract class Plan
     public static Plan Create(Type definition, Type[] types, params object?[] arguments) =>
         (Plan)Activator.CreateInstance(definition.MakeGenericType(types), arguments)!;
 
+    /// <summary>Returns whether a value equals an earlier one, and has the same JSON.</summary>
+    public virtual bool WritesLike(object value, in WrittenObject earlier) =>
+        earlier.Plan == this && (earlier.Value == value || SameRoot(value, earlier.Value, WalkFindings.Untracked));
+
     /// <inheritdoc cref="Plan{T}.Same"/>
     public abstract bool SameRoot(object? value, object? plain, WalkFindings walk);
 

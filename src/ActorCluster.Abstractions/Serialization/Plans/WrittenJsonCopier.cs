@@ -19,24 +19,22 @@ sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records)
     public List<WrittenObject>? Entries { get; private set; }
 
     /// <summary>Copies the JSON of an equal object that was written at least as deeply, so that it has passed the same checks.</summary>
-    public bool TryCopy<T>(GraphWriter writer, T value, Plan<T> plan)
-        where T : notnull
+    public bool TryCopy(GraphWriter writer, object value, Plan plan)
     {
         if (FindEqual(value, plan, writer.Json.CurrentDepth) is not { } entry) return false;
         writer.Json.WriteRawValue(earlier!.Json.AsSpan(entry.Start, entry.Length), skipInputValidation: true);
-        Record(writer, value, start: writer.Position - entry.Length);
+        Record(writer, value, plan, start: writer.Position - entry.Length);
         return true;
     }
 
     /// <summary>Returns the entry of an equal object that has at least some depth, or null. No entry is returned twice.</summary>
-    public WrittenObject? FindEqual<T>(T value, Plan<T> plan, int depth)
-        where T : notnull
+    public WrittenObject? FindEqual(object value, Plan plan, int depth)
     {
         var entries = CollectionsMarshal.AsSpan(earlier?.Entries);
         for (var i = _next; i < entries.Length && i < _next + Lookahead; i++)
         {
             ref readonly var entry = ref entries[i];
-            if (entry.Value.GetType() != typeof(T) || entry.Depth < depth || !plan.Same(value, (T)entry.Value, WalkFindings.Untracked)) continue;
+            if (entry.Depth < depth || !plan.WritesLike(value, entry)) continue;
             _next = i + 1;
             return entry;
         }
@@ -45,10 +43,10 @@ sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records)
     }
 
     /// <summary>Records the object that was just written, unless it contains a recorded one.</summary>
-    public void Record(GraphWriter writer, object value, int start)
+    public void Record(GraphWriter writer, object value, Plan plan, int start)
     {
         if (!records || writer.Position - start < ShortestBytes || Entries?[^1].Start > start) return;
         Entries ??= new(1 + (earlier?.Entries.Count ?? 0));
-        Entries.Add(new WrittenObject(value, writer.Json.CurrentDepth, start, writer.Position - start));
+        Entries.Add(new WrittenObject(value, plan, writer.Json.CurrentDepth, start, writer.Position - start));
     }
 }

@@ -31,5 +31,5 @@ sealed record WrittenObjects(JsonSerializerOptions Options, byte[] Json, List<Wr
     }
 }
 
-/// <summary>An object of exactly its declared type, and the position of its JSON.</summary>
-readonly record struct WrittenObject(object Value, int Depth, int Start, int Length);
+/// <summary>An object of exactly its declared type, the plan that has written it, and the position of its JSON.</summary>
+readonly record struct WrittenObject(object Value, Plan Plan, int Depth, int Start, int Length);
