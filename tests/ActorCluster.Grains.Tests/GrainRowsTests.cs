@@ -33,10 +33,25 @@ public sealed class GrainRowsTests
             Assert.Equal(metadata.CalculateSize(), BinaryPrimitives.ReadInt32BigEndian(row.Span));
             Assert.Equal(metadata.ToByteArray().Concat(grain.State), row.Skip(sizeof(int)));
             var read = GrainRows.GrainOf(row);
+            Assert.Equal(row, GrainRows.ValueOf(read));
             Assert.Equal(reminders, read.Reminders.All);
+            Assert.Equal(row, GrainRows.ValueOf(read));
             Assert.Equal(grain, read with { Reminders = ReminderSet.Empty });
         }
 
         ulong Number() => random.Chance(0.3) ? 0 : random.NextUInt64() >> random.Next(64);
+    }
+
+    [Fact]
+    public void A_new_state_does_not_decode_the_reminders()
+    {
+        var reminders = ReminderSet.Of([.. Enumerable.Range(1000, 1000).Select(number => new ReminderState { Name = $"r{number}", DueMs = 1 })]);
+        var row = GrainRows.ValueOf(StoredGrain.New with { Reminders = reminders });
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var changed = GrainRows.ValueOf(GrainRows.GrainOf(row) with { State = ByteString.CopyFromUtf8("state") });
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, row.Length, 4L * row.Length);
+        Assert.Equal(reminders.All.ToList(), GrainRows.GrainOf(changed).Reminders.All.ToList());
     }
 }

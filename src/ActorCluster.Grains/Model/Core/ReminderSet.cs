@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains.Effects;
 
@@ -13,17 +15,25 @@ sealed class ReminderSet
 
     public static readonly ReminderSet Empty = new([], 0);
 
-    readonly ImmutableArray<ReminderState> _reminders;
+    /// <summary>The fields of a row, until the reminders are first used. The other fields of this class are valid only if this one is null.</summary>
+    volatile ByteString? _encoded;
 
-    ReminderSet(ImmutableArray<ReminderState> reminders, long bytes) => (_reminders, Bytes) = (reminders, bytes);
+    ImmutableArray<ReminderState> _reminders;
+    long _bytes;
+
+    ReminderSet(ImmutableArray<ReminderState> reminders, long bytes) => (_reminders, _bytes) = (reminders, bytes);
 
     /// <summary>The estimated memory size of the reminders.</summary>
-    public long Bytes { get; }
+    public long Bytes => Decoded()._bytes;
 
-    public int Count => _reminders.Length;
+    public int Count => All.Length;
 
     /// <summary>The reminders, ordered by name. The caller must not change them.</summary>
-    public ImmutableArray<ReminderState> All => _reminders;
+    public ImmutableArray<ReminderState> All => Decoded()._reminders;
+
+    /// <summary>Creates a set from the result of <see cref="Encode"/>. Most turns change no reminder, so it decodes them only on demand.</summary>
+    public static ReminderSet OfEncoded(ReadOnlyMemory<byte> fields) =>
+        fields.IsEmpty ? Empty : new([], 0) { _encoded = UnsafeByteOperations.UnsafeWrap(fields) };
 
     /// <summary>Creates a set from the reminders in a snapshot.</summary>
     /// <exception cref="InvalidDataException">The reminders are not ordered by name.</exception>
@@ -38,7 +48,10 @@ sealed class ReminderSet
         return reminders.Count == 0 ? Empty : new([.. reminders], reminders.Sum(Cost));
     }
 
-    public ReminderState? Find(string name) => IndexOf(name) is var at and >= 0 ? _reminders[at] : null;
+    /// <summary>Returns the reminders as fields of a <see cref="GrainState"/>.</summary>
+    public ByteString Encode() => _encoded ?? (this == Empty ? ByteString.Empty : new GrainState { Reminders = { All } }.Serialize());
+
+    public ReminderState? Find(string name) => IndexOf(name) is var at and >= 0 ? All[at] : null;
 
     /// <summary>Returns whether a tick is still pending, that is, it has not been settled, moved or canceled.</summary>
     public bool IsDue(ReminderTick tick) => Find(tick.Name) is { } reminder && reminder.DueMs == tick.DueMs;
@@ -58,14 +71,14 @@ sealed class ReminderSet
         var at = IndexOf(tick.Name);
         if (at < 0) return this;
         if (tick.NextDueMs == 0) return Without(at);
-        return new(_reminders.SetItem(at, new ReminderState(_reminders[at]) { DueMs = tick.NextDueMs, Attempts = null }), Bytes);
+        return new(All.SetItem(at, new ReminderState(All[at]) { DueMs = tick.NextDueMs, Attempts = null }), Bytes);
     }
 
     /// <summary>Returns the set with the failed attempts of a tick that is due.</summary>
     public ReminderSet With(ReminderTick tick, DeliveryAttempts attempts)
     {
         var at = IndexOf(tick.Name);
-        return new(_reminders.SetItem(at, new ReminderState(_reminders[at]) { Attempts = attempts }), Bytes);
+        return new(All.SetItem(at, new ReminderState(All[at]) { Attempts = attempts }), Bytes);
     }
 
     /// <summary>Returns the set after one change.</summary>
@@ -84,21 +97,33 @@ sealed class ReminderSet
             Serial = change.Serial,
         };
         return at < 0
-            ? new(_reminders.Insert(~at, reminder), Bytes + Cost(reminder))
-            : new(_reminders.SetItem(at, reminder), Bytes + Cost(reminder) - Cost(_reminders[at]));
+            ? new(All.Insert(~at, reminder), Bytes + Cost(reminder))
+            : new(All.SetItem(at, reminder), Bytes + Cost(reminder) - Cost(All[at]));
     }
 
-    ReminderSet Without(int at) => _reminders.Length == 1 ? Empty : new(_reminders.RemoveAt(at), Bytes - Cost(_reminders[at]));
+    /// <summary>Releases the row too, which can be far larger. Threads that decode it concurrently store equal results.</summary>
+    ReminderSet Decoded()
+    {
+        if (_encoded is not { } encoded) return this;
+
+        var decoded = Of(GrainState.Parser.ParseFrom(encoded.Span).Reminders);
+        _reminders = decoded._reminders;
+        _bytes = decoded._bytes;
+        _encoded = null;
+        return this;
+    }
+
+    ReminderSet Without(int at) => All.Length == 1 ? Empty : new(All.RemoveAt(at), Bytes - Cost(All[at]));
 
     static long Cost(ReminderState reminder) => OverheadBytes + (2L * (reminder.Name.Length + reminder.TraceParent.Length)) + reminder.Message.Length;
 
     int IndexOf(string name)
     {
-        int low = 0, high = _reminders.Length - 1;
+        int low = 0, high = All.Length - 1;
         while (low <= high)
         {
             var middle = (low + high) >>> 1;
-            var order = string.CompareOrdinal(_reminders[middle].Name, name);
+            var order = string.CompareOrdinal(All[middle].Name, name);
             if (order == 0) return middle;
             if (order < 0) low = middle + 1;
             else high = middle - 1;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Effects;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
@@ -59,10 +60,10 @@ static class GrainRows
         Span<byte> header = stackalloc byte[GrainRowHeader.MaxBytes];
         header = header[..GrainRowHeader.Write(grain, header)];
         // The reminders and the idle mark are the last fields of the metadata, and protobuf messages concatenate.
-        var rest = grain.Reminders.Count == 0 ? null : new GrainState { Reminders = { grain.Reminders.All } };
-        if (grain.IdleSinceMs > 0) (rest ??= new()).IdleSinceMs = grain.IdleSinceMs;
+        var reminders = grain.Reminders.Encode().Span;
+        var idleMark = grain.IdleSinceMs > 0 ? new GrainState { IdleSinceMs = grain.IdleSinceMs }.Serialize().Span : [];
         var known = header.Length + grain.Changes.Bytes.Length;
-        var length = known + (rest?.CalculateSize() ?? 0);
+        var length = known + reminders.Length + idleMark.Length;
         var indexed = grain.IndexValues.Span;
         var trailer = indexed.IsEmpty ? 0 : indexed.Length + LengthBytes;
         var value = GC.AllocateUninitializedArray<byte>(LengthBytes + length + grain.State.Length + trailer);
@@ -71,7 +72,8 @@ static class GrainRows
         if (!indexed.IsEmpty) BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(^LengthBytes), indexed.Length);
         header.CopyTo(value.AsSpan(LengthBytes));
         grain.Changes.Bytes.Span.CopyTo(value.AsSpan(LengthBytes + header.Length));
-        rest?.WriteTo(value.AsSpan(LengthBytes + known, length - known));
+        reminders.CopyTo(value.AsSpan(LengthBytes + known));
+        idleMark.CopyTo(value.AsSpan(LengthBytes + known + reminders.Length));
         grain.State.Span.CopyTo(value.AsSpan(LengthBytes + length));
         return UnsafeByteOperations.UnsafeWrap(value);
     }
@@ -99,9 +101,19 @@ static class GrainRows
         var length = GrainRowHeader.Read(metadata.Span, out var epoch, out var version, out var stateVersion, out var changes);
         var grain = new StoredGrain(state, epoch, version) { StateVersion = stateVersion, Changes = new(metadata[changes]) };
         if (length == metadata.Length) return grain;
+        if (length > 0 && HasOnlyReminders(metadata.Span[length..])) return grain with { Reminders = ReminderSet.OfEncoded(metadata[length..]) };
+
         var rest = GrainState.Parser.ParseFrom(metadata.Span[length..]);
         if (length == 0) grain = grain with { Epoch = Epoch.From(rest.Epoch), Version = rest.Version, StateVersion = rest.StateVersion };
         return grain with { IdleSinceMs = rest.IdleSinceMs, Reminders = ReminderSet.Of(rest.Reminders) };
+    }
+
+    static bool HasOnlyReminders(ReadOnlySpan<byte> metadata)
+    {
+        var fields = new WireFields(metadata);
+        while (fields.MoveNext())
+            if (fields.Number != GrainState.RemindersFieldNumber) return false;
+        return fields.Start == metadata.Length;
     }
 
     /// <summary>Returns the row key of a pending reminder tick. These keys sort by due time.</summary>

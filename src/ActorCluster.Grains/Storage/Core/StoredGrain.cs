@@ -41,6 +41,6 @@ public readonly record struct StoredGrain(ByteString State, Epoch Epoch, ulong V
     internal ReminderSet Reminders
     {
         get => _reminders ?? ReminderSet.Empty;
-        init => _reminders = value.Count == 0 ? null : value;
+        init => _reminders = value == ReminderSet.Empty ? null : value;
     }
 }
