@@ -26,6 +26,10 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
 
     readonly GrainMetrics.Counts _metrics = GrainMetrics.Of(kind);
     readonly ConcurrentDictionary<(string Method, string? Version), RequestHistory> _methods = new();
+
+    /// <summary>The entries of <see cref="_methods"/> for this node's version. A string is cheaper to hash alone.</summary>
+    readonly ConcurrentDictionary<string, RequestHistory> _ownMethods = new(StringComparer.Ordinal);
+
     readonly SlowCalls _slow = new(time);
     readonly Queue<string> _versions = new();
     int _loaded;
@@ -105,7 +109,8 @@ sealed class KindStatistics(string kind, IReadOnlyCollection<string> declared, T
 
     RequestHistory HistoryOf(string method, Failure? failure, string? version = null)
     {
-        if (_methods.TryGetValue((method, version), out var history)) return history;
+        if (version is null && _ownMethods.TryGetValue(method, out var own)) return own;
+        if (_methods.TryGetValue((method, version), out var history)) return version is null ? _ownMethods[method] = history : history;
         if (version is not null) KeepOnlyRecent(version);
         // A method that ran although this node does not declare it is an alias, or belongs to another node's version.
         var hasRun = failure is null or { Code: ErrorCode.GrainFailed };

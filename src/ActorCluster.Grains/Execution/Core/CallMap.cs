@@ -21,7 +21,7 @@ struct CallMap<TKey, TIndex> where TKey : struct, IEquatable<TKey> where TIndex 
         null => 0,
         Invocation => 1,
         Dictionary<TKey, Invocation> many => many.Count,
-        _ => Few.Count(static call => call is not null),
+        _ => CountFew(),
     };
 
     public readonly IEnumerable<Invocation> Calls => _calls switch
@@ -74,6 +74,17 @@ struct CallMap<TKey, TIndex> where TKey : struct, IEquatable<TKey> where TIndex 
         if (_calls is Dictionary<TKey, Invocation> many) many.Remove(key);
         else Few[IndexOf(key)] = null;
         if (Count == 0) _calls = null;
+    }
+
+    readonly int CountFew()
+    {
+        var count = 0;
+        foreach (var call in Few)
+        {
+            if (call is not null) count++;
+        }
+
+        return count;
     }
 
     readonly int IndexOf(TKey key)

@@ -17,7 +17,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
         var declared = codec.Method.Method;
         var target = TargetOf(declared);
-        Box<TMessage>? noArguments = null;
+        KnownArguments? noArguments = null;
         add(new GrainHandler(method.Name, Read, Write)
         {
             RunAsync = InterfaceCall.For(call),
@@ -32,11 +32,13 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
 
         object Read(ByteString bytes)
         {
-            var (message, discardsReply) = codec.Read(bytes);
-            if (codec.Method.Parameters.Count > 0) return new Box<TMessage>(message, discardsReply);
+            // All calls without arguments from one version of the application are alike.
+            if (noArguments is { } known && bytes.Span.SequenceEqual(known.Bytes)) return known.Box;
 
-            // All calls without arguments are alike.
-            return noArguments is { } known && known.DiscardsReply == discardsReply ? known : noArguments = new(message, discardsReply);
+            var (message, discardsReply) = codec.Read(bytes);
+            var box = new Box<TMessage>(message, discardsReply);
+            if (codec.Method.Parameters.Count == 0 && bytes.Length <= KnownArguments.MaxBytes) noArguments = new(bytes.ToByteArray(), box);
+            return box;
         }
 
         // A caller whose version of the method returns Task accepts only Empty.
@@ -65,6 +67,11 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
     {
         var map = @class.GetInterfaceMap(declared.DeclaringType!);
         return map.TargetMethods.ElementAtOrDefault(Array.IndexOf(map.InterfaceMethods, declared));
+    }
+
+    sealed record KnownArguments(byte[] Bytes, IBox Box)
+    {
+        public const int MaxBytes = 256;
     }
 }
 
