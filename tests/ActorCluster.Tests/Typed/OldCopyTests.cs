@@ -141,6 +141,9 @@ public sealed class OldCopyTests
     [InlineData("_shared.Set(id, Jobs[id]);", "_shared.Get<Job>(id).Count++;", "_shared")]
     [InlineData("_shared.Set(id, Jobs[id]);", "if (_shared.TryGetValue(id, out Job job)) job.Count++;", "_shared")]
     [InlineData("", "_shared.GetOrCreate(id, entry => Jobs[id]).Count++;", "_shared")]
+    [InlineData("_desk.Put(Jobs[id]);", "_desk.Take().Count++;", "_desk")]
+    [InlineData("_desk.Put(Jobs[id]);", "_desk.Top.Count++;", "_desk")]
+    [InlineData("_tray.Put(State.Current);", "_tray.Finish();", "_tray")]
     public Task A_change_through_a_field_is_reported(string first, string second, string field) =>
         MisuseBuild.AssertWarningAsync(GrainWith(first, second), "ACTOR062", $"BoardGrain.{field} keeps a part of State");
 
@@ -152,6 +155,8 @@ public sealed class OldCopyTests
     [InlineData("_job = State.Current; try { await Task.Delay(1); return; } finally { _job = null; }", "_job?.Finish();")]
     [InlineData("_job = State.Current.Clone();", "_job.Count++;")]
     [InlineData("_shared.Set(id, Jobs[id].Clone());", "_shared.Get<Job>(id).Count++;")]
+    [InlineData("_desk.Put(Jobs[id].Clone());", "_desk.Take().Count++;")]
+    [InlineData("_desk.Put(Jobs[id]);", "var job = _desk.Take(); job.Count++; Jobs[id] = job;")]
     [InlineData("_job = Jobs[id];", "_job.Count++; Jobs[id] = _job;")]
     [InlineData("_job = State.Current;", "_job.Tags.Clear(); Save(id, _job);")]
     [InlineData("_scratch = State.Current; Draft = State.Current;", "_scratch.Count++; Draft.Count++;")]
@@ -287,6 +292,10 @@ public sealed class OldCopyTests
             public Job Find(int id) => _hidden.Find(job => job.Count == id);
         }
         class Editor(Job job) { public void Finish() => job.IsDone = true; }
+        interface IDesk<T> { T Top { get; } void Put(T item); T Take(); }
+        class Desk<T> : IDesk<T> { T _item; public T Top => _item; public void Put(T item) => _item = item; public T Take() => _item; }
+        abstract class Tray { public abstract void Put(Job job); public abstract void Finish(); }
+        class InTray : Tray { Job _job; public override void Put(Job job) => _job = job; public override void Finish() => _job.Finish(); }
         partial class BoardGrain : Grain<Board>, IBoard
         {
             static readonly TimeSpan Due = TimeSpan.FromSeconds(1);
@@ -299,6 +308,8 @@ public sealed class OldCopyTests
             IDictionary<int, Job> _jobs;
             Editor _editor;
             IMemoryCache _shared;
+            IDesk<Job> _desk;
+            Tray _tray;
             CancellationTokenSource _stop;
             CancellationTokenRegistration _registration;
             Action _undo;

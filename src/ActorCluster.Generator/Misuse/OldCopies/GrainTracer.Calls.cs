@@ -26,7 +26,7 @@ sealed partial class GrainTracer
             values[argument.Parameter!.Ordinal] = Trace(argument.Value);
 
         var isVirtual = call is not IInvocationOperation { IsVirtual: false };
-        var result = Dispatch(call, isVirtual && target == _memory.Grain ? OverrideOf(method) : method, target, values);
+        var result = Dispatch(call, isVirtual && target == _memory.Grain ? OverrideOf(method) : implementations.Of(method), target, values);
 
         // The callee has replaced the values of its output parameters.
         foreach (var argument in bound.Where(argument => IsAssigned(argument.Parameter!)))
@@ -107,7 +107,7 @@ sealed partial class GrainTracer
         if (group.Method.MethodKind == MethodKind.LocalFunction) return Close(group.Method, _frames.Peek().This);
         var target = Trace(group.Instance);
         if (target == _memory.Grain) return Close(group.IsVirtual ? OverrideOf(group.Method) : group.Method, target);
-        return Close(group.Method, target with { Holder = target.Holder ?? new($"'{group.Instance?.Syntax}'", IsField: false) });
+        return Close(implementations.Of(group.Method), target with { Holder = target.Holder ?? new($"'{group.Instance?.Syntax}'", IsField: false) });
 
         TracedValue Close(IMethodSymbol method, TracedValue self) =>
             TracedValue.Of(new(_memory.Turn) { Closure = new(method, self, _memory.Path.Writes, function) });
@@ -158,10 +158,7 @@ sealed partial class GrainTracer
     /// <summary>Returns the method that a virtual call on the grain runs.</summary>
     IMethodSymbol OverrideOf(IMethodSymbol method) => SymbolRules.Hierarchy(grain)
         .SelectMany(level => level.GetMembers(method.Name).OfType<IMethodSymbol>())
-        .FirstOrDefault(candidate => Overrides(candidate, method)) ?? method;
-
-    static bool Overrides(IMethodSymbol candidate, IMethodSymbol method) => candidate.OverriddenMethod is { } overridden
-        && (SymbolEqualityComparer.Default.Equals(overridden.OriginalDefinition, method.OriginalDefinition) || Overrides(overridden, method));
+        .FirstOrDefault(candidate => Implementations.Overrides(candidate, method)) ?? method;
 
     /// <summary>A function that is being traced, with the expression that has called it.</summary>
     sealed record Frame(IMethodSymbol Function, TracedValue This, IOperation? Site)

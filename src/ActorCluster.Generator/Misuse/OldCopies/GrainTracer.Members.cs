@@ -29,7 +29,9 @@ sealed partial class GrainTracer
     {
         if (StateChanges.IsState(reference)) return _memory.Read(TracedMemory.Store(State), State);
         NoteRead(owner, LibraryCall.IsContainer(reference.Member.ContainingType) ? TracedMemory.Element : NameOf(reference.Member), reference);
-        if (reference is not IPropertyReferenceOperation { Property: var property } access) return ReadField(owner, reference.Member);
+        if (reference is not IPropertyReferenceOperation access) return ReadField(owner, reference.Member);
+
+        var property = implementations.Of(access.Property);
         if (bodies.Of(property.GetMethod) is not null) return Call(access, property.GetMethod!, owner, access.Arguments);
 
         TraceAll(access.Arguments);
@@ -128,8 +130,9 @@ sealed partial class GrainTracer
 
         var owner = OwnerOf(target);
         if (IsNotStored(target.Member)) return;
-        if (target is IPropertyReferenceOperation { Property: var property } access)
+        if (target is IPropertyReferenceOperation access)
         {
+            var property = implementations.Of(access.Property);
             if (bodies.Of(property.SetMethod) is not null)
             {
                 Inline(property.SetMethod!, owner, [.. access.Arguments.Select(argument => Trace(argument.Value)), value], target);

@@ -10,7 +10,7 @@ sealed record LostChange(SyntaxNode Site, Holder Holder, TracedObject Copy);
 /// Follows references through the handlers of a grain class, by abstract interpretation. It visits each branch and each loop once. What it cannot
 /// follow counts as a new object, so that doubt causes no warning.
 /// </summary>
-sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies)
+sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies, Implementations implementations)
 {
     const int MaxStepsPerRun = 20_000;
     const int MaxNesting = 200;

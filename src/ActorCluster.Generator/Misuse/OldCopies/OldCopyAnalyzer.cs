@@ -22,7 +22,8 @@ public sealed class OldCopyAnalyzer : DiagnosticAnalyzer
     {
         var grain = (INamedTypeSymbol)context.Symbol;
         if (!GrainSymbols.IsGrainClass(grain)) return;
-        var tracer = new GrainTracer(grain, new SourceBodies(context.Compilation, context.CancellationToken));
+        var bodies = new SourceBodies(context.Compilation, context.CancellationToken);
+        var tracer = new GrainTracer(grain, bodies, new Implementations(context.Compilation));
         foreach (var change in tracer.FindLostChanges().GroupBy(change => change.Site).Select(atSite => atSite.First()))
         {
             var rule = change.Holder.IsField ? MisuseRules.ChangeToCopyInField : MisuseRules.ChangeToCapturedCopy;

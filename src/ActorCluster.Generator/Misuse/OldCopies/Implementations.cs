@@ -1,0 +1,61 @@
+using ActorCluster.Generator.RoundTrip;
+using Microsoft.CodeAnalysis;
+
+namespace ActorCluster.Generator.Misuse.OldCopies;
+
+/// <summary>Finds the code behind an interface or an abstract class of the project, such as that of an injected service.</summary>
+sealed class Implementations(Compilation compilation)
+{
+    readonly Dictionary<ISymbol, ISymbol?> _known = new(SymbolEqualityComparer.Default);
+
+    /// <summary>Returns the only implementation of an abstract member in the project, and otherwise the member itself.</summary>
+    public T Of<T>(T member)
+        where T : class, ISymbol
+    {
+        // The runtime or a library can implement its own interfaces too.
+        if (!member.IsAbstract || member.DeclaringSyntaxReferences.IsEmpty) return member;
+
+        var declared = member.OriginalDefinition;
+        if (!_known.TryGetValue(declared, out var found)) _known[declared] = found = Find(declared);
+        return found as T ?? member;
+    }
+
+    ISymbol? Find(ISymbol declared)
+    {
+        var found = TypesIn(compilation.Assembly.GlobalNamespace)
+            .Where(type => !type.IsAbstract)
+            .SelectMany(type => ImplementationsIn(type, declared))
+            .Select(member => member.OriginalDefinition)
+            .Distinct(SymbolEqualityComparer.Default)
+            .ToList();
+
+        // A call of a grain passes copies.
+        return found.Count == 1 && !GrainSymbols.IsGrainClass(found[0].ContainingType) ? found[0] : null;
+    }
+
+    static IEnumerable<ISymbol> ImplementationsIn(INamedTypeSymbol type, ISymbol declared)
+    {
+        if (declared.ContainingType.TypeKind != TypeKind.Interface)
+            return SymbolRules.Hierarchy(type).SelectMany(level => level.GetMembers(declared.Name)).Where(member => Overrides(member, declared));
+
+        return type.AllInterfaces
+            .SelectMany(contract => contract.GetMembers(declared.Name))
+            .Where(member => Is(member, declared))
+            .Select(type.FindImplementationForInterfaceMember)
+            .OfType<ISymbol>();
+    }
+
+    public static bool Overrides(ISymbol candidate, ISymbol member)
+    {
+        var overridden = (candidate as IMethodSymbol)?.OverriddenMethod ?? (ISymbol?)(candidate as IPropertySymbol)?.OverriddenProperty;
+        return overridden is not null && (Is(overridden, member) || Overrides(overridden, member));
+    }
+
+    static bool Is(ISymbol one, ISymbol other) => SymbolEqualityComparer.Default.Equals(one.OriginalDefinition, other.OriginalDefinition);
+
+    static IEnumerable<INamedTypeSymbol> TypesIn(INamespaceOrTypeSymbol container) => container switch
+    {
+        INamedTypeSymbol type => type.GetTypeMembers().SelectMany(TypesIn).Append(type),
+        _ => container.GetMembers().OfType<INamespaceOrTypeSymbol>().SelectMany(TypesIn),
+    };
+}
