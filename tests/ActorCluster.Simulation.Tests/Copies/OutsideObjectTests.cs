@@ -55,6 +55,30 @@ public sealed class OutsideObjectTests : WorkshopTest
     });
 
     [Fact]
+    public void A_failed_call_leaves_no_change_in_an_object_that_a_suspended_call_has_assigned() => InWorkshop(async () =>
+    {
+        var suspended = CallReentrant(async me =>
+        {
+            AssignOutsideObjects(me);
+            await Delay(2000);
+        });
+        await Delay(50);
+        var failure = await FailureOf(Call(me =>
+        {
+            ChangeThem(me);
+            if (me.State.Roles.Count > 0) throw new InvalidOperationException("aborted");
+        }));
+        Assert.Contains("aborted", failure, StringComparison.Ordinal);
+        Assert.Equal(["user"], _defaults);
+        Assert.False(_template.IsDone);
+
+        await suspended;
+        await Call(ChangeThem);
+        Assert.Equal(["user"], _defaults);
+        await Read(AssertChanged);
+    });
+
+    [Fact]
     public void A_suspended_call_can_change_a_new_object_that_another_call_passes_to_it() => InWorkshop(async () =>
     {
         var waiting = CallReentrant(async me =>
