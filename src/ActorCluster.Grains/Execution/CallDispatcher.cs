@@ -133,6 +133,7 @@ sealed class CallDispatcher
             return;
         }
 
+        // Calls whose callers have stopped waiting must not cause a new one to be rejected.
         while (Scheduler.Waiting >= Scheduler.Capacity && Scheduler.Next is Invocation oldest && oldest.HasExpired(Services.NowMs))
             Replies.Expire(oldest);
         Follow(Scheduler.Decide(call), call);
@@ -162,7 +163,9 @@ sealed class CallDispatcher
 
         while (!HasEnded && Scheduler.Writer is null && Survivor?.IsOrphaned != true)
         {
+            // A retiring activation starts only what its running reads wait for.
             var next = HoldsCalls ? Scheduler.Queue.FirstOrDefault(IsCallbackOfRead) : Scheduler.Next;
+            // A read does not take the writer's place, so it cannot starve the segments.
             var segmentsGoFirst = next is null || (_prefersSegments && next is not Invocation { Mode: CallMode.Read });
             if (segmentsGoFirst && Scheduler.Interleaved is { HasReady: true } interleaved) StartSegments(interleaved);
             else if (next is null) return;

@@ -86,16 +86,22 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
 
     public Admission Decide(Invocation call)
     {
+        // The writing turn waits for its callback, so queuing that would deadlock.
         if (IsCallback(call)) return Admission.Nest;
+        // No session records a call within a turn, so its retry could take effect twice.
         return MayHaveRunInEndedTurn(call) ? Admission.TurnEnded : DecideOwnTurn(call);
     }
 
     /// <summary>Decides about a call that does not join a turn.</summary>
     public Admission DecideOwnTurn(Invocation call)
     {
+        // A reentrant call needs the writer's place only for each of its segments.
         if (call.Mode == CallMode.Interleaved) return Admission.Interleave;
+        // A read has its own copy of the committed data, so it can run concurrently with the writer.
         if (call.Mode == CallMode.Read && !MustWait(call)) return _reads.Count < capacity ? Admission.Start : Admission.Full;
+        // A call must not overtake those that wait, even if the writer's place is free.
         if (Writer is null && _waiting is null) return Admission.Start;
+        // With DropOldest, the dispatcher frees a place after it has queued the call.
         return Waiting < capacity || grain.Options.WhenFull == WhenFull.DropOldest ? Admission.Wait : Admission.Full;
     }
 
@@ -174,15 +180,18 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
 
     bool MayHaveRunInEndedTurn(Invocation call)
     {
+        // If its chain has a turn of an earlier activation, this one cannot know what has run there.
         if (ParentOf(call) is not { } parent) return OwnTurnIn(call) is not null;
         if (_endedParts is null) return false;
+        // The list is bounded. A turn that it has dropped counts as ended, unless it is known to run.
         return _endedParts.Contains(parent, call.Key) || (_endedParts.HasForgotten(parent) && FindConcurrent(parent) is null);
     }
 
-    /// <summary>Plain Proto.Actor messages with synchronous handlers keep their order.</summary>
     bool MustWait(Invocation read)
     {
+        // The grain is being activated, or the read could miss a transaction that its caller knows to be committed.
         if (Writer is { BlocksReads: true }) return true;
+        // Only plain Proto.Actor messages with synchronous handlers keep their order.
         if (read.Request.Call is not null) return false;
         return IsPlainAndSynchronous(Writer?.Calls.FirstOrDefault()) || IsPlainAndSynchronous(_waiting?.Last?.Value);
     }
