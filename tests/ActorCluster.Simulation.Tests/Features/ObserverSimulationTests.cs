@@ -25,7 +25,10 @@ public sealed class ObserverSimulationTests : FeatureTest
             for (var number = 1; number <= Posts; number++)
             {
                 gapsBefore[number] = reader.Gaps;
-                Assert.Equal(number, await RetryAsync(() => Cluster.Client().Once($"post{number}").Bulletin("news").Post()));
+                var post = RetryAsync(() => Cluster.Client().Once($"post{number}").Bulletin("news").Post());
+                // A random fault rarely falls between a proposal and its commit, so these kills sweep that time.
+                if (number % 4 == 0) await FailLeaderAfterAsync(ms: number / 4);
+                Assert.Equal(number, await post);
                 // If this turn notified the reader, the next number would arrive twice.
                 if (number % 5 == 0) await Assert.ThrowsAnyAsync<RequestFailedException>(() => bulletin.Post("throw"));
                 await Delay(100);
@@ -49,5 +52,11 @@ public sealed class ObserverSimulationTests : FeatureTest
             Assert.Equal(Enumerable.Range(Posts + 1, 5), reader.Numbers);
         });
         Assert.True(lost > 0, "No fault caused a loss, so the runs did not test the reporting of gaps.");
+    }
+
+    async Task FailLeaderAfterAsync(int ms)
+    {
+        await Delay(ms);
+        await Cluster.FailLeaderAsync("news");
     }
 }
