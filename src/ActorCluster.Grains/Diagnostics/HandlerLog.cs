@@ -220,7 +220,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Grain {GrainKind}/{GrainIdentity} changed an object in {Holder} and stored it in another place. The object is the copy of an "
-            + "earlier turn, so its original in State has not changed. Read the object from State again, or store a clone "
+            + "earlier turn, so its original does not get that change. Read the stored object again, or store a clone "
             + "({Suppressed} similar entries were suppressed)")]
     static partial void LogStoredElsewhere(ILogger logger, string grainKind, string grainIdentity, string holder, int suppressed);
 

@@ -66,6 +66,49 @@ public sealed class OldCopyTests : WorkshopTest
     });
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Another_change_to_its_original_does_not_hide_that_a_copy_is_stored_elsewhere(bool storesClone) => InWorkshop(async () =>
+    {
+        var identity = $"diverged-{storesClone}";
+        await Call(me => me.Kept = me.State.ById[1] = new Job(), identity);
+
+        await Call(
+            me =>
+            {
+                var job = (Job)me.Kept!;
+                job.IsDone = true;
+                me.State.ById[1].Pay();
+                me.State.ById[2] = storesClone ? new Job { IsDone = true } : job;
+            },
+            identity);
+
+        Assert.Contains($"workshop/{identity} changed an object in Kept and stored it in another place", Log);
+    });
+
+    [Theory]
+    [InlineData("copied", true)]
+    [InlineData("moved", false)]
+    [InlineData("replaced", false)]
+    public void A_changed_row_that_is_stored_while_its_original_remains_gets_a_warning(string use, bool warns) => InWorkshop(async () =>
+    {
+        var identity = $"row-{use}";
+        await Call(me => me.Kept = me.Jobs[1] = new Job(), identity);
+
+        await Call(
+            me =>
+            {
+                var job = (Job)me.Kept!;
+                job.IsDone = true;
+                if (use == "moved") me.Jobs.Remove(1);
+                me.Jobs[use == "replaced" ? 1 : 2] = job;
+            },
+            identity);
+
+        Assert.Equal(warns, Log.Contains($"workshop/{identity} changed an object in Kept and stored it in another place", StringComparison.Ordinal));
+    });
+
+    [Theory]
     [InlineData(100)]
     [InlineData(1000)]
     public void Every_value_that_a_field_caches_is_checked(int count) => InWorkshop(async () =>

@@ -78,6 +78,35 @@ public sealed class OutsideObjectTests : WorkshopTest
         await Read(AssertChanged);
     });
 
+    /// <summary>A clone could not replace these objects while a call is suspended, so they behave as in plain C# until it returns.</summary>
+    [Fact]
+    public void A_hash_key_and_an_object_with_ignored_members_keep_only_acknowledged_changes() => InWorkshop(async () =>
+    {
+        var tool = new Tool { Used = () => { } };
+        var suspended = SuspendAsync(_ => { });
+        await Delay(50);
+        await Call(me => (me.State.Tool, me.State.Urgent) = (tool, [_template]));
+
+        var failure = await FailureOf(Call(me =>
+        {
+            Use(me);
+            if (me.State.Tool is not null) throw new InvalidOperationException("aborted");
+        }));
+        Assert.Contains("aborted", failure, StringComparison.Ordinal);
+        Assert.Equal((0, false), (tool.Uses, _template.IsDone));
+
+        await Call(Use);
+        await suspended;
+        tool.Uses = 100;
+        await Call(me => Assert.Equal((1, true), (me.State.Tool!.Uses, me.State.Urgent!.Single().IsDone)));
+
+        static void Use(WorkshopGrain me)
+        {
+            me.State.Tool!.Uses++;
+            me.State.Urgent!.Single().IsDone = true;
+        }
+    });
+
     [Fact]
     public void A_suspended_call_can_change_a_new_object_that_another_call_passes_to_it() => InWorkshop(async () =>
     {

@@ -27,8 +27,20 @@ public sealed class Job
     public bool IsPaid() => _isPaid;
 }
 
+public sealed class Tool
+{
+    public int Uses { get; set; }
+
+    [System.Text.Json.Serialization.JsonIgnore]
+    public Action? Used { get; set; }
+}
+
 public sealed class Workshop
 {
+    public Tool? Tool { get; set; }
+
+    public HashSet<Job>? Urgent { get; set; }
+
     public Dictionary<int, Job> ById { get; } = [];
 
     public List<string> Roles { get; set; } = [];

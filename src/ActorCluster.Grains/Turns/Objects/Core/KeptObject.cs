@@ -8,7 +8,7 @@ namespace ActorCluster.Grains;
 /// <param name="IsBorrowed">Whether the code had them before the copy did, so that it may store them again when it chooses to.</param>
 sealed record LostChange(string? Collection, List<object> Objects, bool IsBorrowed)
 {
-    /// <summary>Gets whether the turn has stored the changed object, while its original remains unchanged.</summary>
+    /// <summary>Gets whether the turn has stored the changed object, while its original may lack that change.</summary>
     public bool IsStoredElsewhere { get; init; }
 
     public string Description => Collection is null ? "a part of State" : $"a value of collection '{Collection}'";
@@ -97,7 +97,8 @@ sealed class KeptObject
     /// <summary>In plain C#, the original would have changed too. The turn does not fail, because code may use the object as a template.</summary>
     LostChange? StoredElsewhere(TurnParts current)
     {
-        var remains = !IsBorrowed && !_original.Fingerprint.AsSpan().SequenceEqual(_fingerprint) && _original.RemainsInState(current, _value);
+        if (IsBorrowed || _fingerprint is not { } changed || changed.AsSpan().SequenceEqual(_original.Fingerprint)) return null;
+        var remains = _original.Remains(current, _value, changed);
         return remains ? new LostChange(null, [], IsBorrowed: true) { IsStoredElsewhere = true } : null;
     }
 

@@ -26,16 +26,37 @@ sealed record StoredOriginal(string? Collection, ValueRow Row, byte[]? Fingerpri
         return current.HasChanged(Row) && rows.TrueForAll(saved => saved.Row != Row || TurnParts.CountIn(saved, copy, changed) > 0);
     }
 
-    /// <summary>Returns whether it is still in the state after a turn. Among equal objects, only its position shows which one has changed.</summary>
-    public bool RemainsInState(TurnParts current, object copy)
+    /// <summary>Returns whether it may still be stored after a turn, without the change that the copy has.</summary>
+    public bool Remains(TurnParts current, object copy, byte[] changed)
     {
-        if (Collection is not null || Fingerprint is null) return false;
+        if (Collection is not null) return !IsReplaced(current, copy, changed);
+        return RemainsUnchanged(current, copy) || MayHaveAnotherChange(current, copy, changed);
+    }
+
+    /// <summary>Among equal objects, only its position shows which one has changed.</summary>
+    bool RemainsUnchanged(TurnParts current, object copy)
+    {
+        if (Fingerprint is null) return false;
         if (current.State is { } state && TurnParts.CountIn(state, copy, Fingerprint) == 0) return false;
         var (before, now) = CountInState(current, copy);
         if (now >= before) return before > 0;
-        return Position is { } position && current.State?.Parts.ElementAtOrDefault(position) is { } part
-            && current.State.Parts.Count == current.EarlierState?.Parts.Count && TurnParts.IsEqual(current.State, part, copy, Fingerprint);
+        return current.State?.Parts.Count == current.EarlierState?.Parts.Count && IsAtPosition(current, copy, Fingerprint);
     }
+
+    /// <summary>The turn may have changed it through <c>State</c> if the copy has not taken its place, and its type has a new value.</summary>
+    bool MayHaveAnotherChange(TurnParts current, object copy, byte[] changed)
+    {
+        if (current.State is not { } state || Position is null || IsAtPosition(current, copy, changed)) return false;
+        if (current.EarlierState is not { } earlier) return false;
+        var before = TurnParts.CountValuesIn(earlier, copy);
+        var now = TurnParts.CountValuesIn(state, copy);
+        now.Remove(Convert.ToBase64String(changed));
+        return now.Any(value => value.Value > before.GetValueOrDefault(value.Key));
+    }
+
+    bool IsAtPosition(TurnParts current, object copy, byte[] fingerprint) => Position is { } position
+        && current.State?.Parts.ElementAtOrDefault(position) is { } part
+        && TurnParts.IsEqual(current.State, part, copy, fingerprint);
 
     (int Before, int Now) CountInState(TurnParts current, object copy)
     {

@@ -90,6 +90,12 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
     /// <summary>Returns the number of parts of a copy that have the type of an old object, and a fingerprint.</summary>
     public static int CountIn(WorkingCopy copy, object old, byte[] fingerprint) => copy.Parts.Count(part => IsEqual(copy, part, old, fingerprint));
 
+    /// <summary>Returns how many parts of a copy with the type of an old object have each fingerprint, which is in Base64.</summary>
+    public static Dictionary<string, int> CountValuesIn(WorkingCopy copy, object old) => copy.Parts
+        .Where(part => part.GetType() == old.GetType())
+        .CountBy(part => Convert.ToBase64String(copy.Codec?.FingerprintOf(part) ?? []))
+        .ToDictionary();
+
     public static bool IsEqual(WorkingCopy copy, object part, object old, byte[] fingerprint) =>
         part.GetType() == old.GetType() && fingerprint.AsSpan().SequenceEqual(copy.Codec?.FingerprintOf(part));
 
