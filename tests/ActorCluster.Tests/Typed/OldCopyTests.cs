@@ -144,6 +144,12 @@ public sealed class OldCopyTests
     [InlineData("_desk.Put(Jobs[id]);", "_desk.Take().Count++;", "_desk")]
     [InlineData("_desk.Put(Jobs[id]);", "_desk.Top.Count++;", "_desk")]
     [InlineData("_tray.Put(State.Current);", "_tray.Finish();", "_tray")]
+    [InlineData("_tracker.Track(State.Current);", "_tracker.FinishAll();", "_tracker")]
+    [InlineData("_tracker.Last = State.Current;", "_tracker.Last.Count++;", "_tracker")]
+    [InlineData("_library.Put(id, Jobs[id]);", "_library.Get(id).Count++;", "_library")]
+    [InlineData("_library.Put(id, Jobs[id]);", "if (_library.TryGet(id, out var job)) job.Finish();", "_library")]
+    [InlineData("_library.Put(id, Jobs[id]);", "foreach (var job in _library.All) job.Finish();", "_library")]
+    [InlineData("await _library.PutAsync(id, Jobs[id]);", "(await _library.GetAsync(id)).Count++;", "_library")]
     public Task A_change_through_a_field_is_reported(string first, string second, string field) =>
         MisuseBuild.AssertWarningAsync(GrainWith(first, second), "ACTOR062", $"BoardGrain.{field} keeps a part of State");
 
@@ -155,6 +161,12 @@ public sealed class OldCopyTests
     [InlineData("_job = State.Current; try { await Task.Delay(1); return; } finally { _job = null; }", "_job?.Finish();")]
     [InlineData("_job = State.Current.Clone();", "_job.Count++;")]
     [InlineData("_shared.Set(id, Jobs[id].Clone());", "_shared.Get<Job>(id).Count++;")]
+    [InlineData("_library.Put(id, Jobs[id].Clone());", "_library.Get(id).Count++;")]
+    [InlineData("_library.Put(id, Jobs[id]);", "_library.Convert(State.Current).Count++;")]
+    [InlineData("_library.Put(id, Jobs[id]);", "var job = _library.Get(id); job.Count++; Jobs[id] = job;")]
+    [InlineData("_library.Put(id, Jobs[id]);", "var job = _library.Get(id); job.Count++; await _library.PutAsync(id, job);")]
+    [InlineData("_library.Put(id, State.Current); Console.WriteLine(_library.Get(id).Count);", "State.Current.Count++;")]
+    [InlineData("_library.Put(id, State.Current);", "Console.WriteLine(_library.Get(id).Count); State.Current.Count++;")]
     [InlineData("_desk.Put(Jobs[id].Clone());", "_desk.Take().Count++;")]
     [InlineData("_desk.Put(Jobs[id]);", "var job = _desk.Take(); job.Count++; Jobs[id] = job;")]
     [InlineData("_job = Jobs[id];", "_job.Count++; Jobs[id] = _job;")]
@@ -296,6 +308,20 @@ public sealed class OldCopyTests
         class Desk<T> : IDesk<T> { T _item; public T Top => _item; public void Put(T item) => _item = item; public T Take() => _item; }
         abstract class Tray { public abstract void Put(Job job); public abstract void Finish(); }
         class InTray : Tray { Job _job; public override void Put(Job job) => _job = job; public override void Finish() => _job.Finish(); }
+        interface ITracker { Job Last { get; set; } void Track(Job job); void FinishAll(); }
+        class NoTracker : ITracker { public Job Last { get => null; set { } } public void Track(Job job) { } public void FinishAll() { } }
+        class Tracker : ITracker { public Job Last { get; set; } public void Track(Job job) => Last = job; public void FinishAll() => Last.Finish(); }
+        // Another project implements this service.
+        interface ILibrary
+        {
+            IEnumerable<Job> All { get; }
+            void Put(int id, Job job);
+            Task PutAsync(int id, Job job);
+            Job Get(int id);
+            Task<Job> GetAsync(int id);
+            bool TryGet(int id, out Job job);
+            Job Convert(Job job);
+        }
         partial class BoardGrain : Grain<Board>, IBoard
         {
             static readonly TimeSpan Due = TimeSpan.FromSeconds(1);
@@ -310,6 +336,8 @@ public sealed class OldCopyTests
             IMemoryCache _shared;
             IDesk<Job> _desk;
             Tray _tray;
+            ITracker _tracker;
+            ILibrary _library;
             CancellationTokenSource _stop;
             CancellationTokenRegistration _registration;
             Action _undo;

@@ -26,13 +26,18 @@ sealed partial class GrainTracer
             values[argument.Parameter!.Ordinal] = Trace(argument.Value);
 
         var isVirtual = call is not IInvocationOperation { IsVirtual: false };
-        var result = Dispatch(call, isVirtual && target == _memory.Grain ? OverrideOf(method) : implementations.Of(method), target, values);
+        var callees = isVirtual && target == _memory.Grain ? [OverrideOf(method)] : implementations.Of(method);
+        var result = ForAny(callees, callee => Dispatch(call, callee, target, values));
 
         // The callee has replaced the values of its output parameters.
         foreach (var argument in bound.Where(argument => IsAssigned(argument.Parameter!)))
             Assign(argument.Value, values[argument.Parameter!.Ordinal]);
         return result;
     }
+
+    /// <summary>Traces each implementation of a member as a branch of its own.</summary>
+    TracedValue ForAny<T>(List<T> members, Func<T, TracedValue> trace) =>
+        members.Count == 1 ? trace(members[0]) : Either([.. members.Select<T, Func<TracedValue>>(member => () => trace(member))]);
 
     static bool IsAssigned(IParameterSymbol parameter) => parameter.RefKind == RefKind.Out
         || (parameter is { RefKind: RefKind.Ref, ContainingType.Name: "Interlocked" } && parameter.ContainingSymbol.Name != "Read");
@@ -73,7 +78,11 @@ sealed partial class GrainTracer
         if (call is IInvocationOperation && Mutations.MutatedBy(call).Any()) NoteChange(target, call);
         else NoteLibraryReads(call, method, target, arguments);
         if (IsCurrent(target) && RemovesByReference(method)) NoteChange(arguments[0], call);
-        return new LibraryCall(_memory, method, Invoke).Trace(target, arguments);
+        var result = new LibraryCall(_memory, method, Invoke).Trace(target, arguments);
+        if (LibraryCall.IsContainer(method.ContainingType)) return result;
+        _memory.NotePassedOn(TracedValue.AnyOf(arguments));
+        var passesCopies = call is IInvocationOperation invocation && GrainSymbols.IsGrainCall(invocation);
+        return passesCopies ? result : new ServiceCall(_memory, method, target).Trace(arguments).Or(result);
     }
 
     /// <summary>Such a method does not find an old copy in the collection of the current turn.</summary>
@@ -107,7 +116,8 @@ sealed partial class GrainTracer
         if (group.Method.MethodKind == MethodKind.LocalFunction) return Close(group.Method, _frames.Peek().This);
         var target = Trace(group.Instance);
         if (target == _memory.Grain) return Close(group.IsVirtual ? OverrideOf(group.Method) : group.Method, target);
-        return Close(implementations.Of(group.Method), target with { Holder = target.Holder ?? new($"'{group.Instance?.Syntax}'", IsField: false) });
+        var held = target with { Holder = target.Holder ?? new($"'{group.Instance?.Syntax}'", IsField: false) };
+        return ForAny(implementations.Of(group.Method), method => Close(method, held));
 
         TracedValue Close(IMethodSymbol method, TracedValue self) =>
             TracedValue.Of(new(_memory.Turn) { Closure = new(method, self, _memory.Path.Writes, function) });

@@ -31,7 +31,11 @@ sealed partial class GrainTracer
         NoteRead(owner, LibraryCall.IsContainer(reference.Member.ContainingType) ? TracedMemory.Element : NameOf(reference.Member), reference);
         if (reference is not IPropertyReferenceOperation access) return ReadField(owner, reference.Member);
 
-        var property = implementations.Of(access.Property);
+        return ForAny(implementations.Of(access.Property), property => ReadProperty(access, property, owner));
+    }
+
+    TracedValue ReadProperty(IPropertyReferenceOperation access, IPropertySymbol property, TracedValue owner)
+    {
         if (bodies.Of(property.GetMethod) is not null) return Call(access, property.GetMethod!, owner, access.Arguments);
 
         TraceAll(access.Arguments);
@@ -42,7 +46,8 @@ sealed partial class GrainTracer
             return property.IsIndexer || property.Name is "Result" or "Current" ? ElementsOf(owner) : TracedValue.None;
         }
 
-        return MayBeComputed(property) ? _memory.New() : ReadField(owner, property);
+        if (!MayBeComputed(property)) return ReadField(owner, property);
+        return new ServiceCall(_memory, property.GetMethod!, owner).Trace([]).Or(_memory.New());
     }
 
     /// <summary>A getter whose code is unknown may return a clone.</summary>
@@ -130,22 +135,21 @@ sealed partial class GrainTracer
 
         var owner = OwnerOf(target);
         if (IsNotStored(target.Member)) return;
-        if (target is IPropertyReferenceOperation access)
-        {
-            var property = implementations.Of(access.Property);
-            if (bodies.Of(property.SetMethod) is not null)
-            {
-                Inline(property.SetMethod!, owner, [.. access.Arguments.Select(argument => Trace(argument.Value)), value], target);
-                return;
-            }
+        if (target is not IPropertyReferenceOperation access) AssignField(target, owner, value);
+        else ForAny(implementations.Of(access.Property), property => AssignProperty(access, property, owner, value));
+    }
 
-            if (property.IsIndexer)
-            {
-                AssignElement(owner, value, target);
-                return;
-            }
-        }
+    TracedValue AssignProperty(IPropertyReferenceOperation access, IPropertySymbol property, TracedValue owner, TracedValue value)
+    {
+        if (bodies.Of(property.SetMethod) is not null)
+            Inline(property.SetMethod!, owner, [.. access.Arguments.Select(argument => Trace(argument.Value)), value], access);
+        else if (property.IsIndexer) AssignElement(owner, value, access);
+        else AssignField(access, owner, value);
+        return value;
+    }
 
+    void AssignField(IMemberReferenceOperation target, TracedValue owner, TracedValue value)
+    {
         if (owner.Objects.Contains(_memory.Grain.Objects[0])) _stale.NoteUpdate(GrainSymbols.Display(target.Member));
         NoteChange(target.Instance?.Type is { IsValueType: true } ? ObjectAround(target.Instance) : owner, target, NameOf(target.Member));
         _memory.Write(owner, NameOf(target.Member), value);

@@ -47,7 +47,7 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies, Im
 
     void RunEntry(IMethodSymbol entry)
     {
-        Run(() => Inline(entry, _memory.Grain, [.. entry.Parameters.Select(_ => _memory.New())], site: null));
+        Run(() => _memory.NotePassedOn(Inline(entry, _memory.Grain, [.. entry.Parameters.Select(_ => _memory.New())], site: null)));
         RunLaterDelegates();
     }
 

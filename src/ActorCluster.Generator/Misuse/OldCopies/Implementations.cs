@@ -6,21 +6,21 @@ namespace ActorCluster.Generator.Misuse.OldCopies;
 /// <summary>Finds the code behind an interface or an abstract class of the project, such as that of an injected service.</summary>
 sealed class Implementations(Compilation compilation)
 {
-    readonly Dictionary<ISymbol, ISymbol?> _known = new(SymbolEqualityComparer.Default);
+    readonly Dictionary<ISymbol, List<ISymbol>> _known = new(SymbolEqualityComparer.Default);
 
-    /// <summary>Returns the only implementation of an abstract member in the project, and otherwise the member itself.</summary>
-    public T Of<T>(T member)
+    /// <summary>Returns the implementations of an abstract member in the project, or the member itself if it has none.</summary>
+    public List<T> Of<T>(T member)
         where T : class, ISymbol
     {
         // The runtime or a library can implement its own interfaces too.
-        if (!member.IsAbstract || member.DeclaringSyntaxReferences.IsEmpty) return member;
+        if (!member.IsAbstract || member.DeclaringSyntaxReferences.IsEmpty) return [member];
 
         var declared = member.OriginalDefinition;
         if (!_known.TryGetValue(declared, out var found)) _known[declared] = found = Find(declared);
-        return found as T ?? member;
+        return found.Count == 0 ? [member] : [.. found.OfType<T>()];
     }
 
-    ISymbol? Find(ISymbol declared)
+    List<ISymbol> Find(ISymbol declared)
     {
         var found = TypesIn(compilation.Assembly.GlobalNamespace)
             .Where(type => !type.IsAbstract)
@@ -30,7 +30,7 @@ sealed class Implementations(Compilation compilation)
             .ToList();
 
         // A call of a grain passes copies.
-        return found.Count == 1 && !GrainSymbols.IsGrainClass(found[0].ContainingType) ? found[0] : null;
+        return found.Exists(member => GrainSymbols.IsGrainClass(member.ContainingType)) ? [] : found;
     }
 
     static IEnumerable<ISymbol> ImplementationsIn(INamedTypeSymbol type, ISymbol declared)

@@ -111,7 +111,7 @@ sealed class LibraryCall(TracedMemory memory, IMethodSymbol method, Func<TracedV
     }
 
     /// <summary>The last type argument is the element of a collection, the value of a dictionary, and the result of a task.</summary>
-    static ITypeSymbol? ElementTypeOf(ITypeSymbol type) => type switch
+    public static ITypeSymbol? ElementTypeOf(ITypeSymbol type) => type switch
     {
         IArrayTypeSymbol array => array.ElementType,
         INamedTypeSymbol { TypeKind: not TypeKind.Delegate, IsTupleType: false } named => named.TypeArguments.LastOrDefault(),

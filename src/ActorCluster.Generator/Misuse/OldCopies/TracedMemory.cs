@@ -52,6 +52,12 @@ sealed class TracedMemory
 
     public bool IsStoredAgain(TracedObject copy) => _storedAgain.Contains(copy);
 
+    /// <summary>Accepts the changes to what may be a clone, because they have a purpose if the code passes it to a repository or a caller.</summary>
+    public void NotePassedOn(TracedValue value)
+    {
+        foreach (var clone in Reachable(value).Where(traced => traced.MayBeClone)) _storedAgain.UnionWith(Reachable(TracedValue.Of(clone)));
+    }
+
     public bool ReachesStoredData(TracedValue value) =>
         Reachable(value).Any(traced => traced.IsLoaded || traced.IsOldCopy || traced.StoreName is not null || traced.Closure is not null);
 

@@ -40,6 +40,9 @@ sealed class TracedObject(int turn)
     /// <summary>Gets or sets whether the object was a part of the stored data when its turn ended.</summary>
     public bool IsOldCopy { get; set; }
 
+    /// <summary>Gets whether unknown code has returned the object, so that it is either an old copy or a clone of one.</summary>
+    public bool MayBeClone { get; init; }
+
     /// <summary>Gets the name of the stored data to which the object gives access in every turn, as a durable collection does.</summary>
     public string? StoreName { get; init; }
 
