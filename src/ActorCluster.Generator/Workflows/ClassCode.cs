@@ -9,7 +9,6 @@ sealed class ClassCode(INamedTypeSymbol type)
 {
     readonly ConcurrentDictionary<ISymbol, IOperation> _bodies = new(SymbolEqualityComparer.Default);
     readonly ConcurrentQueue<IOperation> _steps = new();
-    readonly ConcurrentDictionary<ISymbol, bool> _changedStatics = new(SymbolEqualityComparer.Default);
 
     public INamedTypeSymbol Type => type;
 
@@ -27,13 +26,8 @@ sealed class ClassCode(INamedTypeSymbol type)
         {
             _bodies[(member as IMethodSymbol)?.PartialDefinitionPart ?? member] = block;
             foreach (var operation in block.Descendants()) AddPart(operation);
-            if (member is IMethodSymbol { MethodKind: MethodKind.StaticConstructor }) continue;
-            foreach (var changed in block.Descendants().SelectMany(StaticMembers.ChangedBy)) _changedStatics[changed] = true;
         }
     }
-
-    /// <summary>Returns whether the class changes a static member after its own initialization.</summary>
-    public bool Changes(ISymbol staticMember) => _changedStatics.ContainsKey(staticMember);
 
     /// <summary>Returns the body of a function, the initializer of a member or of a delegate variable, or null.</summary>
     public IOperation? BodyOf(ISymbol symbol) => _bodies.TryGetValue(symbol.OriginalDefinition, out var body) ? body : null;

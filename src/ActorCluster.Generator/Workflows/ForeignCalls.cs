@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace ActorCluster.Generator.Workflows;
 
-/// <summary>Recognizes asynchronous calls of grains and services. A method that may only await operations is not reported.</summary>
+/// <summary>Recognizes calls of grains and services. A method that may only await operations is not reported.</summary>
 static class ForeignCalls
 {
     const string NotRecorded = "is not recorded in the history. ";
@@ -13,11 +13,29 @@ static class ForeignCalls
     /// <summary>Returns the problem and its fix, or null.</summary>
     public static string? Describe(IOperation operation, INamedTypeSymbol owner)
     {
+        if (ReadsService(operation, owner)) return NotRecorded + "Move it into flow.Step.";
         if (operation is not IInvocationOperation { TargetMethod: var method } call || !IsAsynchronous(method)) return null;
         if (WorkflowSymbols.IsOperation(method) || method.MethodKind == MethodKind.DelegateInvoke || IsOwn(method, owner)) return null;
         if (GrainSymbols.IsGrainCall(call)) return NotRecorded + "Move it into flow.Call.";
         return CallsService(call) ? NotRecorded + "Move it into flow.Step." : null;
     }
+
+    /// <summary>A service that has asynchronous methods does I/O, so its other members can show what a step has done to it.</summary>
+    static bool ReadsService(IOperation use, INamedTypeSymbol owner)
+    {
+        var service = (use as IInvocationOperation)?.Instance ?? (use as IPropertyReferenceOperation)?.Instance;
+        if (service?.Type is not { } type || use.Type is not { SpecialType: not SpecialType.System_Void } result) return false;
+        if (!IsInjected(service) || !SymbolRules.IsAssignableTo(owner, "ActorCluster.Workflows.Workflow")) return false;
+        var injected = owner.InstanceConstructors.SelectMany(constructor => constructor.Parameters, (_, parameter) => parameter.Type);
+        if (!injected.Contains(type, SymbolEqualityComparer.Default) || type.TypeKind == TypeKind.Delegate || IsWorkflowHelper(type)) return false;
+
+        // The asynchronous use of a task, a grain reference or another service is reported separately.
+        var isData = !GrainSymbols.IsTask(result) && result.Name != "IAsyncEnumerable" && !HasAsynchronousMethods(result);
+        return isData && HasAsynchronousMethods(type);
+    }
+
+    static bool HasAsynchronousMethods(ITypeSymbol type) =>
+        SymbolRules.Hierarchy(type).Concat(type.AllInterfaces).SelectMany(level => level.GetMembers().OfType<IMethodSymbol>()).Any(IsAsynchronous);
 
     static bool IsAsynchronous(IMethodSymbol method) =>
         method.OriginalDefinition.ReturnType is var result && (GrainSymbols.IsTask(result) || result.Name == "IAsyncEnumerable");

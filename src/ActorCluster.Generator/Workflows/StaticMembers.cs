@@ -1,21 +1,42 @@
+using System.Collections.Concurrent;
 using ActorCluster.Generator.Misuse;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
 
 namespace ActorCluster.Generator.Workflows;
 
-/// <summary>Finds the static members that a class changes. A replay sees other values, and no check at run time covers them.</summary>
-static class StaticMembers
+/// <summary>
+/// Finds the static members that workflow code uses, and that any code of the project changes. A replay sees other values, and no check at run time
+/// covers them. This class is thread-safe.
+/// </summary>
+sealed class StaticMembers
 {
+    const string Problem = "is static and changes, so a replay can see another value. Use it only inside flow.Step.";
+
+    readonly ConcurrentDictionary<ISymbol, bool> _changed = new(SymbolEqualityComparer.Default);
+    readonly ConcurrentDictionary<IOperation, ISymbol> _uses = new();
+
+    /// <summary>Notes what the code of a member changes after the initialization of its class.</summary>
+    public void AddChanges(ISymbol member, IEnumerable<IOperation> blocks)
+    {
+        if (member is IMethodSymbol { MethodKind: MethodKind.StaticConstructor }) return;
+        foreach (var changed in blocks.SelectMany(block => block.Descendants()).SelectMany(ChangedBy)) _changed[changed] = true;
+    }
+
+    public void AddUse(IOperation workflowCode)
+    {
+        if (MemberOf(workflowCode) is { } member) _uses[workflowCode] = member;
+    }
+
+    /// <summary>Returns the problems, after all code has been added.</summary>
+    public IEnumerable<Diagnostic> Check() => _uses
+        .Where(use => _changed.ContainsKey(use.Value))
+        .Select(use => WorkflowRules.Nondeterministic.At(use.Key, GrainSymbols.Display(use.Value), Problem));
+
     /// <summary>Returns the static members that an operation assigns or mutates. A lazy initialization gives the same value everywhere.</summary>
-    public static IEnumerable<ISymbol> ChangedBy(IOperation operation) => operation is ICoalesceAssignmentOperation
+    static IEnumerable<ISymbol> ChangedBy(IOperation operation) => operation is ICoalesceAssignmentOperation
         ? []
         : Mutations.AssignedBy(operation).Concat(Mutations.MutatedBy(operation)).Select(Mutations.RootOf).Select(MemberOf).OfType<ISymbol>();
-
-    public static Diagnostic? Check(IOperation operation, ClassCode code) => MemberOf(operation) is { } member && code.Changes(member)
-        ? WorkflowRules.Nondeterministic.At(
-            operation, GrainSymbols.Display(member), "is static and changes, so a replay can see another value. Use it only inside flow.Step.")
-        : null;
 
     static ISymbol? MemberOf(IOperation value) => value is IFieldReferenceOperation or IPropertyReferenceOperation
         && value is IMemberReferenceOperation { Member: { IsStatic: true } member }

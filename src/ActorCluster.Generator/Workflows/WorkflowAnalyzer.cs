@@ -19,11 +19,14 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         context.RegisterCompilationStartAction(start =>
         {
             if (start.Compilation.GetTypeByMetadataName(WorkflowSymbols.Context) is null) return;
-            start.RegisterSymbolStartAction(Start, SymbolKind.NamedType);
+            var statics = new StaticMembers();
+            start.RegisterOperationBlockAction(found => statics.AddChanges(found.OwningSymbol, found.OperationBlocks));
+            start.RegisterSymbolStartAction(type => Start(type, statics), SymbolKind.NamedType);
+            start.RegisterCompilationEndAction(end => statics.Check().ToList().ForEach(end.ReportDiagnostic));
         });
     }
 
-    static void Start(SymbolStartAnalysisContext context)
+    static void Start(SymbolStartAnalysisContext context, StaticMembers statics)
     {
         var code = new ClassCode((INamedTypeSymbol)context.Symbol);
         context.RegisterOperationBlockAction(found => code.Add(found.OwningSymbol, found.OperationBlocks));
@@ -31,12 +34,12 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         {
             // Several steps can reach the same method.
             var reported = new HashSet<(string, Location)>();
-            foreach (var problem in Check(code))
+            foreach (var problem in Check(code, statics))
                 if (reported.Add((problem.Id, problem.Location))) end.ReportDiagnostic(problem);
         });
     }
 
-    static IEnumerable<Diagnostic> Check(ClassCode code)
+    static IEnumerable<Diagnostic> Check(ClassCode code, StaticMembers statics)
     {
         var steps = code.Steps.Select(step => (Delegate: step, Code: ReachedCode.OfStep(code, step))).ToList();
         foreach (var problem in steps.SelectMany(step => StepCaptures.Check(step.Delegate, step.Code, code))) yield return problem;
@@ -45,8 +48,8 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         var entries = code.FunctionsWithContext.Where(function => function.IsOverride || !steps.Exists(step => step.Code.Contains(function)));
         foreach (var operation in ReachedCode.OfWorkflow(code, entries).Operations)
         {
+            statics.AddUse(operation);
             if (Nondeterminism.Check(operation, code.Type) is { } nondeterminism) yield return nondeterminism;
-            if (StaticMembers.Check(operation, code) is { } shared) yield return shared;
             if (UnreachableClauses.Check(operation) is { } clause) yield return clause;
             if (Races.Check(operation, code) is { } race) yield return race;
             if (HashOrder.Check(operation) is { } order) yield return order;

@@ -236,6 +236,8 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("total = ++s_number;", "static int s_number;")]
     [InlineData("await flow.Step(name, _ => { s_paid.Add(name); return Task.CompletedTask; }); total = s_paid.Count;", Paid)]
     [InlineData("total = Rate;", "public static int Rate { get; set; } public static void Configure(int rate) => Rate = rate;")]
+    [InlineData("total = Numbers.Last;", "static class Numbers { public static int Last; public static void Next() => Last++; }")]
+    [InlineData("total = s_paid.Count;", Paid + " class Till { void Pay() => s_paid.Add(\"ann\"); }")]
     public Task A_static_member_that_changes_is_reported(string body, string members) =>
         MisuseBuild.AssertWarningAsync(WorkflowWith(body, members), "ACTOR056", "is static and changes");
 
@@ -246,6 +248,18 @@ public sealed class WorkflowAnalyzerTests
     public async Task A_static_member_that_is_constant_or_serves_only_steps_is_not_reported(string body, string members) =>
         Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith(body, members)));
 
+    [Theory]
+    [InlineData("await Pay(flow); total = cards.Blocked.Count;")]
+    [InlineData("await Pay(flow); total = cards.LastReceipt();")]
+    public Task A_synchronous_read_of_a_service_is_reported(string body) =>
+        MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR056", "is not recorded in the history. Move it into flow.Step.");
+
+    [Theory]
+    [InlineData("total = prices.Of(name);")]
+    [InlineData("total = await flow.Step(name, _ => Task.FromResult(cards.LastReceipt()));")]
+    public async Task A_service_without_asynchronous_methods_or_in_a_step_is_not_reported(string body) =>
+        Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith(body)));
+
     static string WorkflowWith(string body, string members = "") => $$"""
         using System.Collections.Concurrent;
         using System.Collections.Frozen;
@@ -253,8 +267,9 @@ public sealed class WorkflowAnalyzerTests
         using System.Threading;
         using ActorCluster.Workflows;
         public interface IShelf : IGrain { Task<int> Take(); }
-        interface ICards { List<string> Blocked { get; } Task<int> Charge(int cents); IAsyncEnumerable<int> List(); }
-        class Order(ICards cards, IGrainCaller grains) : Workflow<string, int>
+        interface ICards { List<string> Blocked { get; } Task<int> Charge(int cents); IAsyncEnumerable<int> List(); int LastReceipt(); }
+        interface IPrices { int Of(string name); }
+        class Order(ICards cards, IPrices prices, IGrainCaller grains) : Workflow<string, int>
         {
             static readonly TimeSpan Day = TimeSpan.FromDays(1);
             readonly List<int> _seen = [];
