@@ -13,7 +13,7 @@ namespace ActorCluster.Workflows.Tests;
 [Collection(nameof(HostingTests))]
 public sealed class HostingTests
 {
-    readonly Lines _log = new();
+    readonly LogLines _log = new();
 
     [Fact]
     public async Task A_blocking_step_delays_no_request_and_keeps_its_services_until_it_returns()
@@ -165,22 +165,8 @@ public sealed class HostingTests
     [Workflow("hosted")]
     sealed class Hosted(Connection connection) : Scripted(connection.Code);
 
-    sealed record Connection(Script Code, Lines Log) : IDisposable
+    sealed record Connection(Script Code, LogLines Log) : IDisposable
     {
         public void Dispose() => Log.Enqueue("disposed");
-    }
-
-    sealed class Lines : ConcurrentQueue<string>, ILoggerProvider, ILogger
-    {
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Enqueue(formatter(state, exception));
-
-        public void Dispose() => Clear();
     }
 }

@@ -1,3 +1,6 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
 namespace ActorCluster.Workflows.Tests;
 
 /// <summary>Enumerates in another order after a restart, as a hash table does in another process.</summary>
@@ -51,6 +54,23 @@ public sealed class ItemTests : WorkflowTest
         Assert.Equal(["p1", "p2", "p3"], Effects);
     }
 
+    [Theory]
+    [InlineData(new[] { 3, 1, 2, 4, 5, 6 }, true)]
+    [InlineData(new[] { 4, 5, 6, 1, 2, 3 }, true)]
+    [InlineData(new[] { 1, 2, 3, 4, 5, 6 }, false)]
+    public async Task The_order_is_checked_if_the_deployment_also_captures_more(int[] order, bool pauses)
+    {
+        await StartAsync((flow, _) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(name))), input: "p1 p2 p3 p4 p5 p6");
+        Advance(60);
+
+        _order = [.. order];
+        Deploy((flow, people) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(people.Length > 0 ? name : ""))));
+
+        if (pauses) await AssertStopsAsync(WorkflowStatus.Paused, "in another order");
+        else await Run.GetResultAsync();
+        Assert.Equal(Enumerable.Range(1, pauses ? 3 : 6).Select(number => $"p{number}"), Effects);
+    }
+
     [Fact]
     public async Task A_deployment_can_change_the_values_that_steps_use()
     {
@@ -63,6 +83,22 @@ public sealed class ItemTests : WorkflowTest
         Assert.Equal(["p1", "p2", "p3", "P4", "P5", "P6"], Effects);
 
         Task Pay(WorkflowContext flow, string name) => flow.Step("pay", _ => NoteAsync(name));
+    }
+
+    [Theory]
+    [InlineData("p1 p2 p3 p4 p5 p6", 0)]
+    [InlineData("The history shows no name.", 1)]
+    public async Task An_order_that_cannot_be_checked_after_a_deployment_is_logged(string input, int warnings)
+    {
+        using var log = new LogLines();
+        Services = new ServiceCollection().AddLogging(logging => logging.AddProvider(log)).BuildServiceProvider();
+        await StartAsync((flow, _) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(name))), input);
+        Advance(60);
+
+        Deploy((flow, people) => PayAllAsync(flow, name => flow.Step("pay", _ => NoteAsync(people.Length > 0 ? name : ""))));
+
+        await Run.GetResultAsync();
+        Assert.Equal(warnings, log.Count(line => line.Contains("cannot verify the order of the operations 'pay'", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -2,6 +2,9 @@ namespace ActorCluster.Workflows.Tests;
 
 public sealed class SharedObjectTests : WorkflowTest
 {
+    /// <summary>A test has one thread, so the workflow's code runs this part of a step at the moment at which another thread could.</summary>
+    Action? _threadOfStep;
+
     [Fact]
     public async Task A_late_approval_pauses_instead_of_shipping_an_order_without_its_number()
     {
@@ -155,6 +158,54 @@ public sealed class SharedObjectTests : WorkflowTest
         });
 
         Assert.Equal("True", result);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_change_that_a_step_makes_while_workflow_code_runs_is_found(bool codeChangesIt)
+    {
+        Options.ReplaysAfterEveryOperation = false;
+        await StartAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            var saved = flow.Step("save", _ =>
+            {
+                _threadOfStep = () => order.Number = 4711;
+                return SleepAsync(60);
+            });
+            await flow.Delay(TimeSpan.FromSeconds(10));
+            order.IsPaid = codeChangesIt;
+            Interlocked.Exchange(ref _threadOfStep, null)?.Invoke();
+            await saved;
+            await flow.Delay(Day);
+            return $"{order.Number}";
+        });
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "the step 'save' has changed 'order'");
+    }
+
+    [Fact]
+    public async Task The_code_does_not_see_what_a_step_changes_after_its_timeout()
+    {
+        Options.ReplaysAfterEveryOperation = false;
+
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            var options = new StepOptions { MaxAttempts = 1, Timeout = TimeSpan.FromSeconds(5) };
+            await Task.WhenAny(flow.Step("save", _ => SaveLateAsync(order), options));
+            await flow.Step("wait", _ => SleepAsync(60));
+            return $"{order.Number}";
+        });
+
+        Assert.Equal("0", result);
+    }
+
+    async Task SaveLateAsync(Order order)
+    {
+        await SleepAsync(30);
+        await SaveAsync(order);
     }
 
     static Task<Order> SaveAsync(Order order)

@@ -1,15 +1,23 @@
+using System.Collections.Immutable;
+
 namespace ActorCluster.Workflows;
 
 /// <summary>Finds the variables that a running attempt changes. This class is thread-safe.</summary>
 sealed class ChangeWatch(WorkflowData data, IReadOnlyList<Variable> variables, DataHasher hasher)
 {
+    static readonly ImmutableSortedSet<string> None = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     readonly Lock _gate = new();
     readonly ulong[] _hashes = [.. variables.Select(variable => hasher.Of(variable.Value))];
-    readonly SortedSet<string> _changed = new(StringComparer.Ordinal);
+    volatile ImmutableSortedSet<string> _changed = None;
     bool _isSuspended;
+    TaskCompletionSource? _resumed;
     volatile bool _hasEnded;
 
     public bool HasEnded => _hasEnded;
+
+    /// <summary>Gets the names of the changed variables.</summary>
+    public IReadOnlyList<string> Changed => _changed;
 
     /// <summary>Notes the changes so far, because workflow code is about to run, whose own changes a replay reproduces.</summary>
     public void Suspend(DataHasher current)
@@ -21,32 +29,60 @@ sealed class ChangeWatch(WorkflowData data, IReadOnlyList<Variable> variables, D
         }
     }
 
-    /// <summary>Accepts the variables as workflow code has left them.</summary>
-    public void Resume(DataHasher current)
+    /// <summary>Accepts the changes that workflow code has made. The attempt has run meanwhile, so any other change is its own.</summary>
+    /// <param name="current">Reads the variables.</param>
+    /// <param name="replayedHashOf">Returns the hash that the variable with an index has in a replay, or null if that is unknown.</param>
+    public void Resume(DataHasher current, Func<int, ulong?> replayedHashOf)
     {
+        // No attempt uses the hashes while the watch is suspended, and a replay must not run under the lock.
+        for (var index = 0; index < _hashes.Length; index++)
+        {
+            var hash = current.Of(variables[index].Value);
+            if (hash != _hashes[index] && hash != replayedHashOf(index)) Add(variables[index]);
+            _hashes[index] = hash;
+        }
+
         lock (_gate)
         {
-            for (var index = 0; index < _hashes.Length; index++) _hashes[index] = current.Of(variables[index].Value);
             _isSuspended = false;
+            if (_resumed is null) return;
+            End();
+            _resumed.TrySetResult();
         }
     }
 
-    /// <summary>Returns the names of the changed variables.</summary>
-    public IReadOnlyList<string> End()
+    /// <summary>Ends the watch as soon as no workflow code runs, because a change during that time may be the attempt's.</summary>
+    public Task EndAsync()
+    {
+        lock (_gate)
+        {
+            if (_isSuspended) return (_resumed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            End();
+            return Task.CompletedTask;
+        }
+    }
+
+    public void End()
     {
         lock (_gate)
         {
             if (!_isSuspended) Compare(data.NewHasher());
             _hasEnded = true;
-            return [.. _changed];
         }
+    }
+
+    void Add(Variable changed)
+    {
+        lock (_gate) _changed = _changed.Add(changed.Name);
     }
 
     void Compare(DataHasher current)
     {
         for (var index = 0; index < _hashes.Length; index++)
         {
-            if (current.Of(variables[index].Value) != _hashes[index]) _changed.Add(variables[index].Name);
+            var hash = current.Of(variables[index].Value);
+            if (hash != _hashes[index]) Add(variables[index]);
+            _hashes[index] = hash;
         }
     }
 }

@@ -17,9 +17,15 @@ sealed class Items(ulong build)
     readonly HashSet<(string Name, ulong Item)> _displaced = [];
     readonly HashSet<(string Name, ulong Item)> _substitutes = [];
 
+    /// <summary>For each name whose values a deployment has changed, a recorded text. It names the values that both builds may have.</summary>
+    readonly Dictionary<string, string> _samples = new(StringComparer.Ordinal);
+
     string _input = "";
     string _longestResult = "";
     string _lastResult = "";
+
+    /// <summary>Gets the name of repeated operations whose entries do not show whether the replay has kept their order, or null.</summary>
+    public string? Unverified { get; private set; }
 
     /// <summary>Notes a value that readers of the history can see.</summary>
     public void NoteVisible(Entry entry)
@@ -38,14 +44,18 @@ sealed class Items(ulong build)
         }
 
         operation.CodeHash = (uint)DataHasher.Combine(build, SiteOf(operation.Body?.Code.Method));
-        return _displaced.Contains((operation.Name, operation.ItemHash)) ? Reordered(operation) : null;
+        if (!_samples.TryGetValue(operation.Name, out var sample)) return null;
+        var text = TextLike(sample, operation);
+        if (text.Length == 0) Unverified = operation.Name;
+        var isDisplaced = _displaced.Contains((operation.Name, operation.ItemHash)) || _displaced.Contains((operation.Name, StableHash.Of(text)));
+        return isDisplaced ? Reordered(operation) : null;
     }
 
     /// <summary>Returns why a replayed operation is not the recorded one, or null.</summary>
     public string? Compare(Operation operation, Entry scheduled)
     {
-        if (scheduled.ItemHash == 0 || scheduled.ItemHash == operation.ItemHash) return null;
-        if (scheduled.CodeHash == operation.CodeHash)
+        if (scheduled.ItemHash == operation.ItemHash) return null;
+        if (scheduled.ItemHash != 0 && scheduled.CodeHash == operation.CodeHash)
         {
             var recorded = scheduled.Item.Length > 0 ? $" ({scheduled.Item})" : "";
             return $"operation {operation.Number} of the history is the {operation}{recorded}, but the same code begins it with other values. Sort "
@@ -53,19 +63,42 @@ sealed class Items(ulong build)
         }
 
         if (operation.ItemHash == 0) return null;
-        _displaced.Add((operation.Name, scheduled.ItemHash));
-        _substitutes.Add((operation.Name, operation.ItemHash));
-        var isExchanged = _displaced.Contains((operation.Name, operation.ItemHash)) || _substitutes.Contains((operation.Name, scheduled.ItemHash));
+        var text = TextLike(scheduled.Item, operation);
+
+        // Only a text that matches, and that differs between the operations, confirms their order.
+        var isConfirmed = text.Length > 0 && text == scheduled.Item && text != _samples.GetValueOrDefault(operation.Name);
+        if (!isConfirmed && operation.Occurrence > 1) Unverified = operation.Name;
+        _samples[operation.Name] = scheduled.Item;
+        if (scheduled.ItemHash == 0) return null;
+
+        // A deployment that captures more values changes every hash, but not the values that the text names.
+        var isExchanged = IsExchanged(operation.Name, scheduled.ItemHash, operation.ItemHash)
+            || (text.Length > 0 && IsExchanged(operation.Name, StableHash.Of(scheduled.Item), StableHash.Of(text)));
         return isExchanged ? Reordered(operation) : null;
     }
 
     /// <summary>Returns a short text for operators. A variable may hold a secret, so the text has only what the history shows anyway.</summary>
-    public string Describe(Operation operation) => string.Join(", ", ValuesOf(operation)
-        .SelectMany(named => PartsOf(named.Name, named.Value))
-        .Select(part => (part.Name, Text: DataShape.TextOf(part.Value), IsCount: part.Value is int or Enum))
-        .Where(part => part.Text.Length is > 0 and <= MaxValueLength && (part.IsCount || IsVisible(part.Text)))
-        .Take(MaxValues)
-        .Select(part => $"{part.Name} = {WorkflowError.Of(part.Text).Message}"));
+    public string Describe(Operation operation) => TextOf(operation, (_, value, text) => value is int or Enum || IsVisible(text));
+
+    /// <summary>Returns the text of those values of an operation that a recorded text names.</summary>
+    static string TextLike(string recorded, Operation operation) =>
+        TextOf(operation, (name, _, _) => $", {recorded}".Contains($", {name} = ", StringComparison.Ordinal));
+
+    static string TextOf(Operation operation, Func<string, object, string, bool> includes)
+    {
+        var texts = new List<string>();
+        foreach (var variable in ValuesOf(operation))
+        {
+            foreach (var (name, value) in PartsOf(variable.Name, variable.Value))
+            {
+                var text = DataShape.TextOf(value);
+                if (text.Length is > 0 and <= MaxValueLength && includes(name, value, text)) texts.Add($"{name} = {WorkflowError.Of(text).Message}");
+                if (texts.Count == MaxValues) return string.Join(", ", texts);
+            }
+        }
+
+        return string.Join(", ", texts);
+    }
 
     static IEnumerable<(string Name, object? Value)> ValuesOf(Operation operation) => operation.Kind == OperationKind.Child
         ? [("input", operation.Argument)]
@@ -88,6 +121,14 @@ sealed class Items(ulong build)
 
     static string Reordered(Operation operation) =>
         $"the code begins operation {operation.Number}, the {operation}, in another order than the history, which would mix up their outcomes";
+
+    bool IsExchanged(string name, ulong recorded, ulong replayed)
+    {
+        if (recorded == replayed) return false;
+        _displaced.Add((name, recorded));
+        _substitutes.Add((name, replayed));
+        return _displaced.Contains((name, replayed)) || _substitutes.Contains((name, recorded));
+    }
 
     bool IsVisible(string text) => _lastResult.Contains(text, StringComparison.Ordinal)
         || _input.Contains(text, StringComparison.Ordinal)

@@ -4,7 +4,7 @@ namespace ActorCluster.Workflows;
 sealed class SharedData(Workflow workflow)
 {
     readonly WorkflowData _data = new(workflow);
-    readonly List<ChangeWatch> _watches = [];
+    readonly List<(int Operation, ChangeWatch Watch)> _watches = [];
 
     public DataClasses Classes => _data.Classes;
 
@@ -18,8 +18,8 @@ sealed class SharedData(Workflow workflow)
     public ChangeWatch? Watch(Operation operation, DataHasher hasher)
     {
         if (operation.Variables.Count == 0) return null;
-        _watches.Add(new ChangeWatch(_data, operation.Variables, hasher));
-        return _watches[^1];
+        _watches.Add((operation.Number, new ChangeWatch(_data, operation.Variables, hasher)));
+        return _watches[^1].Watch;
     }
 
     /// <summary>Starts to watch code that runs while no other workflow code does.</summary>
@@ -45,15 +45,15 @@ sealed class SharedData(Workflow workflow)
     /// <summary>Prepares for workflow code to run.</summary>
     public void SuspendWatches()
     {
-        _watches.RemoveAll(watch => watch.HasEnded);
+        _watches.RemoveAll(watched => watched.Watch.HasEnded);
         if (_watches.Count == 0) return;
         var hasher = NewHasher();
-        foreach (var watch in _watches) watch.Suspend(hasher);
+        foreach (var (_, watch) in _watches) watch.Suspend(hasher);
     }
 
-    public void ResumeWatches(DataHasher hasher)
+    public void ResumeWatches(DataHasher hasher, ControlReplay control)
     {
-        foreach (var watch in _watches) watch.Resume(hasher);
+        foreach (var (operation, watch) in _watches) watch.Resume(hasher, variable => control.HashOf(operation, variable));
     }
 
     bool ContainsAny(object? owner, HashSet<object> parts)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using ActorCluster.Protocol;
@@ -27,6 +28,9 @@ sealed partial class WorkflowTelemetry(ILogger logger)
 
     static readonly Histogram<double> AttemptDuration = Meter.CreateHistogram<double>(
         "actorcluster.workflows.attempt.duration", "s", "Attempts of steps and calls, by `workflow` and `outcome`", advice: DurationBuckets.Advice);
+
+    /// <summary>The workflows whose unverified order was logged. A deployment affects all of their instances alike.</summary>
+    readonly ConcurrentDictionary<string, bool> _unverified = new(StringComparer.Ordinal);
 
     public static bool IsReported(Entry entry) =>
         entry.Type is EntryType.Started or EntryType.Ended or EntryType.WorkflowPaused or EntryType.Resumed or EntryType.Restarted
@@ -75,6 +79,11 @@ sealed partial class WorkflowTelemetry(ILogger logger)
         LogEntry(level, workflow, Printable(id), what, Printable(entry.Error?.Message ?? ""));
     }
 
+    public void ReportUnverified(string workflow, string id, string operation)
+    {
+        if (_unverified.TryAdd(workflow, true)) LogUnverified(workflow, Printable(id), Printable(operation));
+    }
+
     public void ReportUnconsumed(string workflow, string id, int signals)
     {
         Unconsumed.Add(signals, new KeyValuePair<string, object?>("workflow", workflow));
@@ -100,4 +109,10 @@ sealed partial class WorkflowTelemetry(ILogger logger)
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Workflow {Workflow}/{WorkflowId} will not consume {Signals} signals that it has accepted")]
     partial void LogUnconsumed(string workflow, string workflowId, int signals);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Workflow {Workflow}/{WorkflowId} and possibly others: the replay cannot verify the order of the operations '{Operation}', because "
+            + "an earlier build has recorded other values or none. Check their outcomes if the order has changed, or comes from a hashed collection")]
+    partial void LogUnverified(string workflow, string workflowId, string operation);
 }

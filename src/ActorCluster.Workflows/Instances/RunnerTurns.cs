@@ -93,7 +93,7 @@ sealed class RunnerTurns(WorkflowGrain grain)
         var decision = new Decision(execution, grain);
         foreach (var entry in decision.Entries) grain.Journal.Append(entry);
         foreach (var entry in decision.Entries.Where(entry => entry.IsOutcome || entry.Type == EntryType.Retried))
-            Track(entry, execution.ScheduledOf(entry.Operation) ?? decision.Entries.First(first => first.Operation == entry.Operation));
+            Track(entry, execution.Find(entry.Operation)?.Scheduled ?? decision.Entries.First(first => first.Operation == entry.Operation));
         State.OfferedSignal = Math.Max(State.OfferedSignal, decision.OfferedSignal);
 
         // A turn that has found nothing new must change nothing, so that it needs no commit.

@@ -69,7 +69,8 @@ sealed partial class Execution
         finally
         {
             NowMs = beforeMs;
-            _hasValidatorChanged |= changes.End().Count > 0;
+            changes.End();
+            _hasValidatorChanged |= changes.Changed.Count > 0;
         }
     }
 

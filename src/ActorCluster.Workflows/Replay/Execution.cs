@@ -23,6 +23,7 @@ sealed partial class Execution
     readonly List<string> _newPatches = [];
     readonly CancellationTokenSource _cancellation = new();
     readonly Waits _waits = new();
+    readonly ControlReplay _control;
 
     /// <summary>The operations that the code has begun since it was last resumed.</summary>
     readonly List<Operation> _begun = [];
@@ -47,6 +48,7 @@ sealed partial class Execution
         _logger = logger;
         _scheduler = new ReplayScheduler(() => Stop(ForeignAwait));
         _context = new WorkflowContext(this, id, logger);
+        _control = new ControlReplay(NewReplay);
     }
 
     public WorkflowType Type { get; }
@@ -92,13 +94,14 @@ sealed partial class Execution
     /// <summary>Gets whether its next entries could depend on a change by a step or a validator, which a replay would not see.</summary>
     public bool MustBeReplayed => Fault is null && (_hasValidatorChanged || _shared?.Replaced.NeedReplay(hasEnded: Ending is not null) == true);
 
-    /// <summary>Returns the first entry of an open operation, or null while the journal does not know it.</summary>
-    public Entry? ScheduledOf(int operation) => _open[operation].Scheduled;
+    /// <summary>Returns the open operation with a number, or null.</summary>
+    public Operation? Find(int operation) => _open.GetValueOrDefault(operation);
 
     public void Apply(Entry entry)
     {
         Position = entry.Position;
         if (Fault is not null) return;
+        _control.Add(entry);
         if (entry.Type is EntryType.WorkflowPaused or EntryType.Ended)
         {
             foreach (var operation in Open) operation.LosePermits();
@@ -278,6 +281,8 @@ sealed partial class Execution
         if (Ending is null && _open.Count == _runningUpdates) Stop(ForeignAwait);
     }
 
+    Execution NewReplay() => new(Type, _create, _context.Id, _state, NullLogger.Instance) { MaxBlockingTime = MaxBlockingTime, OnStuck = OnStuck };
+
     BlockingWatch Watch() => new(MaxBlockingTime, StopBlocked, OnStuck);
 
     void StopBlocked() => Stop(
@@ -287,7 +292,7 @@ sealed partial class Execution
     void IdentifyBegun(SharedData shared)
     {
         var hasher = shared.NewHasher();
-        shared.ResumeWatches(hasher);
+        shared.ResumeWatches(hasher, _control);
         foreach (var operation in _begun)
         {
             if (operation.Body is { } body) operation.Variables = shared.VariablesOf(body.Code);

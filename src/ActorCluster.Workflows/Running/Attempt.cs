@@ -62,12 +62,18 @@ sealed partial class Attempt(
             span = WorkflowTelemetry.StartAttempt(grain, _outcome, started.TraceParent);
             running = InvokeAsync();
             var result = await WithTimeoutsAsync(running);
-            if (operation.Kind == OperationKind.Step && !IsDeferred) _result = Completed(result);
+            if (operation.Kind == OperationKind.Step && !IsDeferred) _result = await CompletedAsync(result);
         }
         catch (Exception e)
         {
+            // Code that has timed out and still runs can change any of its variables later.
+            var stillRuns = running is { IsCompleted: false };
+            var changed = await EndWatchAsync();
+
             // A result that cannot be stored would be the same again.
-            _result = Failed(e, mayRetry: running is not { IsCompletedSuccessfully: true } || e is TimeoutException);
+            var failure = Failed(e, mayRetry: running is not { IsCompletedSuccessfully: true } || e is TimeoutException);
+            failure.Changed.Add(stillRuns ? operation.Variables.Select(variable => variable.Name) : changed);
+            _result = failure;
         }
 
         if (IsDeferred) watch?.End();
@@ -118,7 +124,7 @@ sealed partial class Attempt(
         return await _grains.RunTransactionAsync(async () =>
         {
             _cancellation.Token.ThrowIfCancellationRequested();
-            var settle = new SettleOperation { Ticket = _ticket, Outcome = Completed(await Body.RunAsync(context, _grains)) };
+            var settle = new SettleOperation { Ticket = _ticket, Outcome = await CompletedAsync(await Body.RunAsync(context, _grains)) };
             return await _grains.CallAsync(WorkflowMethods.Of<SettleOperation, Empty>(), grain.Kind, grain.Identity, settle);
         });
     }
@@ -151,11 +157,20 @@ sealed partial class Attempt(
             : null;
     }
 
-    Entry Completed(object? result) => new(_outcome)
+    async ValueTask<Entry> CompletedAsync(object? result) => new(_outcome)
     {
         Value = Body.Result is { } type ? Payload.Of(type).WriteValue(result, "result") : "",
-        Changed = { watch?.End() ?? [] },
+        Changed = { await EndWatchAsync() },
     };
+
+    /// <summary>Returns the variables that the attempt has changed. Workflow code that runs for longer than this wait pauses the instance.</summary>
+    async ValueTask<IReadOnlyList<string>> EndWatchAsync()
+    {
+        if (watch is null) return [];
+        await watch.EndAsync().WaitAsync(grain.Host.Options.MaxBlockingTime, time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return watch.HasEnded ? watch.Changed : [.. operation.Variables.Select(variable => variable.Name)];
+    }
 
     Entry Failed(Exception error, bool mayRetry)
     {
@@ -173,7 +188,6 @@ sealed partial class Attempt(
             Type = mayRetry ? EntryType.AttemptFailed : EntryType.OperationFailed,
             DueMs = mayRetry ? NowMs + Options.DelayMsAfter(Number) : 0,
             Error = WorkflowError.Of(error),
-            Changed = { watch?.End() ?? [] },
         };
     }
 }

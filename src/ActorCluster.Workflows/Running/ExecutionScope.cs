@@ -10,7 +10,7 @@ sealed class ExecutionScope(WorkflowGrain grain, HostedWorkflow code)
 
     public Workflow CreateWorkflow()
     {
-        _scope = grain.Host.Services.CreateAsyncScope();
+        _scope ??= grain.Host.Services.CreateAsyncScope();
         return code.Create(_scope.Value.ServiceProvider);
     }
 

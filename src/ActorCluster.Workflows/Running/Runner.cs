@@ -91,6 +91,7 @@ sealed class Runner(WorkflowGrain grain)
 
             var mustReplay = replays.AreNeededFor(progress, execution);
             foreach (var entry in mustReplay ? [] : progress.Entries) execution.Apply(entry);
+            if (execution.Items.Unverified is { } repeated) grain.Host.Telemetry.ReportUnverified(grain.Name, grain.Identity, repeated);
             if (mustReplay || execution.MustBeReplayed)
             {
                 attempts.TakeFrom(execution);

@@ -1,5 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Simulation.Grains;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Workflows.Tests;
 
@@ -11,6 +12,8 @@ public abstract class WorkflowTest : IDisposable
 
     protected WorkflowOptions Options { get; } = new();
 
+    protected IServiceProvider Services { get; set; } = new ServiceCollection().BuildServiceProvider();
+
     protected Script Code { get; set; } = (_, input) => Task.FromResult(input);
 
     protected Script ChildCode { get; set; } = (_, input) => Task.FromResult(input);
@@ -20,7 +23,7 @@ public abstract class WorkflowTest : IDisposable
 
     protected GrainTest Test => field ??= GrainTest.OfKinds((kinds, _) => kinds
         .Add<LedgerGrain>("ledger")
-        .AddWorkflows(Options, () => new Scripted(Code), () => new ScriptedChild(ChildCode)));
+        .AddWorkflows(Options, Services, () => new Scripted(Code), () => new ScriptedChild(ChildCode)));
 
     protected IWorkflowHandle<Scripted> Run => Test.Workflow<Scripted>("a");
 
