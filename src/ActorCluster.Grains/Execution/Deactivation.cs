@@ -34,8 +34,7 @@ sealed class Deactivation
             if (call.HasStarted) _handlers.Add(call.HandlerEndedAsync());
         }
 
-        var item = calls.Runner.Context.RunningItem;
-        if (item > 0) Services.After(Services.Options.HandlerGrace, () => calls.Runner.Context.ContinueWithout(item));
+        calls.Runner.Context.LimitRunningItem(Services.Options.HandlerGrace);
     }
 
     ReplicatedGrain Grain => _calls.Turns.Grain;

@@ -12,6 +12,7 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
     long _itemsStarted;
     long _runningItem;
     Action? _runNext;
+    ITimer? _limit;
 
     /// <summary>The number of the work item that runs now; 0 when none does.</summary>
     public long RunningItem => Volatile.Read(ref _runningItem);
@@ -42,11 +43,22 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
         {
             if (item == 0 || _runningItem != item) return;
             _runningItem = 0;
+            _limit?.Dispose();
             _isScheduled = _last is not null;
             if (!_isScheduled) return;
         }
 
         services.Scheduler.Schedule(_runNext ??= RunNext);
+    }
+
+    /// <summary>Continues without the running item after a time. Most items end at once, and their timer must not keep the grain in memory.</summary>
+    public void LimitRunningItem(TimeSpan limit)
+    {
+        lock (this)
+        {
+            var item = _runningItem;
+            if (item > 0) _limit = services.Time.CreateTimer(_ => ContinueWithout(item), null, limit, Timeout.InfiniteTimeSpan);
+        }
     }
 
     void RunNext()
