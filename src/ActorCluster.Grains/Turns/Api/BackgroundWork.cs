@@ -32,15 +32,17 @@ public sealed class BackgroundWork
     {
         if (Awaitable<T>.Is) throw new ArgumentException("The function cannot be asynchronous. Await before the turn or after it.", nameof(turn));
         T result = default!;
-        await RunTurnAsync(() => { result = turn(); });
+        Check(await _runTurn(() => result = turn()));
         return result;
     }
 
     /// <summary>Runs an action as a turn of this activation, and waits for its commit.</summary>
     /// <inheritdoc cref="RunTurnAsync{T}" path="/exception"/>
-    public async Task RunTurnAsync(Action turn)
+    public async Task RunTurnAsync(Action turn) => Check(await _runTurn(turn));
+
+    void Check(Failure? failure)
     {
-        if (await _runTurn(turn) is not { } failure) return;
+        if (failure is null) return;
         CancellationToken.ThrowIfCancellationRequested();
         throw new GrainCallException(failure);
     }

@@ -171,7 +171,8 @@ public abstract partial class ReplicatedGrain : IAddressable
 
     private protected void Add(GrainHandler handler)
     {
-        if (Array.Exists(_handlers, handler.CollidesWith)) throw new InvalidOperationException($"{GetType().Name} handles {handler.Key} twice");
+        foreach (var other in _handlers)
+            if (handler.CollidesWith(other)) throw new InvalidOperationException($"{GetType().Name} handles {handler.Key} twice");
         _handlers = [.. _handlers, handler];
     }
 

@@ -14,11 +14,11 @@ static class HandlerDelegates
     static readonly ConcurrentDictionary<System.Type, PropertyInfo?> Results = new();
 
     public static GrainHandler Running<TMessage, TReply>(this GrainHandler template, Func<TMessage, TReply> handle) =>
-        template with { Traits = MethodTraits.Of(handle), Run = message => handle((TMessage)message) };
+        template with { Declared = handle, Run = message => handle((TMessage)message) };
 
     public static GrainHandler Running<TMessage>(this GrainHandler template, Action<TMessage> handle) => template with
     {
-        Traits = MethodTraits.Of(handle),
+        Declared = handle,
         Run = message =>
         {
             handle((TMessage)message);
@@ -27,13 +27,13 @@ static class HandlerDelegates
     };
 
     public static GrainHandler Awaiting<TMessage>(this GrainHandler template, Func<TMessage, Task> handle) =>
-        template with { Traits = MethodTraits.Of(handle), RunAsync = (message, _) => ReplyOfAsync(handle((TMessage)message)) };
+        template with { Declared = handle, RunAsync = (message, _) => ReplyOfAsync(handle((TMessage)message)) };
 
     public static GrainHandler Awaiting<TMessage>(this GrainHandler template, Func<TMessage, CancellationToken, Task> handle) =>
-        template with { Traits = MethodTraits.Of(handle), RunAsync = (message, ct) => ReplyOfAsync(handle((TMessage)message, ct)) };
+        template with { Declared = handle, RunAsync = (message, ct) => ReplyOfAsync(handle((TMessage)message, ct)) };
 
     public static GrainHandler AwaitingValueTask<TMessage>(this GrainHandler template, Func<TMessage, ValueTask> handle) =>
-        template with { Traits = MethodTraits.Of(handle), RunAsync = (message, _) => ReplyOfAsync(handle((TMessage)message).AsTask()) };
+        template with { Declared = handle, RunAsync = (message, _) => ReplyOfAsync(handle((TMessage)message).AsTask()) };
 
     /// <summary>Returns the request that runs a delegate without a message, such as <c>OnActivateAsync</c>.</summary>
     public static GrainRequest RequestOf(string name, Func<CancellationToken, Task> hook) => new(new Empty(), name, null, 0)

@@ -38,7 +38,11 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     /// <summary>Whether the handler only waits for a stream to have items, and runs no application code.</summary>
     public bool IsLongPoll { get; init; }
 
-    public MethodTraits Traits { get; init; } = MethodTraits.None;
+    /// <summary>The application's delegate, whose attributes apply, or null.</summary>
+    public Delegate? Declared { get; init; }
+
+    /// <summary>Finding the method of a delegate is slow, and an activation uses few of its handlers, so this reads it on demand.</summary>
+    public MethodTraits Traits { get => field ?? (Declared is null ? MethodTraits.None : field = MethodTraits.Of(Declared)); init; }
 
     /// <summary>Selects another handler for a deserialized message, or null to use this one.</summary>
     public Func<object, GrainHandler?>? Select { get; init; }
