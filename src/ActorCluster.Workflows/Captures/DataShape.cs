@@ -27,6 +27,7 @@ enum DataKind
 sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
 {
     static readonly ConcurrentDictionary<Type, DataShape> Known = new();
+    static readonly ConcurrentDictionary<Type, bool> InFramework = new();
 
     static readonly Type[] ValueTypes =
     [
@@ -54,7 +55,7 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
         };
     });
 
-    public static bool IsOfFramework(Type type) => type.Namespace?.Split('.')[0] is "System" or "Microsoft";
+    public static bool IsOfFramework(Type type) => InFramework.GetOrAdd(type, static type => type.Namespace?.Split('.')[0] is "System" or "Microsoft");
 
     /// <summary>Returns a <see cref="DataKind.Value"/> as a text that depends on neither the culture nor the time zone.</summary>
     public static string TextOf(object value) => value switch

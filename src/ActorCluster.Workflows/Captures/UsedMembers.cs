@@ -11,6 +11,7 @@ static class UsedMembers
     const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     static readonly ConcurrentDictionary<(MethodBase, Type), FieldInfo[]> KnownFields = new();
+    static readonly ConcurrentDictionary<Type, FieldInfo[]> FieldsOfClasses = new();
 
     /// <summary>Returns the fields of an object that a method uses. All lambdas of a scope share one object, but not its variables.</summary>
     public static FieldInfo[] FieldsOf(MethodBase method, Type owner) => KnownFields.GetOrAdd((method, owner), static key =>
@@ -20,7 +21,8 @@ static class UsedMembers
     });
 
     /// <summary>Returns the instance fields of a class and its base classes.</summary>
-    public static IEnumerable<FieldInfo> AllFields(Type? type) => type is null ? [] : type.GetFields(Declared).Concat(AllFields(type.BaseType));
+    public static FieldInfo[] AllFields(Type? type) =>
+        type is null ? [] : FieldsOfClasses.GetOrAdd(type, static type => [.. type.GetFields(Declared), .. AllFields(type.BaseType)]);
 
     public static IEnumerable<MemberInfo> Of(MethodBase root)
     {

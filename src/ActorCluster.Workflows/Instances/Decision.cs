@@ -17,37 +17,58 @@ sealed class Decision
         _nowMs = grain.NowMs;
         if (execution.Ending is not null)
         {
-            Add(execution.EndingUpdates.Select(update => OutcomeOf(update) ?? Unfinished(update)));
+            foreach (var update in execution.EndingUpdates) Add(OutcomeOf(update) ?? Unfinished(update));
             return;
         }
 
-        Add(Open.Where(operation => operation.Scheduled is null).Select(Schedule));
+        foreach (var operation in Open)
+        {
+            if (operation.Scheduled is null && !IsFull) Add(Schedule(operation));
+        }
+
         if (IsFull) return;
         if (grain.State.IsCancelPending && Open.Any(operation => !operation.IsShielded))
         {
-            Add([new Entry { Type = EntryType.CancelRequested, StaysCanceled = execution.Type.StaysCanceled }]);
+            Add(new Entry { Type = EntryType.CancelRequested, StaysCanceled = execution.Type.StaysCanceled });
             return;
         }
 
         AddRequestOrTimers(grain);
-        Add(Open.Select(NextOf).OfType<Entry>());
+        foreach (var operation in Open)
+        {
+            if (!IsFull && NextOf(operation) is { } next) Add(next);
+        }
+
         AddPermitRequests(Math.Min(grain.Host.Options.MaxStepsPerInstance, WorkflowLimits.StepsWithPermits));
     }
 
-    public IReadOnlyList<Entry> Entries => _entries;
+    public List<Entry> Entries => _entries;
 
     /// <summary>Gets the number up to which no signal waits for the runner after this commit.</summary>
     public long OfferedSignal { get; private set; }
 
     /// <summary>Gets whether the runner has more to do after this commit, without any further event.</summary>
-    public bool IsBusy => IsFull || HasSeenUpdate || _entries.Exists(NeedsRunner) || Open.Any(NeedsRunner);
+    public bool IsBusy => IsFull || HasSeenUpdate || _entries.Exists(NeedsRunner) || Open.Exists(NeedsRunner);
 
     /// <summary>Gets when the next delay, wait or pause between attempts ends, or null.</summary>
-    public long? NextDueMs => Open.Select(operation => operation.Retry?.DueMs ?? operation.DeadlineMs(_nowMs)).Where(due => due > _nowMs).Min();
+    public long? NextDueMs
+    {
+        get
+        {
+            long? earliest = null;
+            foreach (var operation in Open)
+            {
+                var due = operation.Retry?.DueMs ?? operation.DeadlineMs(_nowMs);
+                if (due > _nowMs && (earliest is null || due < earliest)) earliest = due;
+            }
+
+            return earliest;
+        }
+    }
 
     bool HasSeenUpdate { get; set; }
 
-    IEnumerable<Operation> Open => _execution.Open;
+    List<Operation> Open => _execution.Open;
 
     bool IsFull => _entries.Count >= WorkflowLimits.BatchEntries || _bytes >= WorkflowLimits.BatchBytes;
 
@@ -122,7 +143,7 @@ sealed class Decision
     /// <summary>Their times decide, so that a late runner gives the same result as a prompt one.</summary>
     void AddRequestOrTimers(WorkflowGrain grain)
     {
-        var waiting = Open.Where(operation => operation is { IsCanceled: false, IsSatisfied: false, Body: null }).ToList();
+        var waiting = Open.FindAll(operation => operation is { IsCanceled: false, IsSatisfied: false, Body: null });
         var listening = waiting.FindAll(wait => !wait.HasLostRace);
         var signal = grain.Inbox.FindOldest(listening);
         var update = grain.Updates.Oldest;
@@ -131,10 +152,14 @@ sealed class Decision
 
         var untilMs = Math.Min(_nowMs, (signal?.Signal.TimeMs ?? update?.Request.Update.TimeMs) - 1 ?? _nowMs);
         var due = waiting.FindAll(operation => operation.DeadlineMs(_nowMs) <= untilMs);
-        Add(due.OrderBy(operation => operation.DeadlineMs(_nowMs)).Select(operation => operation.NewEntry(EntryType.OperationCompleted)));
-        if (due.Count > 0) return;
-        if (signal is not null) AddSignal(signal, listening, grain.Inbox);
+        if (due.Count > 0) AddTimers(due);
+        else if (signal is not null) AddSignal(signal, listening, grain.Inbox);
         else if (update is not null) AddUpdate(update, grain.Updates);
+    }
+
+    void AddTimers(List<Operation> due)
+    {
+        foreach (var operation in due.OrderBy(operation => operation.DeadlineMs(_nowMs))) Add(operation.NewEntry(EntryType.OperationCompleted));
     }
 
     /// <summary>An older wait may have lost a race inside another method, where nothing shows that, so the newest one gets the signal.</summary>
@@ -144,7 +169,7 @@ sealed class Decision
         {
             if (wait.Signals?.GetValueOrDefault(oldest.Name) is not { } type || !SignalTypes.Is(oldest.Signal, type)) continue;
             inbox.Remove(oldest);
-            Add([Deliver(oldest.Signal, oldest.Name, wait, type)]);
+            Add(Deliver(oldest.Signal, oldest.Name, wait, type));
             return;
         }
     }
@@ -155,25 +180,24 @@ sealed class Decision
         HasSeenUpdate = true;
         if (_execution.Verdict is not { } verdict || verdict.Id != update.Request.Id || verdict.Position != _execution.Position) return;
         updates.Remove(update, verdict.Rejection);
-        if (verdict.Accepted is { } accepted) Add([accepted.Clone()]);
+        if (verdict.Accepted is { } accepted) Add(accepted.Clone());
     }
 
     void AddPermitRequests(int maxSteps)
     {
+        if (!Open.Exists(operation => operation.NextLimit is not null)) return;
         var steps = Open.Count(operation => operation.Permits > 0 || operation.AwaitsPermit);
         foreach (var step in Open.Where(operation => operation is { Attempt: null, IsCanceled: false, AwaitsPermit: false }))
         {
             if (step.NextLimit is not { } limit || !step.IsDue(_nowMs) || (step.Permits == 0 && ++steps > maxSteps)) continue;
-            Add([new Entry(step.NewEntry(EntryType.PermitRequested)) { Limit = limit.Clone() }]);
+            Add(new Entry(step.NewEntry(EntryType.PermitRequested)) { Limit = limit.Clone() });
         }
     }
 
-    void Add(IEnumerable<Entry> entries)
+    void Add(Entry entry)
     {
-        foreach (var entry in entries.TakeWhile(_ => !IsFull))
-        {
-            _entries.Add(entry);
-            _bytes += entry.CalculateSize();
-        }
+        if (IsFull) return;
+        _entries.Add(entry);
+        _bytes += entry.CalculateSize();
     }
 }

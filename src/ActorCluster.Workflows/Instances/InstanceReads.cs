@@ -13,11 +13,14 @@ sealed class InstanceReads(WorkflowGrain grain)
 
     InstanceState State => grain.State;
 
+    bool HasStopped => State.HasEnded || State.Status == Status.Paused;
+
     public async Task<IMessage> DescribeAsync(DescribeWorkflow describe)
     {
-        if (describe.Wait && !State.HasEnded)
+        if (describe.Wait && !HasStopped)
         {
-            await grain.WaitForRunnerAsync(() => State.HasEnded || State.Status == Status.Paused);
+            // The flag saves parsing the state after every commit.
+            await grain.WaitForRunnerAsync(() => grain.MayHaveStopped && HasStopped);
             if (State.HasEnded) grain.DeactivateOnIdle();
         }
 

@@ -135,6 +135,7 @@ sealed class Lifecycle(WorkflowGrain grain)
     void Change(Status status, Entry cause)
     {
         if (State.Status == Status.Paused || status == Status.Paused) grain.AfterCommit(grain.Host.Changed.Set);
+        if (status != Status.Running) grain.MayHaveStopped = true;
         if (status != Status.Running) grain.Permits.ReleaseAll();
         if (status != Status.Running && State.Retries is [.., var retry]) retry.IsVerified = true;
         Journal.Append(cause);

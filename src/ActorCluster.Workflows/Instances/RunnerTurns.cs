@@ -5,7 +5,7 @@ namespace ActorCluster.Workflows;
 /// <param name="Entries">The next entries for the code.</param>
 /// <param name="NowMs">The time of the turn.</param>
 /// <param name="Update">The oldest update that the code has to validate, or null.</param>
-sealed record Progress(InstanceState State, IReadOnlyList<Entry> Entries, long NowMs, UpdateWorkflow? Update);
+sealed record Progress(InstanceState State, List<Entry> Entries, long NowMs, UpdateWorkflow? Update);
 
 /// <summary>The turns in which a runner reads and extends the journal. The runner awaits each of them, so they can read its execution.</summary>
 sealed class RunnerTurns(WorkflowGrain grain)
@@ -52,15 +52,15 @@ sealed class RunnerTurns(WorkflowGrain grain)
             return ProgressOf([]);
         }
 
-        List<Entry> entries = [.. execution.NewPatches.Select(name => new Entry { Type = EntryType.Patched, Name = name })];
-        entries.ForEach(grain.Journal.Append);
-        State.CustomStatus = execution.CustomStatus ?? State.CustomStatus;
-        State.BusinessKey = execution.BusinessKey ?? State.BusinessKey;
+        var entries = execution.NewPatches.ConvertAll(name => new Entry { Type = EntryType.Patched, Name = name });
+        foreach (var patch in entries) grain.Journal.Append(patch);
+        if (execution.CustomStatus is { } status) State.CustomStatus = status;
+        if (execution.BusinessKey is { } key) State.BusinessKey = key;
 
         // The callers of updates get their outcomes before the run ends.
         if (execution.Ending is not { } ending || execution.EndingUpdates.Any()) return ProgressOf([.. entries, .. Continue(execution)]);
 
-        foreach (var abandoned in Abandon(execution)) grain.Journal.Append(abandoned);
+        foreach (var abandoned in execution.Open.Count > 0 ? Abandon(execution) : []) grain.Journal.Append(abandoned);
         State.Processed = execution.Position;
         if (ending.Type == EntryType.Started) grain.Lifecycle.ContinueAsNew(ending.Value);
         else grain.Lifecycle.End(ending.Clone());
@@ -88,21 +88,22 @@ sealed class RunnerTurns(WorkflowGrain grain)
         if (entry.Type is EntryType.OperationCompleted or EntryType.OperationCanceled) grain.Checkpoints.Remove(scheduled.Position);
     }
 
-    IReadOnlyList<Entry> Continue(Execution execution)
+    List<Entry> Continue(Execution execution)
     {
         var decision = new Decision(execution, grain);
         foreach (var entry in decision.Entries) grain.Journal.Append(entry);
-        foreach (var entry in decision.Entries.Where(entry => entry.IsOutcome || entry.Type == EntryType.Retried))
+        foreach (var entry in decision.Entries.FindAll(entry => entry.IsOutcome || entry.Type == EntryType.Retried))
             Track(entry, execution.Find(entry.Operation)?.Scheduled ?? decision.Entries.First(first => first.Operation == entry.Operation));
         State.OfferedSignal = Math.Max(State.OfferedSignal, decision.OfferedSignal);
 
         // A turn that has found nothing new must change nothing, so that it needs no commit.
         var wasBusy = State.RunnerEpoch.Length > 0;
-        if ((decision.Entries.Count > 0 || wasBusy != decision.IsBusy) && execution.Ending is null) State.Processed = execution.Position;
+        var isBusy = decision.IsBusy;
+        if ((decision.Entries.Count > 0 || wasBusy != isBusy) && execution.Ending is null) State.Processed = execution.Position;
         var latestMs = (grain.Now + LongestSleep).ToUnixTimeMilliseconds();
         var nextDueMs = decision.NextDueMs;
         var due = DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(nextDueMs ?? latestMs, latestMs));
-        if (decision.IsBusy)
+        if (isBusy)
         {
             grain.MarkBusy();
             if (nextDueMs is not null) grain.WakeBy(due);
@@ -136,5 +137,5 @@ sealed class RunnerTurns(WorkflowGrain grain)
         return newestFirst.FirstOrDefault(entry => entry.Kind != OperationKind.None)?.Describe() ?? "start";
     }
 
-    Progress ProgressOf(IReadOnlyList<Entry> entries) => new(State.Clone(), entries, grain.NowMs, grain.Updates.Oldest?.Request);
+    Progress ProgressOf(List<Entry> entries) => new(State.Clone(), entries, grain.NowMs, grain.Updates.Oldest?.Request);
 }

@@ -31,12 +31,14 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
 
     readonly Runner _runner;
     volatile bool _hasTakenOver;
+    volatile bool _mayHaveStopped;
     int _attempts;
 
     public WorkflowGrain(WorkflowHost host, string name)
     {
         Host = host;
         Name = name;
+        Versions = host.VersionsOf(name);
         Journal = new Journal(this, new EntryStore(this, GetList<Entry>("journal")), GetDictionary<string, Entry>("pending"));
         Lifecycle = new Lifecycle(this);
         Inbox = new SignalInbox(this, GetDictionary<string, SignalWorkflow>("signals"));
@@ -110,7 +112,7 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     /// <summary>Gets the versions that this node has, in ascending order.</summary>
-    public IReadOnlyList<HostedWorkflow> Versions => Host.VersionsOf(Name);
+    public IReadOnlyList<HostedWorkflow> Versions { get; }
 
     /// <summary>Gets the code of the instance's version, or null if this node lacks it.</summary>
     public HostedWorkflow? Code => Versions.FirstOrDefault(version => version.Type.Version == State.Version);
@@ -120,6 +122,9 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
 
     /// <summary>Gets whether this activation has taken over such work. Any thread may read it.</summary>
     public bool HasTakenOver => _hasTakenOver;
+
+    /// <summary>Gets or sets whether a turn of this activation has paused or ended the instance, although it may not have committed.</summary>
+    public bool MayHaveStopped { get => _mayHaveStopped; set => _mayHaveStopped = value; }
 
     public void TakeOver()
     {

@@ -33,16 +33,16 @@ sealed class Permits(WorkflowGrain grain, DurableDictionary<string, Entry> rows)
         return true;
     }
 
-    public void Release(int operation) => Release(KeyOf(operation, 0), KeyOf(operation + 1, 0));
+    public void Release(int operation) => Release(from: operation, to: operation + 1);
 
-    public void ReleaseAll() => Release(KeyOf(0, 0), KeyOf(int.MaxValue, 0));
+    public void ReleaseAll() => Release(from: 0, to: int.MaxValue);
 
     static string KeyOf(int operation, int position) => Invariant($"{operation:D10}-{position:D10}");
 
-    void Release(string from, string to)
+    void Release(int from, int to)
     {
         if (State.Permits == 0) return;
-        foreach (var (key, request) in rows.Range(from, to).ToList())
+        foreach (var (key, request) in rows.Range(KeyOf(from, 0), KeyOf(to, 0)).ToList())
         {
             grain.SendToLimit(LimitGrain.IdentityOf(request.Limit), new ReleasePermit { Permit = PermitOf(request) });
             rows.Remove(key);

@@ -37,12 +37,14 @@ sealed partial class InstanceState
 
     public InstanceState WithoutJournal() => new(this) { ShortJournal = ByteString.Empty };
 
-    public bool Discards(Entry entry) => IsRestarted(entry) || (Retries.Count > 0 && Retries.Any(retry => retry.Discards(entry)));
+    public bool Discards(Entry entry) => (Restarts.Count > 0 && IsRestarted(entry)) || (Retries.Count > 0 && IsRetried(entry));
 
     /// <summary>Returns whether a discarded entry is a failure whose operation remains.</summary>
     public bool IsRetriedFailure(Entry discarded) => discarded.IsRetriable && !IsRestarted(discarded);
 
-    bool IsRestarted(Entry entry) => Restarts.Count > 0 && Restarts.Any(restart => restart.Discards(entry));
+    bool IsRestarted(Entry entry) => Restarts.Any(restart => restart.Discards(entry));
+
+    bool IsRetried(Entry entry) => Retries.Any(retry => retry.Discards(entry));
 }
 
 sealed partial class Retry

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using static System.FormattableString;
@@ -7,6 +8,8 @@ namespace ActorCluster.Workflows;
 /// <summary>The methods of an instance's grain. Each version has its own, so the runtime routes them to a node that has its class.</summary>
 static class WorkflowMethods
 {
+    static readonly ConcurrentDictionary<(string Name, int Version), object> OfVersions = new();
+
     public static GrainMethod<StartWorkflow, Empty> Start(int version) => OfVersion<StartWorkflow>("Start", version);
 
     public static GrainMethod<StartWithOptions, Empty> StartWithOptions(int version) => OfVersion<StartWithOptions>("StartWithOptions", version);
@@ -20,5 +23,6 @@ static class WorkflowMethods
         new(GrainFormat.Protobuf<TRequest>().Name, GrainFormat.Protobuf<TRequest>(), GrainFormat.Protobuf<TReply>());
 
     static GrainMethod<TRequest, Empty> OfVersion<TRequest>(string name, int version) where TRequest : class, IMessage<TRequest>, new() =>
-        Of<TRequest, Empty>() with { Name = Invariant($"/actorcluster.workflows.Versions/{name}{version}") };
+        (GrainMethod<TRequest, Empty>)OfVersions.GetOrAdd((name, version), static method =>
+            Of<TRequest, Empty>() with { Name = Invariant($"/actorcluster.workflows.Versions/{method.Name}{method.Version}") });
 }

@@ -86,7 +86,7 @@ sealed partial class Execution
         var handler = Updates.Get(scheduled.Name);
         var update = new Operation(OperationKind.Update, scheduled.Name) { Number = _operations, Key = scheduled.Key, IsShielded = true };
         update.Scheduled = scheduled;
-        _open.Add(update.Number, update);
+        _open.Add(update);
         _runningUpdates++;
         update.Handler = handler.RunAsync(Payload.Of(handler.Request).Read(scheduled.Value)!);
     }

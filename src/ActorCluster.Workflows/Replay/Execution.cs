@@ -17,7 +17,7 @@ sealed partial class Execution
     readonly ReplayScheduler _scheduler;
     readonly WorkflowContext _context;
     readonly ILogger _logger;
-    readonly SortedList<int, Operation> _open = [];
+    readonly OpenOperations _open = new();
     readonly Dictionary<string, int> _occurrences = new(StringComparer.Ordinal);
     readonly Dictionary<string, bool> _patches = new(StringComparer.Ordinal);
     readonly List<string> _newPatches = [];
@@ -31,7 +31,7 @@ sealed partial class Execution
     Task<string>? _main;
     int _operations;
     bool _staysCanceled;
-    string _lastOutcome = "start";
+    Entry? _lastOutcome;
     volatile string? _fault;
 
     /// <param name="type">The workflow's class.</param>
@@ -78,10 +78,10 @@ sealed partial class Execution
     public bool IsReplaying => _scheduler.IsCurrent && Position <= _state.Processed && !_isReading;
 
     /// <summary>Gets the operations without an outcome, in the order in which they began.</summary>
-    public IEnumerable<Operation> Open => _open.Values;
+    public List<Operation> Open => _open.All;
 
     /// <summary>Gets the patches that the code has taken, and that the journal does not have yet.</summary>
-    public IReadOnlyList<string> NewPatches => _newPatches;
+    public List<string> NewPatches => _newPatches;
 
     /// <summary>Gets the last entry of this run, or the first entry of the next one. It is null while the code continues.</summary>
     public Entry? Ending { get; private set; }
@@ -95,7 +95,7 @@ sealed partial class Execution
     public bool MustBeReplayed => Fault is null && (_hasValidatorChanged || _shared?.Replaced.NeedReplay(hasEnded: Ending is not null) == true);
 
     /// <summary>Returns the open operation with a number, or null.</summary>
-    public Operation? Find(int operation) => _open.GetValueOrDefault(operation);
+    public Operation? Find(int operation) => _open.Find(operation);
 
     public void Apply(Entry entry)
     {
@@ -141,7 +141,7 @@ sealed partial class Execution
             else if (outcome.Type == EntryType.OperationFailed) result.SetException(new WorkflowOperationException(outcome));
             else result.SetResult(read(outcome));
         };
-        _open.Add(operation.Number, operation);
+        _open.Add(operation);
         if (operation.Kind is OperationKind.Signal or OperationKind.Condition) _waits.Add(operation, result.Task);
         else if (operation.Kind != OperationKind.Delay) _begun.Add(operation);
         return result.Task;
@@ -186,12 +186,12 @@ sealed partial class Execution
 
     void Skip(Entry discarded)
     {
-        if (_state.IsRetriedFailure(discarded) && _open.TryGetValue(discarded.Operation, out var failed)) failed.NeedsRetry = true;
+        if (_state.IsRetriedFailure(discarded) && Find(discarded.Operation) is { } failed) failed.NeedsRetry = true;
     }
 
     void Match(Entry scheduled)
     {
-        var operation = _open.GetValueOrDefault(scheduled.Operation);
+        var operation = Find(scheduled.Operation);
         if (operation?.Kind != scheduled.Kind || operation.Name != scheduled.Name || operation.Key != scheduled.Key)
         {
             var actual = operation is not null ? $"begins the {operation}" : Ending is null ? "does not begin it" : "has ended";
@@ -211,7 +211,7 @@ sealed partial class Execution
 
     void ApplyToOperation(Entry entry)
     {
-        if (!_open.TryGetValue(entry.Operation, out var operation)) Stop($"the history continues the {entry.Describe()}, which is not open");
+        if (Find(entry.Operation) is not { } operation) Stop($"the history continues the {entry.Describe()}, which is not open");
         else if (entry.IsOutcome) Complete(operation, entry);
         else operation.Apply(entry);
     }
@@ -225,7 +225,13 @@ sealed partial class Execution
             return;
         }
 
-        _lastOutcome = outcome.Describe();
+        _lastOutcome = outcome;
+        if (outcome.Changed.Count == 0) Run(outcome, () => operation.Complete?.Invoke(outcome));
+        else CompleteWithChanges(operation, outcome);
+    }
+
+    void CompleteWithChanges(Operation operation, Entry outcome)
+    {
         var changed = operation.ChangedVariables(outcome).Select(variable => (Variable: variable, variable.Value)).ToList();
         RunCode(outcome, () => operation.Complete?.Invoke(outcome));
         var kept = changed.Count == 0 ? [] : Shared.FindKeptChanges(operation, changed);
@@ -265,7 +271,7 @@ sealed partial class Execution
         {
             using var watch = Watch();
             _scheduler.Run(code);
-            _scheduler.Run(_waits.Check);
+            if (_waits.HasOpen) _scheduler.Run(_waits.Check);
         }
         catch (Exception e)
         {
@@ -278,7 +284,7 @@ sealed partial class Execution
     {
         if (_shared is { } shared) IdentifyBegun(shared);
         if (_main is { IsCompleted: true } main) Ending ??= EndingOf(main);
-        if (Ending is null && _open.Count == _runningUpdates) Stop(ForeignAwait);
+        if (Ending is null && Open.Count == _runningUpdates) Stop(ForeignAwait);
     }
 
     Execution NewReplay() => new(Type, _create, _context.Id, _state, NullLogger.Instance) { MaxBlockingTime = MaxBlockingTime, OnStuck = OnStuck };
@@ -322,5 +328,5 @@ sealed partial class Execution
     }
 
     /// <summary>Any thread may call this method.</summary>
-    void Stop(string problem) => _fault ??= $"At position {Position}, after the {_lastOutcome}: {problem}";
+    void Stop(string problem) => _fault ??= $"At position {Position}, after the {_lastOutcome?.Describe() ?? "start"}: {problem}";
 }

@@ -8,6 +8,8 @@ sealed class Waits
 {
     readonly List<(Operation Wait, Task Result)> _open = [];
 
+    public bool HasOpen => _open.Count > 0;
+
     public void Add(Operation wait, Task result) => _open.Add((wait, result));
 
     /// <summary>Evaluates the conditions, and finds the waits that have lost a race. It runs as workflow code.</summary>

@@ -29,7 +29,7 @@ public static class WorkflowReplay
         if (!recorded.State.HasEnded || status == Status.Terminated || execution.Ending?.Status == status) return;
         var actual = execution.Ending switch
         {
-            null => $"waits for the {execution.Open.Last()}",
+            null => $"waits for the {execution.Open[^1]}",
             { Type: EntryType.Started } => "continues as new",
             var end => $"ends as {end.Status}",
         };

@@ -78,13 +78,14 @@ sealed class AttemptClaims
     }
 
     /// <summary>When the first runner has replayed, it gives the steps that can outlive an activation the time to report.</summary>
-    public void Inherit(IEnumerable<Operation> open, bool wasInterrupted, long nowMs)
+    public void Inherit(List<Operation> open, bool wasInterrupted, long nowMs)
     {
         lock (_gate)
         {
             if (_hasRunner) return;
             _hasRunner = true;
-            foreach (var step in open.Where(operation => wasInterrupted && operation.CanOutliveActivation && operation.IsActive(nowMs)))
+            if (!wasInterrupted) return;
+            foreach (var step in open.Where(operation => operation.CanOutliveActivation && operation.IsActive(nowMs)))
             {
                 var reported = _attempts.GetValueOrDefault(step.Scheduled!.Position);
                 step.Attempt = reported?.Number == step.AttemptNumber ? reported : new RemoteAttempt(step.AttemptNumber, nowMs);
@@ -93,7 +94,7 @@ sealed class AttemptClaims
     }
 
     /// <summary>Replaces all claims with the attempts of some operations.</summary>
-    public void Set(IEnumerable<Operation> open)
+    public void Set(List<Operation> open)
     {
         lock (_gate)
         {

@@ -41,8 +41,9 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
     public bool MustUnload(Execution execution, Progress progress)
     {
         _memory.CoverHistory(progress.State.Bytes);
+        if (_memory.TryContinue()) return false;
         var attempts = execution.Open.Select(operation => operation.Attempt).Concat(_transferred.Values);
-        return !_memory.TryContinue() && attempts.All(attempt => attempt?.IsLost(progress.NowMs) != false);
+        return attempts.All(attempt => attempt?.IsLost(progress.NowMs) != false);
     }
 
     public void Update(Execution execution, Progress progress)

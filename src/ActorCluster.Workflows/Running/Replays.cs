@@ -13,14 +13,20 @@ sealed class Replays(HostedWorkflow code, bool checksEveryOperation, int replaye
     public bool AreNeededFor(Progress progress, Execution execution)
     {
         var isChecked = checksEveryOperation && (progress.State.Entries <= ShortHistory || progress.State.Entries >= 2 * replayed);
-        var unseen = progress.Entries.Where(entry => entry.Position > replayed);
-        if (!unseen.Any(entry => (isChecked && entry.IsOutcome) || MayLeaveChanges(entry) || DiscardsChanges(entry, execution))) return false;
-        replayed = progress.State.Entries;
-        return true;
+        foreach (var entry in progress.Entries)
+        {
+            if (entry.Position <= replayed) continue;
+            var needsReplay = (isChecked && entry.IsOutcome) || MayLeaveChanges(entry) || DiscardsChanges(entry, execution);
+            if (!needsReplay) continue;
+            replayed = progress.State.Entries;
+            return true;
+        }
+
+        return false;
     }
 
-    static bool DiscardsChanges(Entry entry, Execution execution) => entry.Changed.Count > 0
-        && execution.Open.Any(operation => operation.Number == entry.Operation && operation.Body?.Options.DiscardsChanges == true);
+    static bool DiscardsChanges(Entry entry, Execution execution) =>
+        entry.Changed.Count > 0 && execution.Find(entry.Operation)?.Body?.Options.DiscardsChanges == true;
 
     /// <summary>Later code must not see what a failed attempt has done to the workflow's variables, or has added to its unit of work.</summary>
     bool MayLeaveChanges(Entry entry) => entry.IsFailureOfAttempt && (entry.Changed.Count > 0 || code.HasServicesPerScope);
