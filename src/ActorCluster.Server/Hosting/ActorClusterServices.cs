@@ -59,7 +59,9 @@ public static class ActorClusterServices
             ServiceDescriptor.Singleton<IStartupFilter, SharedHttpPort>(static provider => provider.GetRequiredService<SharedHttpPort>()));
         services.TryAddSingleton(static provider => provider.GetRequiredService<ClusterNode>().GrpcApi);
         services.AddHostedService<BackgroundCollections>();
-        services.AddHostedService<HttpService>().AddHostedService<ClusterNodeService>().AddHostedService<OlderService>();
+
+        // Services stop in reverse order, and the requests of both servers need the node. HttpService starts in an earlier phase.
+        services.AddHostedService<ClusterNodeService>().AddHostedService<HttpService>().AddHostedService<OlderService>();
         return services.AddHostedService<DataDirectoryWatches>(); // after the node, which creates the directory
     }
 
