@@ -102,6 +102,22 @@ public sealed class ItemTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_deployment_can_number_the_same_items_differently()
+    {
+        await StartAsync((flow, _) => PayAllAsync(flow, name => Pay(flow, name, name[1] - '1')));
+        Advance(60);
+
+        Deploy((flow, _) => PayAllAsync(flow, name => PayLater(flow, name, name[1] - '0')));
+
+        await Run.GetResultAsync();
+        Assert.Equal(["0", "1", "2", "4", "5", "6"], Effects);
+
+        Task Pay(WorkflowContext flow, string name, int number) => flow.Step("pay", _ => NoteAsync(name.Length > 0 ? $"{number}" : ""));
+
+        Task PayLater(WorkflowContext flow, string name, int number) => flow.Step("pay", _ => NoteAsync(name.Length > 1 ? $"{number}" : ""));
+    }
+
+    [Fact]
     public async Task A_step_can_use_a_whole_set_whose_order_differs()
     {
         await StartAsync(async (flow, _) =>

@@ -202,6 +202,32 @@ public sealed class SharedObjectTests : WorkflowTest
         Assert.Equal("0", result);
     }
 
+    [Fact]
+    public async Task Calls_that_run_again_after_a_conflict_are_not_blamed_for_the_changes_of_the_code()
+    {
+        Options.ReplaysAfterEveryOperation = false;
+
+        var result = await ResultOfAsync(async (flow, _) =>
+        {
+            var order = new Order();
+            await Task.WhenAll(Enumerable.Range(0, 40).Select(async number =>
+            {
+                await flow.Call("book", async grains =>
+                {
+                    Effects.Add("run");
+                    await grains.Ledger($"{number % 3}").Add($"{order.IsPaid}");
+                    await grains.Ledger($"{(number + 1) % 3}").Add("second");
+                });
+                order.Number++;
+            }));
+            await flow.Delay(Day);
+            return $"{order.Number}";
+        });
+
+        Assert.Equal("40", result);
+        Assert.InRange(Effects.Count, 41, int.MaxValue);
+    }
+
     async Task SaveLateAsync(Order order)
     {
         await SleepAsync(30);

@@ -42,34 +42,40 @@ sealed class ChangeWatch(WorkflowData data, IReadOnlyList<Variable> variables, D
             _hashes[index] = hash;
         }
 
+        Release();
+    }
+
+    /// <summary>Ends the suspension. The runner also calls this method if the workflow's code will never return.</summary>
+    public void Release()
+    {
         lock (_gate)
         {
             _isSuspended = false;
             if (_resumed is null) return;
-            End();
-            _resumed.TrySetResult();
+            Update();
+            _resumed.SetResult();
+            _resumed = null;
         }
     }
 
-    /// <summary>Ends the watch as soon as no workflow code runs, because a change during that time may be the attempt's.</summary>
-    public Task EndAsync()
+    /// <summary>Updates <see cref="Changed"/> as soon as no workflow code runs, because a change during that time may be the attempt's.</summary>
+    public Task UpdateAsync()
     {
         lock (_gate)
         {
             if (_isSuspended) return (_resumed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-            End();
+            Update();
             return Task.CompletedTask;
         }
     }
 
-    public void End()
+    /// <summary>Updates <see cref="Changed"/> while no workflow code runs.</summary>
+    public void Update()
     {
-        lock (_gate)
-        {
-            if (!_isSuspended) Compare(data.NewHasher());
-            _hasEnded = true;
-        }
+        lock (_gate) Compare(data.NewHasher());
     }
+
+    public void End() => _hasEnded = true;
 
     void Add(Variable changed)
     {

@@ -55,7 +55,8 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
         };
     });
 
-    public static bool IsOfFramework(Type type) => InFramework.GetOrAdd(type, static type => type.Namespace?.Split('.')[0] is "System" or "Microsoft");
+    public static bool IsOfFramework(Type type) =>
+        InFramework.GetOrAdd(type, static type => type.Namespace?.Split('.')[0] is "System" or "Microsoft");
 
     /// <summary>Returns a <see cref="DataKind.Value"/> as a text that depends on neither the culture nor the time zone.</summary>
     public static string TextOf(object value) => value switch

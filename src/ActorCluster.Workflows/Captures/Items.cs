@@ -24,7 +24,7 @@ sealed class Items(ulong build)
     string _longestResult = "";
     string _lastResult = "";
 
-    /// <summary>Gets the name of repeated operations whose entries do not show whether the replay has kept their order, or null.</summary>
+    /// <summary>Gets the name of several operations whose entries do not show whether the replay has kept their order, or null.</summary>
     public string? Unverified { get; private set; }
 
     /// <summary>Notes a value that readers of the history can see.</summary>
@@ -73,7 +73,7 @@ sealed class Items(ulong build)
 
         // A deployment that captures more values changes every hash, but not the values that the text names.
         var isExchanged = IsExchanged(operation.Name, scheduled.ItemHash, operation.ItemHash)
-            || (text.Length > 0 && IsExchanged(operation.Name, StableHash.Of(scheduled.Item), StableHash.Of(text)));
+            || (NamesString(scheduled.Item, operation) && IsExchanged(operation.Name, StableHash.Of(scheduled.Item), StableHash.Of(text)));
         return isExchanged ? Reordered(operation) : null;
     }
 
@@ -81,8 +81,13 @@ sealed class Items(ulong build)
     public string Describe(Operation operation) => TextOf(operation, (_, value, text) => value is int or Enum || IsVisible(text));
 
     /// <summary>Returns the text of those values of an operation that a recorded text names.</summary>
-    static string TextLike(string recorded, Operation operation) =>
-        TextOf(operation, (name, _, _) => $", {recorded}".Contains($", {name} = ", StringComparison.Ordinal));
+    static string TextLike(string recorded, Operation operation) => TextOf(operation, (name, _, _) => Names(recorded, name));
+
+    /// <summary>Numbers alone identify no item, because a deployment may count differently.</summary>
+    static bool NamesString(string recorded, Operation operation) =>
+        TextOf(operation, (name, value, _) => value is string && Names(recorded, name)).Length > 0;
+
+    static bool Names(string recorded, string name) => $", {recorded}".Contains($", {name} = ", StringComparison.Ordinal);
 
     static string TextOf(Operation operation, Func<string, object, string, bool> includes)
     {

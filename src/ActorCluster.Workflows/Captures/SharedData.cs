@@ -42,6 +42,9 @@ sealed class SharedData(Workflow workflow)
         static bool IsKept((Variable Variable, object? Value) old) => Variable.IsSame(old.Variable.Value, old.Value);
     }
 
+    /// <summary>Drops the watch of an operation that has its outcome. That of a call can arrive before its attempt has ended.</summary>
+    public void StopWatching(int operation) => _watches.RemoveAll(watched => watched.Operation == operation);
+
     /// <summary>Prepares for workflow code to run.</summary>
     public void SuspendWatches()
     {

@@ -10,6 +10,8 @@ sealed class ControlReplay(Func<Execution> start)
     Execution? _execution;
     DataHasher? _hasher;
 
+    public bool HasStarted => _execution is not null;
+
     public void Add(Entry entry)
     {
         _unapplied.Enqueue(entry);

@@ -69,7 +69,7 @@ sealed partial class Execution
         finally
         {
             NowMs = beforeMs;
-            changes.End();
+            changes.Update();
             _hasValidatorChanged |= changes.Changed.Count > 0;
         }
     }

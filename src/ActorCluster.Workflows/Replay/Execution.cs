@@ -89,6 +89,9 @@ sealed partial class Execution
     /// <summary>Gets why the instance must pause, or null. The code cannot catch this.</summary>
     public string? Fault => _fault;
 
+    /// <summary>Gets how many copies of the workflow's data it holds.</summary>
+    public int Copies => _control.HasStarted ? 2 : 1;
+
     public bool HasStopped => Ending is not null || Fault is not null;
 
     /// <summary>Gets whether its next entries could depend on a change by a step or a validator, which a replay would not see.</summary>
@@ -226,6 +229,7 @@ sealed partial class Execution
         }
 
         _lastOutcome = outcome;
+        Shared.StopWatching(operation.Number);
         if (outcome.Changed.Count == 0) Run(outcome, () => operation.Complete?.Invoke(outcome));
         else CompleteWithChanges(operation, outcome);
     }

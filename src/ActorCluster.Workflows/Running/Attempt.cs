@@ -43,6 +43,9 @@ sealed partial class Attempt(
 
     long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
+    /// <summary>Lets the attempt end although the workflow's code has not returned.</summary>
+    public void ReleaseWatch() => watch?.Release();
+
     public bool IsLost(long nowMs) => IsDeferred;
 
     /// <summary>Completes when the application's code has returned, which is after <paramref name="notify"/> if it has timed out.</summary>
@@ -68,7 +71,7 @@ sealed partial class Attempt(
         {
             // Code that has timed out and still runs can change any of its variables later.
             var stillRuns = running is { IsCompleted: false };
-            var changed = await EndWatchAsync();
+            var changed = await ChangesAsync();
 
             // A result that cannot be stored would be the same again.
             var failure = Failed(e, mayRetry: running is not { IsCompletedSuccessfully: true } || e is TimeoutException);
@@ -76,7 +79,7 @@ sealed partial class Attempt(
             _result = failure;
         }
 
-        if (IsDeferred) watch?.End();
+        watch?.End();
         memory.AddResult(_result?.Value.Length ?? 0);
         notify();
         _ended.Set();
@@ -160,16 +163,15 @@ sealed partial class Attempt(
     async ValueTask<Entry> CompletedAsync(object? result) => new(_outcome)
     {
         Value = Body.Result is { } type ? Payload.Of(type).WriteValue(result, "result") : "",
-        Changed = { await EndWatchAsync() },
+        Changed = { await ChangesAsync() },
     };
 
-    /// <summary>Returns the variables that the attempt has changed. Workflow code that runs for longer than this wait pauses the instance.</summary>
-    async ValueTask<IReadOnlyList<string>> EndWatchAsync()
+    /// <summary>Returns the variables that the attempt has changed so far. The block of a call can run again afterward.</summary>
+    async ValueTask<IReadOnlyList<string>> ChangesAsync()
     {
         if (watch is null) return [];
-        await watch.EndAsync().WaitAsync(grain.Host.Options.MaxBlockingTime, time)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        return watch.HasEnded ? watch.Changed : [.. operation.Variables.Select(variable => variable.Name)];
+        await watch.UpdateAsync();
+        return watch.Changed;
     }
 
     Entry Failed(Exception error, bool mayRetry)

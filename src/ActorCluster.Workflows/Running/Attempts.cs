@@ -40,7 +40,7 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
     /// <summary>Returns whether the node needs the memory of an execution, and no attempt would be lost with it.</summary>
     public bool MustUnload(Execution execution, Progress progress)
     {
-        _memory.CoverHistory(progress.State.Bytes);
+        _memory.CoverHistory(progress.State.Bytes * execution.Copies);
         if (_memory.TryContinue()) return false;
         var attempts = execution.Open.Select(operation => operation.Attempt).Concat(_transferred.Values);
         return attempts.All(attempt => attempt?.IsLost(progress.NowMs) != false);
@@ -69,8 +69,12 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
         }
     }
 
+    /// <summary>Keeps the attempts from waiting for code that is stuck, or that an exception has left.</summary>
+    public void ReleaseWatches() => _running.ForEach(running => running.Attempt.ReleaseWatch());
+
     public void Dispose()
     {
+        ReleaseWatches();
         _memory.Dispose();
         grain.Claims.Set([]);
         var hasLostActivation = work.CancellationToken.IsCancellationRequested;

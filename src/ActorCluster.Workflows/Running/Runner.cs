@@ -126,12 +126,12 @@ sealed class Runner(WorkflowGrain grain)
         return execution = new Execution(code.Type, attempts.CreateWorkflow, grain.Identity, state, code.Logger)
         {
             MaxBlockingTime = grain.Host.Options.MaxBlockingTime,
-            OnStuck = () => _ = AbandonAsync(work, execution!),
+            OnStuck = () => _ = AbandonAsync(work, execution!, attempts),
         };
     }
 
     /// <summary>Pauses the instance in place of a runner whose thread is lost. Only a new activation has another runner.</summary>
-    async Task AbandonAsync(BackgroundWork work, Execution execution)
+    async Task AbandonAsync(BackgroundWork work, Execution execution, Attempts attempts)
     {
         try
         {
@@ -145,6 +145,8 @@ sealed class Runner(WorkflowGrain grain)
         {
             grain.Host.Telemetry.CleanupFailed(grain.Name, e);
         }
+
+        attempts.ReleaseWatches();
     }
 
     /// <summary>Such an execution needs no turn until an attempt reports its end, a request arrives, or the reminder wakes the runner.</summary>
