@@ -16,11 +16,16 @@ sealed class StaticMembers
     readonly ConcurrentDictionary<ISymbol, bool> _changed = new(SymbolEqualityComparer.Default);
     readonly ConcurrentDictionary<IOperation, ISymbol> _uses = new();
 
-    /// <summary>Notes what the code of a member changes after the initialization of its class.</summary>
+    /// <summary>Notes what the code of a member changes after the initialization of its class and of the program.</summary>
     public void AddChanges(ISymbol member, IEnumerable<IOperation> blocks)
     {
         if (member is IMethodSymbol { MethodKind: MethodKind.StaticConstructor }) return;
-        foreach (var changed in blocks.SelectMany(block => block.Descendants()).SelectMany(ChangedBy)) _changed[changed] = true;
+        var operations = blocks.SelectMany(block => block.Descendants());
+
+        // The lambdas of the entry point, such as its endpoints, run later.
+        if (member is IMethodSymbol { IsStatic: true, Name: "Main" or WellKnownMemberNames.TopLevelStatementsEntryPointMethodName })
+            operations = operations.Where(operation => operation.Ancestors().Any(IsFunction));
+        foreach (var changed in operations.SelectMany(ChangedBy)) _changed[changed] = true;
     }
 
     public void AddUse(IOperation workflowCode)
@@ -31,12 +36,14 @@ sealed class StaticMembers
     /// <summary>Returns the problems, after all code has been added.</summary>
     public IEnumerable<Diagnostic> Check() => _uses
         .Where(use => _changed.ContainsKey(use.Value))
-        .Select(use => WorkflowRules.Nondeterministic.At(use.Key, GrainSymbols.Display(use.Value), Problem));
+        .Select(use => WorkflowRules.NondeterministicInProject.At(use.Key, GrainSymbols.Display(use.Value), Problem));
 
     /// <summary>Returns the static members that an operation assigns or mutates. A lazy initialization gives the same value everywhere.</summary>
     static IEnumerable<ISymbol> ChangedBy(IOperation operation) => operation is ICoalesceAssignmentOperation
         ? []
         : Mutations.AssignedBy(operation).Concat(Mutations.MutatedBy(operation)).Select(Mutations.RootOf).Select(MemberOf).OfType<ISymbol>();
+
+    static bool IsFunction(IOperation operation) => operation is IAnonymousFunctionOperation or ILocalFunctionOperation;
 
     static ISymbol? MemberOf(IOperation value) => value is IFieldReferenceOperation or IPropertyReferenceOperation
         && value is IMemberReferenceOperation { Member: { IsStatic: true } member }

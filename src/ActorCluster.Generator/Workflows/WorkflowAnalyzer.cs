@@ -10,7 +10,7 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(
         WorkflowRules.Nondeterministic, WorkflowRules.SharedWithStep, WorkflowRules.UnreachableClause, WorkflowRules.LostInRace,
-        WorkflowRules.Discarded, WorkflowRules.UnreadWait);
+        WorkflowRules.Discarded, WorkflowRules.UnreadWait, WorkflowRules.NondeterministicInProject);
 
     public override void Initialize(AnalysisContext context)
     {

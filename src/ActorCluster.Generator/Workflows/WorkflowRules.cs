@@ -9,6 +9,10 @@ static class WorkflowRules
     public static readonly DiagnosticDescriptor Nondeterministic = MisuseRules.Warning(
         "ACTOR056", "Workflow code is not deterministic", "Workflow code must be deterministic, but {0} {1}");
 
+    /// <summary>The same rule, for what only the whole project shows.</summary>
+    public static readonly DiagnosticDescriptor NondeterministicInProject = MisuseRules.Warning(
+        Nondeterministic.Id, $"{Nondeterministic.Title}", $"{Nondeterministic.MessageFormat}", WellKnownDiagnosticTags.CompilationEnd);
+
     public static readonly DiagnosticDescriptor SharedWithStep = MisuseRules.Warning(
         "ACTOR057", "A step or a call shares state with its workflow", "This step or call {0}");
 

@@ -167,6 +167,7 @@ public sealed class OldCopyTests
     [InlineData("_library.Put(id, Jobs[id]);", "var job = _library.Get(id); job.Count++; await _library.PutAsync(id, job);")]
     [InlineData("_library.Put(id, State.Current); Console.WriteLine(_library.Get(id).Count);", "State.Current.Count++;")]
     [InlineData("_library.Put(id, State.Current);", "Console.WriteLine(_library.Get(id).Count); State.Current.Count++;")]
+    [InlineData("_job = State.Current;", "_handler.Handle(_job);")]
     [InlineData("_desk.Put(Jobs[id].Clone());", "_desk.Take().Count++;")]
     [InlineData("_desk.Put(Jobs[id]);", "var job = _desk.Take(); job.Count++; Jobs[id] = job;")]
     [InlineData("_job = Jobs[id];", "_job.Count++; Jobs[id] = _job;")]
@@ -311,6 +312,9 @@ public sealed class OldCopyTests
         interface ITracker { Job Last { get; set; } void Track(Job job); void FinishAll(); }
         class NoTracker : ITracker { public Job Last { get => null; set { } } public void Track(Job job) { } public void FinishAll() { } }
         class Tracker : ITracker { public Job Last { get; set; } public void Track(Job job) => Last = job; public void FinishAll() => Last.Finish(); }
+        interface IHandler<T> { void Handle(T item); }
+        class JobHandler : IHandler<Job> { public void Handle(Job item) { } }
+        class BoardHandler : IHandler<Board> { public void Handle(Board item) => item.Total++; }
         // Another project implements this service.
         interface ILibrary
         {
@@ -338,6 +342,7 @@ public sealed class OldCopyTests
             Tray _tray;
             ITracker _tracker;
             ILibrary _library;
+            IHandler<Job> _handler;
             CancellationTokenSource _stop;
             CancellationTokenRegistration _registration;
             Action _undo;

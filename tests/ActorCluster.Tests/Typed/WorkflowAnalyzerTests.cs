@@ -244,6 +244,7 @@ public sealed class WorkflowAnalyzerTests
     [Theory]
     [InlineData("await flow.Step(name, _ => { s_paid.Add(name); return Task.FromResult(s_paid.Count); });", Paid)]
     [InlineData("total = s_paid.Count;", Paid + " static Order() => s_paid.Add(\"free\");")]
+    [InlineData("total = s_paid.Count;", Paid + " static void Main() => s_paid.Add(\"free\");")]
     [InlineData("total = (s_names ??= [\"a\"]).Length;", "static string[] s_names;")]
     public async Task A_static_member_that_is_constant_or_serves_only_steps_is_not_reported(string body, string members) =>
         Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith(body, members)));

@@ -15,15 +15,14 @@ sealed class Implementations(Compilation compilation)
         // The runtime or a library can implement its own interfaces too.
         if (!member.IsAbstract || member.DeclaringSyntaxReferences.IsEmpty) return [member];
 
-        var declared = member.OriginalDefinition;
-        if (!_known.TryGetValue(declared, out var found)) _known[declared] = found = Find(declared);
+        if (!_known.TryGetValue(member, out var found)) _known[member] = found = Find(member);
         return found.Count == 0 ? [member] : [.. found.OfType<T>()];
     }
 
     List<ISymbol> Find(ISymbol declared)
     {
         var found = TypesIn(compilation.Assembly.GlobalNamespace)
-            .Where(type => !type.IsAbstract)
+            .Where(type => !type.IsAbstract && MayServe(type, declared.ContainingType))
             .SelectMany(type => ImplementationsIn(type, declared))
             .Select(member => member.OriginalDefinition)
             .Distinct(SymbolEqualityComparer.Default)
@@ -32,6 +31,11 @@ sealed class Implementations(Compilation compilation)
         // A call of a grain passes copies.
         return found.Exists(member => GrainSymbols.IsGrainClass(member.ContainingType)) ? [] : found;
     }
+
+    /// <summary>An <c>IHandler&lt;Invoice&gt;</c> does not serve a call of <c>IHandler&lt;Order&gt;</c>, but a generic class may.</summary>
+    bool MayServe(INamedTypeSymbol type, INamedTypeSymbol contract) => type.IsGenericType
+        || contract.TypeArguments.Any(argument => argument is ITypeParameterSymbol)
+        || compilation.HasImplicitConversion(type, contract);
 
     static IEnumerable<ISymbol> ImplementationsIn(INamedTypeSymbol type, ISymbol declared)
     {
