@@ -13,6 +13,7 @@ using ActorCluster.Benchmarks.Limits;
 using ActorCluster.Benchmarks.Load;
 using ActorCluster.Benchmarks.Queries;
 using ActorCluster.Benchmarks.Reentrancy;
+using ActorCluster.Benchmarks.Remote;
 using ActorCluster.Benchmarks.Reports;
 using ActorCluster.Benchmarks.Scale;
 using ActorCluster.Benchmarks.Shapes;
@@ -23,8 +24,8 @@ using ActorCluster.Benchmarks.Topics;
 using ActorCluster.Benchmarks.Transactions;
 using ActorCluster.Benchmarks.Transfer;
 using ActorCluster.Benchmarks.VirtualActors;
-using ActorCluster.Benchmarks.Workflows;
 using ActorCluster.Benchmarks.VirtualActors.Orleans;
+using ActorCluster.Benchmarks.Workflows;
 
 var place = BenchmarkPlace.Find();
 
@@ -58,6 +59,7 @@ command.Add(TransactionsCommand.Make(place));
 command.Add(ReentrancyCommand.Make(place));
 command.Add(TopicsCommand.Make(place));
 command.Add(BacklogCommand.Make(place));
+command.Add(RemoteCommand.Make(place));
 command.Add(WorkflowsCommand.Make(place));
 command.Add(WorkflowScaleCommand.Make(place));
 command.Add(GrainHost.Make());

@@ -6,11 +6,11 @@ namespace ActorCluster.Benchmarks.Customers;
 /// <summary>Calls the customer grains of ActorCluster.</summary>
 sealed class ActorClusterCustomers(IGrainCaller grains, StateStyle style) : GrainCustomers
 {
-    public static void AddGrains(IServiceCollection services) => services
+    public static void AddGrains(IServiceCollection services, GrainKindOptions? options) => services
         .AddSingleton<IIncomingGrainFilter, EmptyFilter>()
-        .AddGrain<CustomerGrain>()
+        .AddGrain<CustomerGrain>(options: options)
         .AddGrain<MutableCustomerGrain>()
-        .AddGrain<HotCustomerGrain>()
+        .AddGrain<HotCustomerGrain>(options: options)
         .AddGrain<HotMutableCustomerGrain>()
         .AddGrain<FilteredCustomerGrain>()
         .AddGrain<FilteredMutableCustomerGrain>();

@@ -29,12 +29,14 @@ static class GrainHost
         var leaseReads = new Option<bool>("--lease-reads");
         var onDisk = new Option<bool>("--grains-on-disk");
         var workflows = new Option<bool>("--workflows");
-        var command = new Command(Verb) { name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows };
+        var remote = new Option<bool>("--remote");
+        var command = new Command(Verb) { name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows, remote };
         var customers = new CustomerHostOptions();
         customers.AddTo(command);
         command.Hidden = true;
         command.SetAction(async (parsed, ct) =>
         {
+            var options = parsed.GetValue(remote) ? new Grains.GrainKindOptions { Placement = new Remote.AwayFromLeader() } : null;
             var files = new LogCountingFiles();
             var builder = ServerHost.CreateBuilder();
             customers.AddServices(
@@ -58,14 +60,14 @@ static class GrainHost
                 .AddGrain<UncheckedVisitsGrain>()
                 .AddGrain<RankedGrain>()
                 .AddGrain<IndexedRankedGrain>()
-                .AddGrain<TallyGrain>()
+                .AddGrain<TallyGrain>(options: options)
                 .AddGrain<Transactions.PayerGrain>()
                 .AddGrain<Reentrancy.GatewayGrain>()
                 .AddGrain<Topics.TotalGrain>()
                 .AddGrain<Topics.StalledGrain>(Topics.StalledGrain.KindName)
                 .AddGrain<CatalogGrain>()
-                .AddGrain<InventoryGrain>();
-            if (customers.IsEnabled(parsed)) ActorClusterCustomers.AddGrains(builder.Services);
+                .AddGrain<InventoryGrain>(options: options);
+            if (customers.IsEnabled(parsed)) ActorClusterCustomers.AddGrains(builder.Services, options);
             if (parsed.GetValue(workflows)) builder.Services.AddWorkflows();
             await builder.Build().RunAsync(ct);
             return 0;

@@ -17,6 +17,9 @@ sealed record GrainHostSettings
 
     public bool HasWorkflows { get; init; }
 
+    /// <summary>Gets whether the customers, counters and inventories run away from their partitions' leaders.</summary>
+    public bool IsRemote { get; init; }
+
     public CustomerSettings? Customers { get; init; }
 
     /// <summary>Returns a node's first arguments. Defaults add no flag, because an older build would reject it.</summary>
@@ -25,6 +28,7 @@ sealed record GrainHostSettings
         List<string> arguments = [Program, GrainHost.Verb, "--usage", usage.ToString()];
         if (LeaseReads) arguments.Add("--lease-reads");
         if (GrainsOnDisk) arguments.Add("--grains-on-disk");
+        if (IsRemote) arguments.Add("--remote");
         if (HasWorkflows) arguments.Add("--workflows");
         if (Customers is { } customers) arguments.AddRange(CustomerHostOptions.Arguments(customers, web));
         return [.. arguments];
