@@ -49,8 +49,8 @@ readonly struct BatchRules(CallDispatcher calls)
     string? ObstacleOfGrain(long nowMs)
     {
         if (!Grain.Options.GroupCommit) return "its kind has GroupCommit = false";
-        if (calls.Commits.Log is not LocalGrainLog) return "the grain does not run on its partition's leader";
-        if (Services.Capability < Capabilities.GroupCommit) return "not all nodes are upgraded";
+        if (calls.Commits.Log.Batches is not { } batches) return "the grain is not durable";
+        if (Services.Capability < batches.Level) return "not all nodes are upgraded";
         if (Services.BatchExclusions.IsPaused(calls.Activation, nowMs)) return "a recent batch was rejected";
         return Grain.Filters.Select(filter => FilterObstacles.GetOrAdd(filter.GetType(), ObstacleOfFilter)).FirstOrDefault(text => text is not null);
     }

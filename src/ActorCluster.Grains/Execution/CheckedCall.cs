@@ -18,6 +18,10 @@ abstract class CheckedCall(GrainCall call) : IIgnoreDeadLetterLogging
     /// <summary>Receives the reply, or null if the reply goes to the message's sender.</summary>
     public abstract IReplyReceiver? Reply { get; }
 
+    /// <summary>Returns whether an activation with a version has all that was committed when the call arrived.</summary>
+    public virtual bool IsConfirmed(ulong version, GrainHandler handler) =>
+        ConfirmedVersion == version || (ConfirmedVersion < version && ConfirmedVersion != 0); // A grain that was deleted has version 0.
+
     /// <summary>Removes the unverified claims of a call that was sent directly. Its session belongs to the client that the headers name.</summary>
     public static GrainCall Strip(GrainCall call, MessageHeader headers)
     {
@@ -44,4 +48,7 @@ sealed class ForwardedCall(GrainCall call, IReplyReceiver? reply = null) : Check
 
     /// <summary>The ID by which the sending leader knows an activation that it has adopted, or null.</summary>
     public string? AdoptedId { get; init; }
+
+    /// <summary>The leader has not looked for an earlier reply, and the method may be read-only only in another build.</summary>
+    public override bool IsConfirmed(ulong version, GrainHandler handler) => handler.IsReadOnly && base.IsConfirmed(version, handler);
 }

@@ -80,8 +80,8 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
     {
         var calls = group.Calls.Where(call => call.Request.Session is not null).ToList();
         var records = calls.ConvertAll(call => new BatchedCall { Session = call.Request.Session, RequestHash = call.Request.Hash });
-        var areNew = log is LocalGrainLog local ? await local.FindNewAsync(records, Deadline).ConfigureAwait(false) : null;
-        for (var i = 0; i < calls.Count; i++) calls[i].IsDuplicate = areNew?[i] != true;
+        var read = log.Batches is { } batches ? (await batches.ReadAsync(records, Deadline).ConfigureAwait(false)).Value : null;
+        for (var i = 0; i < calls.Count; i++) calls[i].IsDuplicate = read?.AreNew[i] != true;
     }
 
     /// <summary>Applies a batch's report to the activation, and releases what waited for it. Only the actor calls this method.</summary>
@@ -149,9 +149,9 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
                 entry.Records = records;
                 Report(batch, ReportOf(await ProposeAsync(entry, session, hash, single?.Trace)));
             }
-            else if (batch is { Kind: BatchKind.Group, Reached: > 0 } && log is LocalGrainLog local && records is not null)
+            else if (batch is { Kind: BatchKind.Group, Reached: > 0 } && log.Batches is { } batches && records is not null)
             {
-                Report(batch, ReportOf(await local.ReadVersionAsync(records.Calls, Deadline)));
+                Report(batch, ReportOf(await batches.ReadAsync(records.Calls, Deadline)));
             }
             else if (!NeedsConfirmation(batch))
             {
@@ -228,6 +228,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
             return new BatchOutcome(CallResponse.Of(reply), reply.Version > turns.Version ? "another activation changed the state" : null);
         var changes = batch.Changes;
         if (batch.Calls is [{ IsPrepared: true } first, ..]) Volatile.Write(ref _lastCommittedTurn, first.Turn.Number);
+        if (changes.Effects is { } effects) log.Committed(effects);
         turns.Committed(changes, index);
         return changes.Effects is { DeleteState: true } ? new BatchOutcome(null, "it deleted its state", DeactivationReason.StateDeleted) : default;
     }
@@ -236,6 +237,11 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
 
     static CommitReport ReportOf((GrainVersionRead Value, Failure? Failure) read) =>
         new() { Failure = read.Failure, Read = read.Failure is null ? read.Value : null };
+
+    /// <summary>A batch without changes fails as its commit would if a call is not new.</summary>
+    static CommitReport ReportOf((BatchRead? Value, Failure? Failure) read) => read is ({ } found, null) && !found.AreNew.Contains(false)
+        ? new CommitReport { Read = found.Grain }
+        : new CommitReport { Failure = read.Failure ?? Keyspace.BatchedCalls.Conflict() };
 
     static CommitReport ReportOf((CommandReply? Reply, Failure? Failure, ulong Index) commit) => commit.Reply is { Failure: null }
         ? new CommitReport { Applied = (commit.Reply, commit.Index) }

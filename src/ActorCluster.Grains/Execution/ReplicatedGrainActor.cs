@@ -244,7 +244,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     Survivor NewSurvivor(ReplicatedGrain grain, Activation activation, IGrainLog log, ExecutionServices services)
     {
-        var survivor = new Survivor(grain, activation, new MovableLog(log, activation, services, LookUp), this);
+        var survivor = new Survivor(grain, activation, new MovableLog(log, activation, services, LookUp), this, services.Time);
         grain.LocateCollections = survivor.Locate;
         if (log is not LocalGrainLog) survivor.ReadThroughLog();
         return survivor;
@@ -338,7 +338,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             Mode = isWorkerInTransaction ? CallMode.Turn : request.Mode,
             Transaction = isWorkerInTransaction ? Services.Transactions.NewWorkerPart() : null,
             Timeout = request.Handler.Traits.Timeout ?? (isBackground ? Services.Options.BackgroundTimeout : null),
-            NeedsConfirmation = checksVersion && !(local?.ConfirmedVersion <= _calls.Turns.Version),
+            NeedsConfirmation = checksVersion && local?.IsConfirmed(_calls.Turns.Version, request.Handler) != true,
             Cancellation = (local as ForwardedCall)?.Cancellation ?? default,
             Timer = timer,
             Retried = IsRetriedByRuntime(request) ? new(new RetriedWork(request.Hash | 1, Grain.Kind, Grain.Identity, request.MessageType)) : null,

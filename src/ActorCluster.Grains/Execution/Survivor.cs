@@ -20,7 +20,7 @@ sealed record Adopted(string Id, Epoch Epoch, IGrainLog Log) : Proto.IIgnoreDead
 /// Carries an in-memory grain from one leader to the next, with its fields, timers, replies and running calls. It runs in the mailbox.
 /// Invariant: once the grain has lost its first leader, it takes calls only from the leader that has adopted it last.
 /// </summary>
-sealed class Survivor(ReplicatedGrain grain, Activation activation, MovableLog log, IActivationActor actor)
+sealed class Survivor(ReplicatedGrain grain, Activation activation, MovableLog log, IActivationActor actor, TimeProvider time)
 {
     Adopted? _leader;
     CommittedCollections? _rows;
@@ -63,14 +63,14 @@ sealed class Survivor(ReplicatedGrain grain, Activation activation, MovableLog l
     /// <summary>Makes later turns read their rows from whichever node leads.</summary>
     public void ReadThroughLog()
     {
-        log.Collections = new RemoteCollections(activation, ReadRows);
+        log.Collections = new RemoteCollections(activation, grain.LiveBudget, time, ReadRows);
         grain.Committed = grain.Committed with { Collections = log.Collections.Open(grain.Committed.Collections.Source.Header) };
         _rows = grain.Committed.Collections.Source.Rows;
     }
 
     /// <summary>Returns a running turn's collections, which a split may have taken from this node's replica. Any thread may call it.</summary>
     public CollectionBasis Locate(CollectionBasis basis) =>
-        basis.CanOpen ? basis : new RemoteCollections(activation, ReadRows).Open(basis.Source.Header);
+        basis.CanOpen ? basis : new RemoteCollections(activation, grain.LiveBudget, time, ReadRows).Open(basis.Source.Header);
 
     /// <summary>Runs in a turn, which fails even if its handler catches the exception.</summary>
     PlacedReply ReadRows(ReadCollectionRows read)

@@ -162,7 +162,7 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
         var activation = start.Activation;
         activation.PlacedOn = "";
         var collections = start.Stored.Collections?.Source.Rows is { } rows ? new LentCollections(rows, activation, shared) : null;
-        shared.Placed[activation.Address.Id] = new PlacedActivation(start.Log, collections);
+        var placed = shared.Placed[activation.Address.Id] = new PlacedActivation(start.Log, collections);
         context.ReenterAfter(find(), async finding =>
         {
             var (place, failure) = await finding;
@@ -183,10 +183,8 @@ sealed class ReplicatedActivator(GrainHost.Shared shared, IActivationHost host)
 
             activation.PlacedOn = place.Node;
             if (activation.Survives) _places[activation] = place;
-            var self = context.Self;
             var pid = context.System.Root.SpawnNamed(
-                Props.FromProducer(() => new PlacedGrainActor(activation, place, shared, self)),
-                activation.Address.Id);
+                PlacedGrainActor.PropsOf(activation, place, placed, shared, context.Self), activation.Address.Id);
             host.Activated(context, activation, pid, start.Event, place.IsAdopted ? $"it continues on {place.Node}" : $"requested, on {place.Node}");
         });
     }

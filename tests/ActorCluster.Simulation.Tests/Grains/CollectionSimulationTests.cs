@@ -13,10 +13,13 @@ public sealed class CollectionSimulationTests
 
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("COLLECTION_SEEDS") ?? "2", CultureInfo.InvariantCulture);
 
-    [Fact]
-    public void Collections_and_state_commit_together_and_once_through_faults_splits_and_merges()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Collections_and_state_commit_together_and_once_through_faults_splits_and_merges(bool isPlaced)
     {
-        var coverage = GrainSimulation.Check(new GrainKinds().Add<LedgerGrain>("ledger"), async cluster =>
+        var options = new GrainKindOptions { Placement = isPlaced ? new Model.Forms.OnFollower() : null };
+        var coverage = GrainSimulation.Check(new GrainKinds().Add("ledger", () => new LedgerGrain(), options), async cluster =>
         {
             List<int> acknowledged = [], rejected = [];
             await Task.WhenAll(Enumerable.Range(0, 8).Select(async client =>

@@ -28,10 +28,14 @@ public sealed class GroupCommitSimulationTests
     };
 
     readonly List<string[]> _shown = [];
+    IGrainPlacement? _placement;
 
-    [Fact]
-    public void Batches_lose_and_repeat_nothing_when_leaders_are_lost_and_turns_fail()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Batches_lose_and_repeat_nothing_when_leaders_are_lost_and_turns_fail(bool isPlaced)
     {
+        if (isPlaced) _placement = new Model.Forms.OnFollower();
         var coverage = Check(JournalFault.None, Seeds, LeadersLost with { Splits = 1 });
         string[] expected =
             ["batch committed", "batch with a failed or unchanged turn committed", "grain written by its next activation", "turn shared its entry"];
@@ -149,7 +153,7 @@ public sealed class GroupCommitSimulationTests
 
     static List<string> Lines(GrainCluster cluster, string identity) => cluster.State<JournalState>("journal", identity).Lines;
 
-    GrainKinds Kinds(JournalFault fault) => new GrainKinds().Add("journal", () => new JournalGrain(_shown, fault));
+    GrainKinds Kinds(JournalFault fault) => new GrainKinds().Add("journal", () => new JournalGrain(_shown, fault), new() { Placement = _placement });
 
     Coverage Check(JournalFault fault, int seeds, GrainSimulationOptions options) => GrainSimulation.Check(Kinds(fault), async cluster =>
     {

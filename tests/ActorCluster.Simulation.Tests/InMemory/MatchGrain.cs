@@ -31,6 +31,9 @@ public interface IMatch : IGrain
 
     [ReadOnly]
     Task<int> StoredMovesLater();
+
+    /// <summary>Stores so much that the first read from a remote leader does not fetch the moves.</summary>
+    Task FillFirstPage();
 }
 
 public sealed class MatchGrain(TimeProvider time) : InMemoryGrain, IMatch
@@ -70,6 +73,12 @@ public sealed class MatchGrain(TimeProvider time) : InMemoryGrain, IMatch
     }
 
     public Task<int> StoredMoves() => Task.FromResult(GetList<int>("moves").ToList().Count);
+
+    public Task FillFirstPage()
+    {
+        GetList<string>("rules").Add(new string('x', 70_000));
+        return Task.CompletedTask;
+    }
 
     public async Task<int> StoredMovesLater()
     {

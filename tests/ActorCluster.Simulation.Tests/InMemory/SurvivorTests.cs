@@ -60,10 +60,13 @@ public sealed class SurvivorTests
         }
     }, Seeds, Calm);
 
-    [Fact]
-    public void A_read_of_rows_that_only_an_earlier_leader_had_is_retried() => GrainSimulation.Check(Kinds, async cluster =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_read_of_an_earlier_leader_s_rows_is_retried_unless_they_are_cached(bool areCached) => GrainSimulation.Check(Kinds, async cluster =>
     {
         var match = cluster.Client().Match("a");
+        if (!areCached) await match.FillFirstPage();
         await match.MoveAndStore();
         await TransferAsync(cluster);
         await match.Move();
@@ -72,7 +75,7 @@ public sealed class SurvivorTests
         await match.MoveAndStore();
         await TransferAsync(cluster);
 
-        Assert.Equal(2, await reading);
+        Assert.Equal(areCached ? 1 : 2, await reading);
         Assert.Equal(4, (await match.Move()).Moves);
     }, seeds: 1, Calm);
 

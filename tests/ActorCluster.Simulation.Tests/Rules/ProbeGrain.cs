@@ -13,6 +13,10 @@ public interface IProbe : IGrain
     [ReadOnly]
     Task Reading(int script);
 
+    [ReadOnly]
+    [GrainTimeout(60)]
+    Task ReadingSlowly(int script);
+
     [Reentrant]
     Task Interleaved(int script);
 
@@ -93,6 +97,8 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
     public Task Cancelable(int script, CancellationToken ct) => scripts[script](this);
 
     public Task Reading(int script) => scripts[script](this);
+
+    public Task ReadingSlowly(int script) => scripts[script](this);
 
     public Task Interleaved(int script) => scripts[script](this);
 

@@ -1,5 +1,6 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -28,6 +29,14 @@ interface IGrainLog
     /// <summary>Gets whether this node knows that the activation can no longer commit.</summary>
     bool IsSuperseded => false;
 
+    /// <summary>Gets what a batch of calls needs, or null if the grain's calls have no commits to share.</summary>
+    IBatchLog? Batches => null;
+
+    /// <summary>Receives the effects of each committed turn, including a transaction's, before a later turn begins from them.</summary>
+    void Committed(TurnEffects effects)
+    {
+    }
+
     /// <summary>Returns the reply to an earlier attempt of a call, if the log keeps it in memory.</summary>
     GrainReply? FindReply(GrainRequest request) => null;
 
@@ -49,8 +58,20 @@ interface IGrainLog
     ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline);
 }
 
+/// <summary>The part of a log that recognizes the duplicates among several calls.</summary>
+interface IBatchLog
+{
+    /// <summary>Gets the capability level that batches need.</summary>
+    uint Level { get; }
+
+    /// <summary>Performs a linearizable read of the grain's version, and of whether the partition would accept each call as new.</summary>
+    ValueTask<(BatchRead? Value, Failure? Failure)> ReadAsync(IReadOnlyList<BatchedCall> calls, CancellationToken deadline);
+}
+
+sealed record BatchRead(GrainVersionRead Grain, IReadOnlyList<bool> AreNew);
+
 /// <summary>The log of a partition that this node leads.</summary>
-sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IGrainLog
+sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IGrainLog, IBatchLog
 {
     // Only reads use these, and the replica runs those one at a time.
     byte[]? _row;
@@ -62,6 +83,10 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
     public PartitionReplica Replica => replica;
 
     public string Identity => activation.Identity;
+
+    public IBatchLog Batches => this;
+
+    public uint Level => Capabilities.GroupCommit;
 
     public bool IsSuperseded => !replica.Leads(activation.Epoch.Generation, activation.Epoch.Term);
 
@@ -83,19 +108,8 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
         return ProposeIfItFitsAsync(turn, command, calls is null ? [session] : [.. calls.Select(call => call.Session)], full, deadline);
     }
 
-    /// <summary>Performs a linearizable read for a batch that changed nothing. It fails as a commit would if a call is not new.</summary>
-    public async ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(IReadOnlyList<BatchedCall> calls, CancellationToken deadline)
-    {
-        var ((version, areNew), failure) = await replica.ReadAsync(
-            activation.Identity,
-            machine => (VersionIn(machine), machine.Batches.AreNew(calls)),
-            deadline);
-        return (version, failure ?? (areNew ? null : BatchedCalls.Conflict()));
-    }
-
-    /// <summary>Returns for each call whether it is new, or null if the partition cannot be read.</summary>
-    public async ValueTask<bool[]?> FindNewAsync(IReadOnlyList<BatchedCall> calls, CancellationToken deadline) =>
-        (await replica.ReadAsync(activation.Identity, machine => machine.Batches.FindNew(calls), deadline)).Value;
+    public ValueTask<(BatchRead? Value, Failure? Failure)> ReadAsync(IReadOnlyList<BatchedCall> calls, CancellationToken deadline) =>
+        replica.ReadAsync(activation.Identity, machine => new BatchRead(VersionIn(machine), machine.Batches.FindNew(calls)), deadline);
 
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
         replica.ReadSharedAsync(activation.Identity, machine => ReadVersion(machine, session, hash), continuesInline: true, deadline);

@@ -23,6 +23,8 @@ sealed class InMemoryLog(IGrainLog partition, InMemoryGrain grain, InMemoryRecor
 
     public bool NeedsConfirmation => !grain.SkipsQuorumCheck;
 
+    public void Committed(TurnEffects effects) => partition.Committed(effects);
+
     public GrainReply? FindReply(GrainRequest request)
     {
         if (request.Handler.IsReadOnly) return null;

@@ -24,6 +24,8 @@ sealed class MovableLog(IGrainLog first, Activation activation, ExecutionService
     /// <summary>Gets or sets the collections that learn of each commit, once the grain reads them through this log.</summary>
     public RemoteCollections? Collections { get; set; }
 
+    public void Committed(TurnEffects effects) => Collections?.Committed(effects);
+
     /// <summary>Continues with another leader. Only the actor calls this method.</summary>
     public void MoveTo(IGrainLog log, Epoch next)
     {
@@ -50,8 +52,6 @@ sealed class MovableLog(IGrainLog first, Activation activation, ExecutionService
             turn.Epoch = route.Epoch.ToMessage();
             turn.Records = records;
             var result = await route.Log.CommitAsync(turn, session, hash, deadline).ConfigureAwait(false);
-            // The reply to a duplicate has the version of the earlier attempt, and this turn has changed nothing.
-            if (result.Reply is { Failure: null } applied && applied.Version == result.Index) Collections?.Committed(turn);
             if ((result.Reply?.Failure ?? result.Failure) is not { } failure) return result;
             mayHaveCommitted |= failure.Outcome == OutcomeKind.Unknown;
             var retries = await PauseAsync(route, failure, attempt).ConfigureAwait(false);
@@ -59,12 +59,7 @@ sealed class MovableLog(IGrainLog first, Activation activation, ExecutionService
             {
                 var (read, unread) = await ReadVersionAsync(null, 0, NewDeadline()).ConfigureAwait(false);
                 // No other activation has existed in between, so a new version is that of this turn.
-                if (unread is null && read.Version > turn.BaseVersion)
-                {
-                    Collections?.Committed(turn);
-                    return (new CommandReply { Version = read.Version }, null, read.Version);
-                }
-
+                if (unread is null && read.Version > turn.BaseVersion) return (new CommandReply { Version = read.Version }, null, read.Version);
                 retries = unread is null;
             }
 

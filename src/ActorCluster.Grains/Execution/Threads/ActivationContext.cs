@@ -51,7 +51,7 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
         services.Scheduler.Schedule(_runNext ??= RunNext);
     }
 
-    /// <summary>Continues without the running item after a time. Most items end at once, and their timer must not keep the grain in memory.</summary>
+    /// <summary>Continues without the running item after a time. Most items end soon, and their timer must not keep the grain in memory.</summary>
     public void LimitRunningItem(TimeSpan limit)
     {
         lock (this)

@@ -27,7 +27,7 @@ sealed record HostingNode(Member Member, CancellationToken Life)
 /// <summary>What the leader keeps for an activation on another node.</summary>
 /// <param name="Log">Commits its turns.</param>
 /// <param name="Collections">Serves its durable collections, or null if it cannot use any.</param>
-sealed record PlacedActivation(IGrainLog Log, LentCollections? Collections);
+sealed record PlacedActivation(LocalGrainLog Log, LentCollections? Collections);
 
 /// <summary>The inputs for choosing the node of one activation.</summary>
 /// <param name="Candidates">The nodes that have the code that the grain needs. A node that rejects the activation is removed.</param>

@@ -26,7 +26,12 @@ sealed class LentCollections(CommittedCollections source, Activation activation,
     /// <summary>Keeps the current version, if a turn that is about to be proposed replaces it.</summary>
     public void BeforeCommit(GrainCommand turn)
     {
-        if (turn.Effects is not ({ Rows.Count: > 0 } or { DeleteState: true })) return;
+        if (turn.Effects is { Rows.Count: > 0 } or { DeleteState: true }) KeepCurrent();
+    }
+
+    /// <summary>Keeps the current version for the turns that still read it, and has the replica publish the next one.</summary>
+    public void KeepCurrent()
+    {
         source.AddReader();
         if (Current() is not var (header, rows)) return;
         lock (_gate)
@@ -38,22 +43,26 @@ sealed class LentCollections(CommittedCollections source, Activation activation,
     }
 
     /// <summary>Reads one row or one page of rows. It may read from disk.</summary>
-    public PlacedReply Read(ReadCollectionRows read)
+    public PlacedReply Read(ReadCollectionRows read) => Find(read.RowsHeader) is { } rows
+        ? ReadFrom(rows, _prefix, read)
+        : new() { Failure = Failures.NotExecuted(ErrorCode.StaleEpoch, $"the collections of {activation.Address} have changed") };
+
+    /// <summary>Reads from one version of the rows with a grain's prefix.</summary>
+    public static PlacedReply ReadFrom(IRowReader rows, byte[] prefix, ReadCollectionRows read)
     {
-        if (Find(read.RowsHeader) is not { } rows)
-            return new() { Failure = Failures.NotExecuted(ErrorCode.StaleEpoch, $"the collections of {activation.Address} have changed") };
-        var (reply, from, bytes) = (new PlacedReply(), CollectionKeys.Stored(_prefix, read.From), 0);
+        var (reply, from, bytes) = (new PlacedReply(), CollectionKeys.Stored(prefix, read.From), 0);
         if (read.To.IsEmpty)
         {
             if (rows.TryGet(from, out var value)) reply.Rows.Add(new CollectionRow { Value = value });
             return reply;
         }
 
-        foreach (var row in rows.Read(from, CollectionKeys.Stored(_prefix, read.To), read.Backwards))
+        foreach (var row in rows.Read(from, CollectionKeys.Stored(prefix, read.To), read.Backwards))
         {
-            reply.HasMoreRows = reply.Rows.Count == PageRows || bytes >= PageBytes;
+            var isFull = read.MaxBytes == 0 ? reply.Rows.Count == PageRows : bytes + row.Key.Length + row.Value.Length > read.MaxBytes;
+            reply.HasMoreRows = isFull || bytes >= PageBytes;
             if (reply.HasMoreRows) break;
-            reply.Rows.Add(new CollectionRow { Key = CollectionKeys.Relative(_prefix, row.Key), Value = row.Value });
+            reply.Rows.Add(new CollectionRow { Key = CollectionKeys.Relative(prefix, row.Key), Value = row.Value });
             bytes += row.Key.Length + row.Value.Length;
         }
 

@@ -19,6 +19,12 @@ sealed class PlacedGrainService(ActorSystem system, GrainHost.Shared shared)
     public PlacedReply ReadRows(PlacedGrain request) =>
         shared.Placed.GetValueOrDefault(request.Id)?.Collections?.Read(request.ReadRows) ?? Superseded(request);
 
+    static ForwardedCall CallOf(PlacedGrain request, IReplyReceiver reply) => new(request.Call, reply)
+    {
+        AdoptedId = request.IsAdopted ? request.Id : null,
+        ConfirmedVersion = request.HasConfirmedVersion ? request.ConfirmedVersion : null,
+    };
+
     PlacedReply Superseded(PlacedGrain request) => new()
     {
         Failure = Failures.NotExecuted(ErrorCode.StaleEpoch, $"{request.Id} was superseded: node {shared.NodeName} no longer commits its turns"),
@@ -38,8 +44,13 @@ sealed class PlacedGrainService(ActorSystem system, GrainHost.Shared shared)
                 return await AskHostAsync(GrainHost.ActorName, request, deadline);
             case PlacedGrain.WhatOneofCase.Call:
                 request.Call.TimeLeftMs = message.TimeLeftMs;
-                var call = new ForwardedCall(request.Call) { AdoptedId = request.IsAdopted ? request.Id : null };
-                return new PlacedReply { Reply = await CallRouter.AskAsync(system, pid, call, deadline) };
+                var reply = new TaskCompletionSource<GrainReply>();
+                using (deadline.UnsafeRegister(_ => reply.TrySetResult(CallRouter.Late(pid)), null))
+                {
+                    system.Root.Send(pid, CallOf(request, ReplyTarget.ReceiverOf(reply)));
+                    return new PlacedReply { Reply = await reply.Task };
+                }
+
             case PlacedGrain.WhatOneofCase.Unload:
                 return new PlacedReply { Failure = Unload(pid, request.Id, request.Unload) };
             case PlacedGrain.WhatOneofCase.Ended:
@@ -52,6 +63,9 @@ sealed class PlacedGrainService(ActorSystem system, GrainHost.Shared shared)
                 var (applied, notApplied, index) =
                     await placed.Log.CommitAsync(request.Commit.Entry, request.Commit.Session, request.Commit.Hash, deadline);
                 return new PlacedReply { Applied = applied, Version = index, Failure = notApplied };
+            case PlacedGrain.WhatOneofCase.Look when request.Look.Calls.Count > 0 && shared.Placed.TryGetValue(request.Id, out var placed):
+                var (batch, unread) = await placed.Log.ReadAsync(request.Look.Calls, deadline);
+                return new PlacedReply { Version = batch?.Grain.Version ?? 0, AreNew = { batch?.AreNew ?? [] }, Failure = unread };
             case PlacedGrain.WhatOneofCase.Look when shared.Placed.TryGetValue(request.Id, out var placed):
                 var (looked, notLooked) = await placed.Log.ReadVersionAsync(request.Look.Session, request.Look.Hash, deadline);
                 return new PlacedReply { Applied = looked.Stored, Version = looked.Version, Failure = notLooked };

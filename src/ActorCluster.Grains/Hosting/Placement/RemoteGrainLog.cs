@@ -1,5 +1,6 @@
 using ActorCluster.Grains.Collections;
 using ActorCluster.Links;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -12,19 +13,23 @@ namespace ActorCluster.Grains.Actors;
 /// <param name="shared">The services of this node.</param>
 /// <param name="leader">The leader's address.</param>
 /// <param name="id">The id of the activation.</param>
-sealed class RemoteGrainLog(GrainHost.Shared shared, string leader, string id) : IGrainLog
+sealed class RemoteGrainLog(GrainHost.Shared shared, string leader, string id) : IGrainLog, IBatchLog
 {
     RemoteCollections? _collections;
 
     /// <summary>Why rows could not be read. A handler may have caught that exception, so no later turn is committed or confirmed.</summary>
     volatile Failure? _unreadRows;
 
+    public IBatchLog Batches => this;
+
+    public uint Level => Capabilities.RemoteBatches;
+
     /// <summary>Returns the grain's collections, which are read from the leader.</summary>
     /// <param name="activation">The activation.</param>
     /// <param name="header">The committed header of the collections.</param>
     /// <param name="stop">Stops the activation when a read has failed, so that its callers retry.</param>
     public CollectionBasis OpenCollections(Activation activation, ByteString header, Action stop) =>
-        (_collections = new RemoteCollections(activation, read => ReadOrStop(read, stop))).Open(header);
+        (_collections = new RemoteCollections(activation, shared.LiveStates, shared.Time, read => ReadOrStop(read, stop))).Open(header);
 
     public async ValueTask<(CommandReply? Reply, Failure? Failure, ulong Index)> CommitAsync(
         GrainCommand turn, SessionRef? session, ulong hash, CancellationToken deadline)
@@ -32,19 +37,22 @@ sealed class RemoteGrainLog(GrainHost.Shared shared, string leader, string id) :
         var (reply, failure) = await AskAsync(
             new PlacedGrain { Id = id, Commit = new CommitTurn { Entry = turn, Session = session, Hash = hash } },
             deadline);
-        // The reply to a duplicate has the version of the earlier attempt, and this turn has changed nothing.
-        if (reply is { Applied: { Failure: null } applied } && applied.Version == reply.Version) _collections?.Committed(turn);
         return (reply?.Applied, failure, reply?.Version ?? 0);
     }
 
     public async ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline)
     {
-        var (reply, failure) = await AskAsync(new PlacedGrain { Id = id, Look = new LookAtGrain { Session = session, Hash = hash } }, deadline);
-        // A read has no side effects, so its failure is always NotExecuted.
-        return reply is null
-            ? (default, Failures.NotExecuted(failure!.Code, failure.Message))
-            : (new GrainVersionRead(reply.Version, reply.Applied), null);
+        var (reply, failure) = await LookAsync(new LookAtGrain { Session = session, Hash = hash }, deadline);
+        return (reply is null ? default : new GrainVersionRead(reply.Version, reply.Applied), failure);
     }
+
+    public async ValueTask<(BatchRead? Value, Failure? Failure)> ReadAsync(IReadOnlyList<BatchedCall> calls, CancellationToken deadline)
+    {
+        var (reply, failure) = await LookAsync(new LookAtGrain { Calls = { calls } }, deadline);
+        return (reply is null ? null : new BatchRead(new GrainVersionRead(reply.Version, Stored: null), reply.AreNew), failure);
+    }
+
+    public void Committed(TurnEffects effects) => _collections?.Committed(effects);
 
     public PlacedReply ReadRows(ReadCollectionRows read)
     {
@@ -55,6 +63,13 @@ sealed class RemoteGrainLog(GrainHost.Shared shared, string leader, string id) :
         var asking = Task.Run(() => AskAsync(request, shared.Deadlines.After(shared.Options.ActivationTimeout)).AsTask());
         var (reply, failure) = asking.GetAwaiter().GetResult();
         return reply ?? new PlacedReply { Failure = failure };
+    }
+
+    /// <summary>A read has no side effects, so its failure is always <c>NotExecuted</c>.</summary>
+    async ValueTask<(PlacedReply? Reply, Failure? Failure)> LookAsync(LookAtGrain look, CancellationToken deadline)
+    {
+        var (reply, failure) = await AskAsync(new PlacedGrain { Id = id, Look = look }, deadline);
+        return (reply, failure is null ? null : Failures.NotExecuted(failure.Code, failure.Message));
     }
 
     PlacedReply ReadOrStop(ReadCollectionRows read, Action stop)

@@ -1,8 +1,8 @@
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
-/// Bounds the deserialized states that a node keeps between turns, and releases those of idle grains. A grain beyond the budget still works, but
-/// deserializes its state for each turn. This class is thread-safe.
+/// Bounds the deserialized states and the remote rows that a node keeps between turns, and releases those of idle grains. A grain beyond the budget
+/// still works, but deserializes its state or fetches its rows for each turn. This class is thread-safe.
 /// </summary>
 /// <param name="maxBytes">The maximum total size of the states, as they are serialized.</param>
 /// <param name="time">The node's clock.</param>
@@ -12,28 +12,28 @@ sealed class LiveStateBudget(long maxBytes, TimeProvider time) : ILiveStateBudge
     public static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(15);
 
     readonly Lock _gate = new();
-    readonly HashSet<LiveState> _kept = [];
+    readonly HashSet<BudgetedCache> _kept = [];
     long _bytes;
     ITimer? _sweep;
 
     /// <summary>Objects take up to ten times the space of their serialized form, so this is less than a tenth of the memory.</summary>
     public static long DefaultBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 128;
 
-    public bool TryKeep(LiveState state, int bytes)
+    public bool TryKeep(BudgetedCache cache, int bytes)
     {
-        state.IsInUse = true;
-        if (bytes <= state.ReservedBytes) return true;
+        cache.IsInUse = true;
+        if (bytes <= cache.ReservedBytes) return true;
         lock (_gate)
         {
-            if (_bytes - state.ReservedBytes + bytes > maxBytes)
+            if (_bytes - cache.ReservedBytes + bytes > maxBytes)
             {
-                Release(state);
+                Release(cache);
                 return false;
             }
 
-            _bytes += bytes - state.ReservedBytes;
-            state.ReservedBytes = bytes;
-            _kept.Add(state);
+            _bytes += bytes - cache.ReservedBytes;
+            cache.ReservedBytes = bytes;
+            _kept.Add(cache);
             _sweep ??= StartSweeps();
             return true;
         }
@@ -50,10 +50,10 @@ sealed class LiveStateBudget(long maxBytes, TimeProvider time) : ILiveStateBudge
     {
         lock (_gate)
         {
-            foreach (var state in _kept.ToArray())
+            foreach (var cache in _kept.ToArray())
             {
-                if (state.IsInUse) state.IsInUse = false;
-                else Release(state);
+                if (cache.IsInUse) cache.IsInUse = false;
+                else Release(cache);
             }
 
             if (_kept.Count > 0) return;
@@ -62,10 +62,11 @@ sealed class LiveStateBudget(long maxBytes, TimeProvider time) : ILiveStateBudge
         }
     }
 
-    void Release(LiveState state)
+    void Release(BudgetedCache cache)
     {
-        _bytes -= state.ReservedBytes;
-        _kept.Remove(state);
-        state.Release();
+        _bytes -= cache.ReservedBytes;
+        _kept.Remove(cache);
+        cache.ReservedBytes = 0;
+        cache.Release();
     }
 }
