@@ -102,6 +102,28 @@ public sealed class ItemTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_single_recorded_operation_with_other_values_is_logged_too()
+    {
+        using var log = new LogLines();
+        Services = new ServiceCollection().AddLogging(logging => logging.AddProvider(log)).BuildServiceProvider();
+        _order = [1];
+        await StartAsync((flow, _) => PayDailyAsync(flow, cents => flow.Step("pay", _ => NoteAsync($"{cents}"))));
+        Advance(60);
+
+        _order = [2, 1];
+        Deploy((flow, unit) => PayDailyAsync(flow, cents => flow.Step("pay", _ => NoteAsync($"{cents}{unit}"))));
+
+        await Run.GetResultAsync();
+        Assert.Single(log, line => line.Contains("cannot verify the order", StringComparison.Ordinal));
+
+        async Task<string> PayDailyAsync(WorkflowContext flow, Func<int, Task> pay)
+        {
+            foreach (var cents in _order) await Task.WhenAll(pay(cents), flow.Delay(Day));
+            return "paid";
+        }
+    }
+
+    [Fact]
     public async Task A_deployment_can_number_the_same_items_differently()
     {
         await StartAsync((flow, _) => PayAllAsync(flow, name => Pay(flow, name, name[1] - '1')));

@@ -20,6 +20,9 @@ sealed class Items(ulong build)
     /// <summary>For each name whose values a deployment has changed, a recorded text. It names the values that both builds may have.</summary>
     readonly Dictionary<string, string> _samples = new(StringComparer.Ordinal);
 
+    /// <summary>Those of these names for which a recorded text differs from the replay's, or is missing.</summary>
+    readonly HashSet<string> _unconfirmed = new(StringComparer.Ordinal);
+
     string _input = "";
     string _longestResult = "";
     string _lastResult = "";
@@ -46,7 +49,9 @@ sealed class Items(ulong build)
         operation.CodeHash = (uint)DataHasher.Combine(build, SiteOf(operation.Body?.Code.Method));
         if (!_samples.TryGetValue(operation.Name, out var sample)) return null;
         var text = TextLike(sample, operation);
-        if (text.Length == 0) Unverified = operation.Name;
+
+        // Only texts that match, and that differ between the operations, confirm their order.
+        if (_unconfirmed.Contains(operation.Name) || text == sample) Unverified = operation.Name;
         var isDisplaced = _displaced.Contains((operation.Name, operation.ItemHash)) || _displaced.Contains((operation.Name, StableHash.Of(text)));
         return isDisplaced ? Reordered(operation) : null;
     }
@@ -65,8 +70,8 @@ sealed class Items(ulong build)
         if (operation.ItemHash == 0) return null;
         var text = TextLike(scheduled.Item, operation);
 
-        // Only a text that matches, and that differs between the operations, confirms their order.
-        var isConfirmed = text.Length > 0 && text == scheduled.Item && text != _samples.GetValueOrDefault(operation.Name);
+        if (text.Length == 0 || text != scheduled.Item) _unconfirmed.Add(operation.Name);
+        var isConfirmed = !_unconfirmed.Contains(operation.Name) && text != _samples.GetValueOrDefault(operation.Name);
         if (!isConfirmed && operation.Occurrence > 1) Unverified = operation.Name;
         _samples[operation.Name] = scheduled.Item;
         if (scheduled.ItemHash == 0) return null;
