@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Effects;
@@ -234,7 +233,7 @@ public abstract partial class ReplicatedGrain
 
     /// <summary>Converts reminders to the form that grains and tests see.</summary>
     internal static IReadOnlyList<GrainReminder> DescribeReminders(ReminderSet reminders) =>
-        ImmutableArray.CreateRange(reminders.All, static r => new GrainReminder(r.Name, DueTimes.Of(r.DueMs), r.Schedule is not null));
+        [.. reminders.All.Select(r => new GrainReminder(r.Name, DueTimes.Of(r.DueMs), r.Schedule is not null))];
 
     DateTimeOffset DueAfter(TimeSpan delay, string parameter) => delay == Timeout.InfiniteTimeSpan
         ? throw new ArgumentOutOfRangeException(parameter, "A reminder needs a finite delay. To remove one, call CancelReminder.")
