@@ -49,6 +49,6 @@ sealed class ForwardedCall(GrainCall call, IReplyReceiver? reply = null) : Check
     /// <summary>The ID by which the sending leader knows an activation that it has adopted, or null.</summary>
     public string? AdoptedId { get; init; }
 
-    /// <summary>The leader has not looked for an earlier reply, and the method may be read-only only in another build.</summary>
+    /// <summary>The leader has not looked for an earlier reply, and it may know the method from another build.</summary>
     public override bool IsConfirmed(ulong version, GrainHandler handler) => handler.IsReadOnly && base.IsConfirmed(version, handler);
 }

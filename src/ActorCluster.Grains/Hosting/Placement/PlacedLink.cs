@@ -92,7 +92,7 @@ sealed class PlacedLink(Activation activation, HostingNode place, PlacedActivati
         else if (isRetriedHere) reply = await CallInAttemptsAsync(call, patience);
         else reply = ReplyOf(await AskAsync(attempt.Request, patience));
 
-        // The transaction now holds the grain, and its commit does not pass through the activation's log.
+        // The transaction may now hold the grain, and its commit does not pass through the activation's log.
         if (call.Transaction is not null) placed.Collections?.KeepCurrent();
         if (!attempt.IsRead) shared.State.Handovers.Leave(attempt);
         if (IsOver(reply.Failure)) reportEnd(reply.Failure.Message);
