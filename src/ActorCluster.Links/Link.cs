@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using ActorCluster.Protocol.Links;
-using Grpc.Core;
 
 namespace ActorCluster.Links;
 
@@ -18,15 +16,12 @@ sealed class Link
     readonly LinkOptions _options;
     readonly TimeProvider _time;
     readonly Action<LinkChange> _changed;
-    readonly SendQueue _outgoing;
-    readonly ConcurrentDictionary<uint, PendingRequest> _pendingRequests = new();
+    readonly RequestChannel _channel;
     readonly CancellationTokenSource _closing = new();
     readonly Task _running;
-    volatile string? _down;
     volatile TaskCompletionSource? _pause;
     volatile TaskCompletionSource? _missed;
     long _usedAt;
-    uint _lastNumber;
 
     public Link(string address, LinkCaller caller, LinkOptions options, TimeProvider time, Action<LinkChange> changed)
     {
@@ -35,18 +30,18 @@ sealed class Link
         _options = options;
         _time = time;
         _changed = changed;
-        _outgoing = new SendQueue(options);
+        _channel = new RequestChannel(address, new SendQueue(options));
         _usedAt = time.GetTimestamp();
         _running = Task.Run(RunAsync);
     }
 
     /// <summary>Whether the link has been unused for <see cref="LinkOptions.Idle"/> and has nothing queued or in flight.</summary>
-    public bool IsIdle => _outgoing.IsEmpty && _pendingRequests.IsEmpty && _time.GetElapsedTime(Volatile.Read(ref _usedAt)) >= _options.Idle;
+    public bool IsIdle => _channel.IsEmpty && _time.GetElapsedTime(Volatile.Read(ref _usedAt)) >= _options.Idle;
 
     /// <summary>Returns why the link is down, or null. A link reconnects only on demand, so this also requests another attempt.</summary>
     public string? CheckDown()
     {
-        var down = _down;
+        var down = _channel.Down;
         if (down is not null) _missed?.TrySetResult();
         return down;
     }
@@ -54,26 +49,20 @@ sealed class Link
     public void Send(LinkMessage message)
     {
         Volatile.Write(ref _usedAt, _time.GetTimestamp());
-        if (_down is null) _outgoing.TryAdd(message);
+        if (_channel.Down is null) _channel.Send(message);
         else _missed?.TrySetResult();
     }
 
     public ValueTask<LinkAnswer> AskAsync(LinkMessage message, bool continuesInline, CancellationToken attempt, CancellationToken ct)
     {
         Volatile.Write(ref _usedAt, _time.GetTimestamp());
-        if (_down is { } down)
+        if (_channel.Down is { } down)
         {
             _missed?.TrySetResult();
             return new(new LinkAnswer(LinkOutcome.NotSent, null, down));
         }
 
-        var question = new PendingRequest(Interlocked.Increment(ref _lastNumber), _pendingRequests, continuesInline);
-        message.Question = question.Number;
-        question.Begin(attempt, ct);
-        if (!_outgoing.TryAdd(message, question)) question.Reject($"the send queue for {_address} is full");
-        // The link may have gone down since the check above, in which case nothing else would end this request.
-        else if (_down is { } now) question.Reject(now);
-        return new(question.Task);
+        return _channel.AskAsync(message, continuesInline, attempt, ct);
     }
 
     /// <summary>Triggers an immediate reconnect, because the peer has connected to this node.</summary>
@@ -96,7 +85,7 @@ sealed class Link
         {
             var openedAt = _time.GetTimestamp();
             var why = await ConnectAndUseAsync().ConfigureAwait(false);
-            if (_down is null && _time.GetElapsedTime(openedAt) >= SoonEnded)
+            if (_channel.Down is null && _time.GetElapsedTime(openedAt) >= SoonEnded)
             {
                 pause = _options.RetryPause;
                 continue; // an established connection broke, so reconnect immediately
@@ -122,51 +111,29 @@ sealed class Link
         {
             // Any problem with a peer's advertised address or with a certificate takes down this link, not this node.
             if (!_closing.IsCancellationRequested) GoDown($"not reachable ({_caller.Explain(e)})");
-            return _down ?? "";
+            return _channel.Down ?? "";
         }
 
         await using (connection.ConfigureAwait(false))
         {
-            if (_down is not null)
+            if (_channel.Down is not null)
             {
-                _down = null;
+                _channel.GoUp();
                 _changed(new LinkChange(_address, IsUp: true, ""));
             }
 
-            var why = await UseAsync(connection).ConfigureAwait(false);
-            foreach (var question in _pendingRequests.Values)
-                if (question.IsSent) question.Abandon(why);
+            var error = await _channel.RunAsync(connection.Requests, connection.Answers, _closing.Token).ConfigureAwait(false);
+            var why = $"the connection to {_address} was lost: {(error is null ? "the peer closed it" : _caller.Explain(error))}";
+            _channel.AbandonSent(why);
             return why;
-        }
-    }
-
-    async Task<string> UseAsync(LinkConnection connection)
-    {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(_closing.Token);
-        var writing = _outgoing.WriteAsync(connection.Requests, over.Token);
-        var reading = ReadAsync(connection.Answers, over.Token);
-        var first = await Task.WhenAny(writing, reading).ConfigureAwait(false);
-        await over.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(writing, reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return $"the connection to {_address} was lost: {(first.Exception is { } e ? _caller.Explain(e.GetBaseException()) : "the peer closed it")}";
-    }
-
-    async Task ReadAsync(IAsyncStreamReader<LinkFrame> answers, CancellationToken ct)
-    {
-        while (await answers.MoveNext(ct).ConfigureAwait(false))
-        {
-            foreach (var answer in answers.Current.Messages)
-                if (_pendingRequests.TryGetValue(answer.Question, out var question)) question.Answer(answer);
         }
     }
 
     /// <summary>Marks the link as down. Nothing is queued from now on: requests fail and one-way messages are dropped.</summary>
     void GoDown(string why, bool tell = true)
     {
-        var wasUp = _down is null;
-        _down = why;
-        foreach (var question in _outgoing.Clear()) question.Abandon(why);
-        foreach (var question in _pendingRequests.Values) question.Abandon(why);
+        var wasUp = _channel.Down is null;
+        _channel.GoDown(why);
         if (wasUp && tell) _changed(new LinkChange(_address, IsUp: false, why));
     }
 

@@ -13,14 +13,14 @@ sealed class LinkCaller(LinkOptions options, Func<LinkGreeting> greeting, TimePr
     /// <summary>
     /// Connects and performs the handshake. A peer that accepts but does not respond fails after <see cref="LinkOptions.ConnectTimeout"/>.
     /// </summary>
-    public async Task<LinkConnection> ConnectAsync(string address, CancellationToken ct)
+    public async Task<LinkConnection> ConnectAsync(string address, CancellationToken ct, bool isReversed = false)
     {
         using var timeout = new CancellationTokenSource(options.ConnectTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         LinkConnection? connection = null;
         try
         {
-            var own = greeting();
+            var own = new LinkGreeting(greeting()) { IsReversed = isReversed };
             if (options.IsDirect && await DirectDialer.TryConnectAsync(address, own, options, either.Token).ConfigureAwait(false) is { } direct)
                 return direct;
             connection = LinkConnection.OverGrpc(Channel(address), ofClient: own.Address.Length == 0);

@@ -57,7 +57,8 @@ public sealed class LinkHandlers
         var content = (int)question.ContentCase;
         if (Volatile.Read(ref _requestHandlers[content]) is not { } answer)
             return Refuse(ErrorCode.NotAMember, $"this node does not handle {question.ContentCase} yet");
-        if (!from.IsNode && !_forClients[content]) return Refuse(ErrorCode.InvalidArgument, $"{question.ContentCase} is for nodes only");
+        var isOffered = from.IsNode || _forClients[content] || (from.IsApplication && QuestionRights.IsForHosts(question));
+        if (!isOffered) return Refuse(ErrorCode.InvalidArgument, $"{question.ContentCase} is for nodes only");
         if (!from.IsNode && Clients is not null) return Clients.AnswerAsync(from, question, answer);
         CallerBinding.Apply(question, Clients?.BindsCallers() == true ? Principals.Node : Principals.None);
         return !from.IsNode && RequestAudit.Covers(question) ? AuditAsync(from, question, answer) : answer(from, question);

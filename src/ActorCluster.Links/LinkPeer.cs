@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Links.Access;
+using ActorCluster.Protocol.Links;
 
 namespace ActorCluster.Links;
 
@@ -14,11 +15,37 @@ public sealed record LinkPeer(string Address, string SystemId, EndPoint? Caller,
 {
     public bool IsNode => Address.Length > 0;
 
+    /// <summary>Gets the address of an application node, or an empty string for any other peer.</summary>
+    internal string Application { get; init; } = "";
+
+    internal bool IsApplication => Application.Length > 0;
+
+    /// <summary>Gets whether the peer is an application node that receives requests on this connection.</summary>
+    internal bool IsReversed { get; init; }
+
+    /// <summary>Gets whether the peer runs grains, and may therefore speak for their turns.</summary>
+    internal bool RunsGrains => IsNode || IsApplication;
+
+    /// <summary>Gets the address at which this node reaches the peer, or an empty string for a client.</summary>
+    internal string ReplyAddress => IsNode ? Address : Application;
+
+    /// <summary>Gets the kinds to which its token limits an application node, or null if it may host any.</summary>
+    internal IReadOnlyCollection<string>? HostableKinds { get; init; }
+
     /// <summary>Gets the credential from the peer's token or from the cluster's secret.</summary>
     public Credential Credential { get; init; }
 
     /// <summary>Gets the name that the audit log uses for a client that sent an operator request.</summary>
     public string Name { get; init; } = "";
 
-    public override string ToString() => IsNode ? Address : $"client {SystemId} at {Caller}";
+    public override string ToString() => IsNode ? Address : $"{(IsApplication ? "application node" : "client")} {SystemId} at {Caller}";
+
+    /// <summary>Returns this peer as an application node, if its greeting says that it is one.</summary>
+    internal LinkPeer With(LinkGreeting greeting) => IsNode || greeting.ApplicationSecret.Length != ApplicationAddress.SecretBytes
+        ? this
+        : this with
+        {
+            Application = ApplicationAddress.Of(ApplicationAddress.UidOf(greeting.ApplicationSecret.Span)),
+            IsReversed = greeting.IsReversed,
+        };
 }

@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
+using Google.Protobuf;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Links;
 
 /// <summary>
 /// The runtime's transport to other nodes. <see cref="Send"/> is for one-way messages that may be lost; <see cref="AskAsync"/> reports whether a
-/// request got a response, was never sent, or has an unknown outcome. Clients use links too, but only outbound. Thread-safe.
+/// request got a response, was never sent, or has an unknown outcome. Clients and application nodes use links too, but accept none. Thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeLinks : IAsyncDisposable
@@ -28,6 +30,7 @@ public sealed class NodeLinks : IAsyncDisposable
         _time = time;
         _caller = new LinkCaller(options, () => _greeting, time);
         Deadlines = new DeadlineTokens(time);
+        Reversed = new ReversedLinks(options);
         _idle = time.CreateTimer(static links => ((NodeLinks)links!).CloseIdle(), this, options.Idle, options.Idle / 2);
     }
 
@@ -52,6 +55,12 @@ public sealed class NodeLinks : IAsyncDisposable
     /// <summary>Replaces connections for all requests, including those to this process. Simulations use it for their own network.</summary>
     internal Func<string, LinkMessage, TimeSpan, CancellationToken, ValueTask<LinkAnswer>>? Carrier { get; init; }
 
+    /// <summary>Gets the connections on which application nodes receive this node's requests.</summary>
+    internal ReversedLinks Reversed { get; }
+
+    /// <summary>Gets or sets the function that returns what is wrong with an application node's response to a request, or null.</summary>
+    internal Func<LinkMessage, LinkMessage, string?> CheckResponse { get; set; } = static (_, _) => null;
+
     internal int Reviews => Volatile.Read(ref _reviews);
 
     /// <summary>Occurs when an address goes down or comes back. Handlers run on the link's thread and must not block.</summary>
@@ -72,6 +81,50 @@ public sealed class NodeLinks : IAsyncDisposable
         _greeting = new LinkGreeting { Address = address, SystemId = systemId, Token = _options.Token?.Invoke() ?? "" };
         _self = new LinkPeer(address, systemId, null, null);
     }
+
+    /// <summary>Makes this process an application node. Call it before sending the first message.</summary>
+    /// <param name="secret">The secret from which its address follows.</param>
+    /// <param name="systemId">The ID of this process's actor system.</param>
+    internal void IntroduceAsApplication(ByteString secret, string systemId)
+    {
+        IntroduceAs(address: "", systemId);
+        _greeting.ApplicationSecret = secret;
+        _self = _self with { Address = ApplicationAddress.Of(ApplicationAddress.UidOf(secret.Span)) };
+    }
+
+    /// <summary>Opens a connection on which a storage node sends requests to this application node.</summary>
+    /// <param name="address">The storage node's address.</param>
+    /// <param name="logs">Logs the handlers that fail.</param>
+    /// <param name="ct">Ends the connection.</param>
+    /// <returns>A task that completes when the connection has ended, or else why it could not be opened.</returns>
+    internal async Task<(Task? Ended, string Why)> OpenReversedAsync(string address, ILoggerFactory logs, CancellationToken ct)
+    {
+        // A carrier needs no connection.
+        if (Carrier is not null) return (new TaskCompletionSource().Task, "");
+        LinkConnection connection;
+        try
+        {
+            connection = await _caller.ConnectAsync(address, ct, isReversed: true).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            return (null, $"not reachable ({_caller.Explain(e)})");
+        }
+
+        return (ServeAsync(), "");
+
+        async Task ServeAsync()
+        {
+            await using var closing = connection.ConfigureAwait(false);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _closing.Token);
+            var service = new NodeService(this, _options, _time, logs.CreateLogger<NodeService>());
+            var peer = new LinkPeer(address, address, null, null);
+            await service.DispatchAsync(peer, Reviews, connection.Answers, connection.Requests, either.Token).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns whether this node can send requests to an application node.</summary>
+    internal bool Reaches(string application) => Carrier is not null || Reversed.Has(application);
 
     /// <summary>Sends a one-way message, which may be lost. The link takes ownership of the message.</summary>
     public void Send(string address, LinkMessage message, LinkLane lane = LinkLane.Bulk)
@@ -98,10 +151,21 @@ public sealed class NodeLinks : IAsyncDisposable
         string address, LinkMessage question, TimeSpan timeout, LinkLane lane, bool continuesInline, CancellationToken ct)
     {
         question.TimeLeftMs = (uint)Math.Clamp(timeout.TotalMilliseconds, 1, uint.MaxValue);
+        if (ApplicationAddress.Is(address) && !IsSelf(address)) return AskApplicationAsync(address, question, timeout, ct);
         if (Carrier is { } carry) return carry(address, question, timeout, ct);
         if (IsSelf(address)) return AskSelfAsync(question, ct);
         return LinkTo(address, lane)?.AskAsync(question, continuesInline, Deadlines.After(timeout), ct)
             ?? ValueTask.FromResult(new LinkAnswer(LinkOutcome.NotSent, null, "the links of this process were closed"));
+    }
+
+    /// <summary>The response of an application node is input, so no caller sees one that is malformed.</summary>
+    async ValueTask<LinkAnswer> AskApplicationAsync(string address, LinkMessage request, TimeSpan timeout, CancellationToken ct)
+    {
+        var sent = Carrier?.Invoke(address, request, timeout, ct) ?? Reversed.AskAsync(address, request, Deadlines.After(timeout), ct);
+        var answer = await sent.ConfigureAwait(false);
+        return answer.Message is { } response && CheckResponse(request, response) is { } problem
+            ? new LinkAnswer(LinkOutcome.Unknown, null, $"its response is invalid: {problem}")
+            : answer;
     }
 
     async ValueTask<LinkAnswer> AskSelfAsync(LinkMessage question, CancellationToken ct)
@@ -148,7 +212,7 @@ public sealed class NodeLinks : IAsyncDisposable
         _bulk.GetValueOrDefault(peer.Address)?.TryNow();
     }
 
-    bool IsSelf(string address) => _greeting.Address.Length > 0 && string.Equals(address, _greeting.Address, StringComparison.Ordinal);
+    bool IsSelf(string address) => _self.IsNode && string.Equals(address, _self.Address, StringComparison.Ordinal);
 
     /// <summary>Returns or creates the link to an address. Returns null if the links are closed.</summary>
     Link? LinkTo(string address, LinkLane lane)

@@ -32,8 +32,22 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
         CancellationToken aborted, CancellationToken stopping)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(aborted, links.Closing, stopping);
+        if (peer.IsReversed)
+        {
+            await links.Reversed.RunAsync(peer.Application, links.Answer, responseStream, requestStream, over.Token).ConfigureAwait(false);
+            return;
+        }
+
         await responseStream.WriteAsync(new LinkFrame { Greeting = links.Answer }, over.Token).ConfigureAwait(false);
         links.WasCalledBy(peer);
+        await DispatchAsync(peer, reviews, requestStream, responseStream, over.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>Dispatches the messages of a connection whose handshake is complete, until it ends.</summary>
+    public async Task DispatchAsync(
+        LinkPeer peer, int reviews, IAsyncStreamReader<LinkFrame> requestStream, IAsyncStreamWriter<LinkFrame> responseStream, CancellationToken ct)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var answers = new SendQueue(options, peer.IsNode ? null : options.Responses);
         var writing = answers.WriteAsync(responseStream, over.Token);
         try
@@ -82,7 +96,7 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
             throw new RpcException(new Status(StatusCode.InvalidArgument, "a client's greeting must not contain an address"));
         var http = context.GetHttpContext();
         var credential = greeting.Token.Length > 0 ? Credential.Of(greeting.Token) : Credential.OfHeader(http.Request.Headers.Authorization);
-        var peer = Introduction.PeerOf(http, greeting.Address, greeting.SystemId, credential);
+        var peer = Introduction.PeerOf(http, greeting.Address, greeting.SystemId, credential).With(greeting);
         if (links.Refusal(peer) is not { } reason) return peer;
         LogRefused(peer, reason);
         throw new RpcException(new Status(StatusCode.PermissionDenied, reason));

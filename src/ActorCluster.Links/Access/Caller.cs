@@ -11,14 +11,19 @@ namespace ActorCluster.Links.Access;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Caller(string name, AccessRole role, AccessLimits? limits = null, CancellationToken ended = default)
 {
-    readonly AccessLimits? _limits = limits is null || limits.Keys.Count + limits.Tables.Count + limits.Kinds.Count == 0 ? null : limits;
+    /// <summary>A hosted grain can send to any other, so the limits of an application apply only to what it hosts.</summary>
+    readonly AccessLimits? _limits = role == AccessRole.Application || !(limits?.CalculateSize() > 0) ? null : limits;
 
     public string Name { get; } = name;
 
     /// <summary>Gets the number that the caller's sessions and idempotency keys are bound to. By default it derives from the name.</summary>
     public ulong Principal { get; init; } = Principals.Of(name);
 
-    public AccessRole Role => role;
+    /// <summary>Gets the role for calls, in which an application is a writer.</summary>
+    public AccessRole Role => role == AccessRole.Application ? AccessRole.Writer : role;
+
+    /// <summary>Gets the kinds that the caller may host, or null if it may host any.</summary>
+    internal IReadOnlyCollection<string>? HostableKinds => role == AccessRole.Application && limits?.Kinds.Count > 0 ? limits.Kinds : null;
 
     /// <summary>Gets the resources that the caller is limited to, or null if it is unrestricted.</summary>
     public AccessLimits? Limits => _limits;
@@ -29,7 +34,7 @@ public sealed class Caller(string name, AccessRole role, AccessLimits? limits = 
     /// <summary>Returns the failure if the caller lacks a right; otherwise, null. The failure does not reveal which resources exist.</summary>
     public Failure? Refusal(in AccessRight right)
     {
-        if (role < right.Role) return Refuse(right, $"it is {TextOf(role)}, not {TextOf(right.Role)}");
+        if (Role < right.Role) return Refuse(right, $"it is {TextOf(role)}, not {TextOf(right.Role)}");
         if (_limits is null) return null;
         var name = right.Name;
         var isWithin = right.Scope switch
@@ -43,12 +48,18 @@ public sealed class Caller(string name, AccessRole role, AccessLimits? limits = 
         return isWithin ? null : Refuse(right, $"it is limited to {TextOf(_limits)}");
     }
 
+    /// <summary>Returns the failure if the caller may not be an application node; otherwise, null.</summary>
+    internal Failure? HostingRefusal() => role is AccessRole.Application or AccessRole.Operator
+        ? null
+        : Failures.NotExecuted(ErrorCode.Refused, $"'{Name}' may not host grains: it is {TextOf(role)}; create a token with the role application");
+
     /// <summary>Returns a role's human-readable name, with its article.</summary>
     public static string TextOf(AccessRole role) => role switch
     {
         AccessRole.Reader => "a reader",
         AccessRole.Writer => "a writer",
         AccessRole.Operator => "an operator",
+        AccessRole.Application => "an application",
         _ => "nobody",
     };
 

@@ -47,7 +47,7 @@ sealed partial class DirectListener(NodeService service, NodeLinks links, LinkOp
         var peer = new LinkPeer(greeting.Address, greeting.SystemId, connection.RemoteEndPoint, tls?.ClientCertificate)
         {
             Credential = greeting.Token.Length > 0 ? Credential.Of(greeting.Token) : default,
-        };
+        }.With(greeting);
         if (links.Refusal(peer) is not null) return;
         await output.WriteAsync(FrameStream.Preface, handshake).ConfigureAwait(false);
         await service.ServeAsync(peer, reviews, frames, frames, CancellationToken.None, stopping).ConfigureAwait(false);

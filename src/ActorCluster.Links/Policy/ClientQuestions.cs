@@ -24,12 +24,16 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
     {
         await guard.PrepareAsync(peer.Credential).ConfigureAwait(false);
         var admission = guard.Enter(peer.Credential, peer.Certificate, peer.Caller);
-        if (admission.Refusal(QuestionRights.Of(question)) is { } refused
+        if (peer.IsApplication && admission.Caller?.HostingRefusal() is { } notAHost) return new LinkMessage { Failure = notAHost };
+        if (admission.Refusal(peer.IsApplication ? QuestionRights.OfApplication(question) : QuestionRights.Of(question)) is { } refused
             && !(admission.Caller is { Limits: null } && await IsTrue(question).ConfigureAwait(false)))
             return new LinkMessage { Failure = Explain(refused, question, admission.Caller) };
         if (TopicRights.Refusal(admission.Caller!, question) is { } beyondLimits) return new LinkMessage { Failure = beyondLimits };
-        QuestionRights.RestrictToRole(admission.Caller!.Role, question);
-        CallerBinding.Apply(question, BindsCallers() ? admission.Caller.Principal : Principals.None);
+        QuestionRights.RestrictToRole(admission.Caller!.Role, question, peer.IsApplication);
+        // An application node counts as a node, so that the idempotency keys of its code survive a move from or to members.
+        var principal = peer.IsApplication ? Principals.Node : admission.Caller.Principal;
+        CallerBinding.Apply(question, BindsCallers() ? principal : Principals.None);
+        if (question.ApplicationRequest is not null) peer = peer with { HostableKinds = admission.Caller.HostableKinds };
         var isWatch = question.KvRequest is { OpCase: KvRequest.OpOneofCase.Watch } || question.ObserverPoll is not null;
         var isAuditedByHandler = question.AccessRequest is not null || question.RepairRequest is not null;
         var reply = await answer(isAuditedByHandler ? peer with { Name = admission.Caller.Name } : peer, question).ConfigureAwait(false);

@@ -37,6 +37,14 @@ public static class QuestionRights
         _ => AccessRight.Operate,
     };
 
+    /// <summary>Returns whether a request is one that only members and application nodes send. Its handler checks what it may do.</summary>
+    internal static bool IsForHosts(LinkMessage question) =>
+        question.ContentCase is Content.ApplicationRequest or Content.PlacedGrain or Content.CommitRequest;
+
+    /// <summary>Returns the right that the request of an application node requires. Its code may scan grains, as it may on a member.</summary>
+    internal static AccessRight OfApplication(LinkMessage question) =>
+        IsForHosts(question) || question.GrainQueryRequest?.Query is not null ? AccessRight.Look : Of(question);
+
     /// <summary>Returns the audit log description of a request, or null if it is not audited.</summary>
     public static string? Deed(LinkMessage question) => question.ContentCase switch
     {
@@ -74,7 +82,8 @@ public static class QuestionRights
             : null;
 
     /// <summary>Marks a reader's grain call so that methods that may write reject it.</summary>
-    internal static void RestrictToRole(AccessRole role, LinkMessage question)
+    /// <remarks>An application node may call for a reader, so its own restriction stays.</remarks>
+    internal static void RestrictToRole(AccessRole role, LinkMessage question, bool isApplication = false)
     {
         // Sends, dead letters and exceptions name other grains and hold stack traces.
         question.RepairRequest?.Inspect?.Restricted |= role < AccessRole.Operator;
@@ -82,7 +91,7 @@ public static class QuestionRights
         // Collections can hold redacted fields.
         question.RepairRequest?.ReadCollection?.Restricted |= role < AccessRole.Operator;
         question.TransferRequest?.Restricted |= role < AccessRole.Operator;
-        if ((question.GrainRequest ?? question.BlockRequest?.Call) is { } request)
+        if (!isApplication && (question.GrainRequest ?? question.BlockRequest?.Call) is { } request)
             (request.Call ??= new GrainCall()).OnlyReads = role < AccessRole.Writer;
     }
 

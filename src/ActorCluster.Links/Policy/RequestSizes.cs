@@ -13,7 +13,7 @@ static class RequestSizes
         Content.RepairRequest => request.RepairRequest.Replace?.Json.Length ?? 0,
         Content.BlockRequest => request.BlockRequest.Call?.Call?.Message.Length ?? request.BlockRequest.Item?.Value.Length ?? 0,
         Content.GrainRequest => request.GrainRequest.Call?.Message.Length ?? 0,
-        Content.PlacedGrain => request.PlacedGrain.Commit?.Entry?.State.Length ?? request.PlacedGrain.Call?.Message.Length ?? 0,
+        Content.PlacedGrain => request.PlacedGrain.Commit?.CalculateSize() ?? request.PlacedGrain.Call?.Message.Length ?? 0,
         Content.TableRequest => request.TableRequest.Write?.CalculateSize() ?? request.TableRequest.Prepare?.CalculateSize() ?? 0,
         _ => 0,
     };

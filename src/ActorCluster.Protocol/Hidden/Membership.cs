@@ -2,6 +2,8 @@
 namespace ActorCluster.Protocol.Membership;
 
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class AdmitDecision;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ApplicationBuild;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ApplicationBuilds;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ArchiveFound;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ArchiveState;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CommittedView;

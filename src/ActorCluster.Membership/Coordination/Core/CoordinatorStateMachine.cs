@@ -304,10 +304,12 @@ public sealed class CoordinatorStateMachine : IStateMachine
     {
         PartitionMap? partitions = null;
         AccessList? access = null;
+        ApplicationBuilds? applications = null;
         foreach (var part in _parts.Values)
         {
             partitions ??= part.Partitions;
             access ??= part.Access;
+            applications ??= part.Applications;
         }
 
         var view = new CommittedView
@@ -318,6 +320,8 @@ public sealed class CoordinatorStateMachine : IStateMachine
             PartitionsView = IsSame(partitions, View.Partitions) ? View.PartitionsView : number,
             Access = access,
             AccessView = IsSame(access, View.Access) ? View.AccessView : number,
+            Applications = applications,
+            ApplicationsView = IsSame(applications, View.Applications) ? View.ApplicationsView : number,
             Archive = _parts.Values.Select(part => part.Archive).FirstOrDefault(archive => archive is not null),
             PrunedView = prunedView,
             Capability = Capabilities.Of(_records.Values, View.Capability),

@@ -30,6 +30,9 @@ public interface ICoordinatorPart
     /// <summary>Gets what the cluster remembers about its continuous backup, or null. The same rules apply as for <see cref="Partitions"/>.</summary>
     ArchiveState? Archive => null;
 
+    /// <summary>Gets the builds of application nodes, or null. The same rules apply as for <see cref="Partitions"/>.</summary>
+    ApplicationBuilds? Applications => null;
+
     /// <summary>
     /// Called when the log's first decision is applied and the cluster exists. The part can derive its initial state from that decision.
     /// </summary>

@@ -112,6 +112,9 @@ public static class Capabilities
     /// <summary>The level from which the calls of a grain share commits although it does not run on its partition's leader.</summary>
     public const uint RemoteBatches = 8;
 
+    /// <summary>The level that introduced application nodes, their builds, their fences and their role.</summary>
+    public const uint ApplicationNodes = 8;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

@@ -43,6 +43,12 @@ public static class CommittedViews
             delta.AccessView = view.AccessView;
         }
 
+        if (view.ApplicationsView > fromView)
+        {
+            delta.Applications = view.Applications;
+            delta.ApplicationsView = view.ApplicationsView;
+        }
+
         delta.CoordinatorVoters.Add(view.CoordinatorVoters);
         return delta;
     }

@@ -78,6 +78,7 @@ public sealed partial class MemberTable(NodeUid self)
         _committed.Access)
     {
         Archive = _committed.Archive,
+        Applications = _committed.Applications,
     };
 
     public IEnumerable<Member> Members => Sorted.Values;
@@ -132,6 +133,8 @@ public sealed partial class MemberTable(NodeUid self)
             Capability = delta.Capability,
             Removal = delta.Removal,
             Archive = delta.Archive,
+            Applications = delta.ApplicationsView > 0 || delta.Full ? delta.Applications : _committed.Applications,
+            ApplicationsView = delta.ApplicationsView > 0 || delta.Full ? delta.ApplicationsView : _committed.ApplicationsView,
         });
         return DeltaStatus.Applied;
     }
@@ -157,6 +160,8 @@ public sealed partial class MemberTable(NodeUid self)
             Capability = view.Capability,
             Removal = view.Removal,
             Archive = view.Archive,
+            Applications = view.Applications,
+            ApplicationsView = view.ApplicationsView,
         });
         return DeltaStatus.Applied;
     }

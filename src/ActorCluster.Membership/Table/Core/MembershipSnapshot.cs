@@ -29,6 +29,9 @@ public sealed record MembershipSnapshot(
     /// <summary>Gets what the cluster remembers about its continuous backup, or null.</summary>
     public ArchiveState? Archive { get; init; }
 
+    /// <summary>Gets the builds that application nodes run or have recently run, or null if there has never been one.</summary>
+    public ApplicationBuilds? Applications { get; init; }
+
     /// <summary>Creates a snapshot without members, for a node that does not know its cluster yet.</summary>
     public static MembershipSnapshot Empty(NodeUid self) =>
         new(self, "", 0, ImmutableSortedDictionary<NodeUid, Member>.Empty, [], null);
