@@ -16,6 +16,9 @@ sealed class RemoteRows(byte[] prefix, RowCache cache, TimeProvider time, Func<R
     /// <summary>The first miss fetches this much, which is all that most grains have.</summary>
     const int FirstPageBytes = 64 * 1024;
 
+    /// <summary>A later miss fetches this much from its key on, until the grain has proved too large for the cache.</summary>
+    const int LaterPageBytes = 16 * 1024;
+
     /// <summary>The leader keeps a replaced version only while it is read there, so a long turn stops using the cache after this time.</summary>
     static readonly TimeSpan CachedAfterCommit = TimeSpan.FromSeconds(1);
 
@@ -77,6 +80,12 @@ sealed class RemoteRows(byte[] prefix, RowCache cache, TimeProvider time, Func<R
         {
             FetchPage(All, backwards: false, FirstPageBytes);
             if (Known.TryFind(key, out value)) return value;
+        }
+
+        if (_replaced is null && !cache.HasOverflowed)
+        {
+            var (part, rows) = FetchPage(All with { From = key }, backwards: false, LaterPageBytes);
+            if (!part.IsEmpty) return rows.Take(1).Where(row => row.Key.AsSpan().SequenceEqual(key)).Select(row => row.Value).FirstOrDefault();
         }
 
         value = read(new ReadCollectionRows { RowsHeader = _header, From = CollectionKeys.Relative(prefix, key) }).Rows.FirstOrDefault()?.Value;

@@ -23,9 +23,13 @@ sealed class RowCache(ByteString header, ILiveStateBudget? budget) : BudgetedCac
     MemoryRowStore _complete = new();
     volatile KnownRows _known = KnownRows.Nothing(header);
     bool _isCold = true;
+    volatile bool _hasOverflowed;
 
     /// <summary>Gets what is known about the newest version.</summary>
     public KnownRows Known => _known;
+
+    /// <summary>Gets whether the rows have exceeded the cache since the grain was last idle. Reading ahead would then only replace them.</summary>
+    public bool HasOverflowed => _hasOverflowed;
 
     /// <summary>Returns true once for a new cache, and again after its grain was idle, but not after the cache has overflowed.</summary>
     public bool TakeFirstMiss() => Interlocked.Exchange(ref _isCold, false);
@@ -78,6 +82,7 @@ sealed class RowCache(ByteString header, ILiveStateBudget? budget) : BudgetedCac
             _complete = new MemoryRowStore();
             _known = KnownRows.Nothing(_known.Header);
             _isCold = isCold;
+            _hasOverflowed = !isCold;
         }
     }
 
