@@ -50,6 +50,16 @@ public sealed class AdminClient
     public Task<DeploymentReport> DeploymentAsync(string? address = null, CancellationToken ct = default) =>
         AskAsync<DeploymentReport>(new GetDeployment(), ct, address);
 
+    /// <summary>
+    /// Removes an application whose application nodes are gone for good. Calls of its kinds then fail at once instead of waiting for a node. Its
+    /// grains stay stored, and a node that attaches later restores the kinds.
+    /// </summary>
+    /// <param name="name">The name of the application.</param>
+    /// <param name="ct">Cancels the wait. The removal may still be committed.</param>
+    /// <exception cref="ClusterRequestException">The cluster does not know the application, or it still has application nodes.</exception>
+    public Task<ApplicationRemoved> RemoveApplicationAsync(string name, CancellationToken ct = default) =>
+        AskAsync<ApplicationRemoved>(new RemoveApplication { Name = name }, ct);
+
     /// <summary>Returns the partition map, with the leaders that one node knows and the load of each partition.</summary>
     /// <exception cref="NotExecutedException">No node responded in time.</exception>
     public Task<Partitions> PartitionsAsync(CancellationToken ct = default) => AskAsync<Partitions>(new GetPartitions { WithLoads = true }, ct);

@@ -1,10 +1,12 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Calls.Queries;
+using ActorCluster.Grains.Applications;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Observers;
 using ActorCluster.Grains.Queries;
+using ActorCluster.Grains.Statistics;
 using ActorCluster.Grains.Transactions;
 using ActorCluster.Grains.Transfer;
 using ActorCluster.Keyspace.Actors;
@@ -23,103 +25,111 @@ namespace ActorCluster.Grains.Actors;
 /// <param name="Observers">The observers of the node's application.</param>
 sealed record GrainEnvironment(KeyspaceOptions Keyspace, PartitionCaller Deliveries, PartitionCaller Transactions, ObserverRegistry Observers)
 {
+    public ApplicationLabel Application { get; init; } = ApplicationLabel.None;
+
     /// <summary>Gets the function that adds a repair to the audit log.</summary>
     public Action<Protocol.Access.AuditEntry> Audit { get; init; } = static _ => { };
 
     /// <summary>Gets where the node marks the work in progress, or null if nothing outlives its process.</summary>
     public ICrashRecord? Crashes { get; init; }
+
+    /// <summary>Gets where a member records the builds of application nodes, or null if the node accepts none.</summary>
+    public IBuildRegistry? Builds { get; init; }
+
+    /// <summary>Gets how an application node finds its storage nodes, or null for a member.</summary>
+    public ApplicationSettings? Attaches { get; init; }
+
+    /// <inheritdoc cref="HostLosses.IsEnabled"/>
+    public bool CountsLosses { get; init; } = true;
 }
 
-/// <summary>The one list of a node's grain features. Real nodes and the simulator both start it.</summary>
+/// <summary>The one list of a node's grain features. Members, application nodes and the simulator all start it.</summary>
 sealed class GrainFeatures
 {
     /// <summary>The features stop in the reverse order of their start.</summary>
     readonly Stack<Func<Task>> _stops = new();
 
     readonly ActorSystem _system;
-    readonly GrainHost.Shared _shared;
+    readonly NodeContext _node;
     readonly ObserverPolls _polls;
 
     /// <summary>Starts all features, and serves their requests from now on. The node must not lead a partition yet.</summary>
-    public GrainFeatures(ActorSystem system, GrainHost.Shared shared, ReplicatedIdentityLookup lookup, GrainEnvironment environment)
+    public GrainFeatures(
+        ActorSystem system, NodeContext node, GrainKinds kinds, GrainClient client, ReplicatedIdentityLookup lookup, GrainEnvironment environment)
     {
         _system = system;
-        _shared = shared;
-        var client = shared.Grains ?? throw new ArgumentException("The node has no grain client.", nameof(shared));
-        var handlers = shared.Links.Handlers;
-        ReportKinds();
-        shared.FaultLog.WatchSerializer();
+        _node = node;
+        var handlers = node.Links.Handlers;
+        ReportKinds(kinds);
+        node.FaultLog.WatchSerializer();
 
-        var marks = environment.Crashes is { } record ? new CrashMarks(record) : null;
-        shared.Execution.Crashes = new CrashGuard(marks, shared.FaultLog, () => shared.NowMs);
+        var hosts = new KindHosts(node, kinds, environment.Application);
+        var statistics = new GrainStatistics(kinds, node.Time);
+        var execution = NewExecution(hosts, statistics, environment);
+        Hosting = new GrainHosting(
+            system, node, execution, kinds, hosts, statistics, client, lookup, environment.Keyspace.Memory.State, environment.CountsLosses);
+        var calls = Hosting.Calls;
+        Configure(client, environment);
 
         var hub = client.Observers = new ObserverHub(environment.Observers);
         hub.Serve(handlers);
-        _polls = new ObserverPolls(environment.Observers, shared.Links);
+        _polls = new ObserverPolls(environment.Observers, node.Links);
         _polls.Start();
         _stops.Push(() => Task.WhenAll(hub.StopAsync(), _polls.DisposeAsync().AsTask()));
 
-        var calls = new GrainService(system, shared, lookup);
-        var transactions = new NodeTransactions(shared, calls, environment.Transactions);
-        LockKeeper = transactions.Keeper;
-        shared.Execution.Transactions = shared.Transactions = transactions;
-        shared.Execution.WaitForGraph = new WaitForGraph(environment.Transactions, kind => shared.Hosts.OptionsOf(kind).Workers > 0);
-        shared.Execution.ApplicationVersion = ByteString.CopyFromUtf8(shared.Application.Version is [_, ..] version ? version : ChangeNames.Unknown);
-        shared.Execution.Memory = new ActivationMemory(environment.Keyspace.Memory.Activations);
-        shared.StateMemory = environment.Keyspace.Memory.State;
-        client.Caller.ThrowsOriginalExceptions = shared.Options.OriginalExceptions;
-        client.Caller.Contracts.HostedClassOf = kind => shared.Kinds.ClassOf(shared.Kinds.AliasOf(kind) ?? kind);
-        client.Caller.HostedKindOf = kind => shared.Hosts.Catalog.Aliases.GetValueOrDefault(kind);
-        shared.State.KindAliases = () => shared.Hosts.Catalog.Aliases;
-        client.StreamBytes = environment.Keyspace.Memory.Streams;
-        shared.Execution.StatisticsOf = shared.Statistics.Of;
-        if (shared.Kinds.HasWorkers) client.UseWorkers(new StatelessWorkers(calls.Workers.Has, calls.CallWorkerAsync));
+        var transactions = new NodeTransactions(node, kinds, hosts, Hosting.Attachments, Hosting.Placed, calls, environment.Transactions);
+        execution.Transactions = calls.Transactions = transactions;
+        var locks = transactions.Keeper;
+        LockKeeper = locks;
         _stops.Push(() => calls.DisposeAsync().AsTask());
 
-        var host = StopLater(GrainHost.Spawn(system, shared));
-        var activations = new ActivationControl(system.Root, host);
+        Host = StopLater(GrainHost.Spawn(system, Hosting, locks));
+        var activations = new ActivationControl(system.Root, Host);
         calls.Serve(handlers);
+        Hosting.Placed.Serve(handlers);
 
-        StopLater(RemoteActivationHost.Spawn(system, shared));
-        Placed = new PlacedGrainService(system, shared);
-        Placed.Serve(handlers);
-
-        var expiry = new ExpirySweeper(shared, activations);
+        var expiry = new ExpirySweeper(node, hosts, activations);
         _stops.Push(() => expiry.DisposeAsync().AsTask());
 
-        LeadershipSubscribers = [host, StartDeliveries(calls, environment)];
-        DeadLetters = new DeadLetterService(shared.State, shared.Kinds, shared.Options, shared.Deadlines);
+        LeadershipSubscribers = [Host, StartDeliveries(environment)];
+        DeadLetters = new DeadLetterService(node.State, kinds, node.Options, node.Deadlines);
         DeadLetters.Serve(handlers);
 
-        var indexes = new IndexService(shared);
-        IndexBuilders = new IndexBuilders(shared, indexes);
-        new QueryService(shared, indexes).Serve();
+        var indexes = new IndexService(node, kinds, hosts);
+        IndexBuilders = new IndexBuilders(node, hosts, indexes);
+        new QueryService(node, kinds, hosts, Hosting.Directory, locks, indexes).Serve();
 
-        new TransferService(shared, activations).Serve(handlers);
-        new RepairService(shared, activations, environment.Audit).Serve(handlers);
-        States = new GrainStateReader(shared);
+        new TransferService(node, kinds, hosts, Hosting.Directory, locks, activations).Serve(handlers);
+        var conversions = new StateConversions(node, kinds, hosts);
+        var inspector = new GrainInspector(node, kinds, hosts, Hosting.Directory, locks, conversions);
+        new RepairService(node, hosts, locks, conversions, inspector, activations, environment.Audit).Serve(handlers);
+        States = new GrainStateReader(node, kinds, hosts, locks, conversions);
         States.Serve();
 
-        NamedCalls = new NamedCalls(shared, new JsonCalls(shared.Kinds, client, system));
-        Deployment = new DeploymentMonitor(shared, DeadLetters.LocalSummary);
-        new DeploymentService(shared, calls, NamedCalls, Deployment).Serve(handlers);
+        NamedCalls = new NamedCalls(node, execution, kinds, hosts, Hosting.Attachments, new JsonCalls(kinds, client, system));
+        Deployment = new DeploymentMonitor(node, kinds, hosts, Hosting.Guests, DeadLetters.LocalSummary);
+        new DeploymentService(node, kinds, hosts, Hosting.Placer, calls, NamedCalls, Deployment).Serve(handlers);
         _stops.Push(Deployment.StopAsync);
+
+        if (environment.Builds is { } registry) Applications = ServeApplications(hub, registry);
+        if (environment.Attaches is { } settings) Role = Attach(hub, settings);
     }
+
+    public GrainHosting Hosting { get; }
+
+    /// <summary>Gets the <see cref="GrainHost"/> actor.</summary>
+    public PID Host { get; }
 
     /// <summary>Gets the actors that follow <see cref="PartitionLeadership"/> events.</summary>
     public IReadOnlyList<PID> LeadershipSubscribers { get; }
 
-    public KindHosts Hosts => _shared.Hosts;
+    public KindHosts Hosts => Hosting.Hosts;
 
-    public NodeCondition ActivationsFull => _shared.Rejections.Condition;
-
-    public NodeCondition CrashCondition => _shared.Execution.Crashes.Condition;
-
-    public TopicMonitor Topics => _shared.Topics;
+    /// <summary>Gets the warnings about activations, crashes and topics.</summary>
+    public NodeCondition[] Conditions =>
+        [Hosting.Rejections.Condition, Hosting.Execution.Crashes.Condition, Hosting.Losses.Condition, .. Hosting.Topics.Conditions];
 
     public IGrainLockKeeper LockKeeper { get; }
-
-    public PlacedGrainService Placed { get; }
 
     public DeadLetterService DeadLetters { get; }
 
@@ -131,11 +141,17 @@ sealed class GrainFeatures
 
     public DeploymentMonitor Deployment { get; }
 
+    /// <summary>Gets the service for application nodes, which only a member has.</summary>
+    public ApplicationService? Applications { get; }
+
+    /// <summary>Gets the part that only an application node has. Its caller starts <see cref="ApplicationRole.Storage"/>.</summary>
+    public ApplicationRole? Role { get; }
+
+    /// <summary>Applies the membership snapshot of a member.</summary>
     public void Update(MembershipSnapshot members)
     {
-        _shared.Lives.Update(members);
-        var others = members.Members.Values.Where(member => member.Uid != _shared.State.Self && member.State != MemberState.Removed);
-        _polls.Update(others.Select(member => member.Address));
+        Hosting.Attachments.Update(members);
+        PollMembers(members);
         Hosts.Exchange.Update(members);
     }
 
@@ -143,28 +159,87 @@ sealed class GrainFeatures
     {
         IndexBuilders.Dispose();
         while (_stops.TryPop(out var stop)) await stop();
-        _shared.Execution.Crashes.Stop();
+
+        // The last turns of the activations have needed their attachments.
+        Applications?.Dispose();
+        Role?.Storage.Dispose();
+        Hosting.Execution.Crashes.Stop();
     }
 
-    void ReportKinds()
+    void PollMembers(MembershipSnapshot members)
     {
-        foreach (var kind in _shared.Kinds.Names)
+        var others = members.Members.Values.Where(member => member.Uid != _node.State.Self && member.State != MemberState.Removed);
+        _polls.Update(others.Select(member => member.Address));
+    }
+
+    void ReportKinds(GrainKinds kinds)
+    {
+        foreach (var kind in kinds.Names)
         {
-            foreach (var warning in _shared.Kinds.Find(kind)?.Warnings() ?? []) _shared.FaultLog.Ineffective(kind, warning);
+            foreach (var warning in kinds.Find(kind)?.Warnings() ?? []) _node.FaultLog.Ineffective(kind, warning);
         }
     }
 
-    PID StartDeliveries(GrainService calls, GrainEnvironment environment)
+    ExecutionServices NewExecution(KindHosts hosts, GrainStatistics statistics, GrainEnvironment environment) => new(_node)
     {
-        var (state, links, _, options, time, _) = _shared;
-        new ChannelService(state, environment.Keyspace, links.Deadlines).Serve(links.Handlers);
+        Crashes = new CrashGuard(environment.Crashes is { } record ? new CrashMarks(record) : null, _node.FaultLog, () => _node.NowMs),
+        WaitForGraph = new WaitForGraph(environment.Transactions, kind => hosts.OptionsOf(kind).Workers > 0),
+        ApplicationVersion = ByteString.CopyFromUtf8(environment.Application.Version is [_, ..] version ? version : ChangeNames.Unknown),
+        Memory = new ActivationMemory(environment.Keyspace.Memory.Activations),
+        StatisticsOf = statistics.Of,
+    };
+
+    void Configure(GrainClient client, GrainEnvironment environment)
+    {
+        var (kinds, calls) = (Hosting.Kinds, Hosting.Calls);
+        client.Caller.ThrowsOriginalExceptions = _node.Options.OriginalExceptions;
+        client.Caller.Contracts.HostedClassOf = kind => kinds.ClassOf(kinds.AliasOf(kind) ?? kind);
+        client.Caller.HostedKindOf = kind => (Role?.Storage.KindAliases ?? Hosts.Catalog.Aliases).GetValueOrDefault(kind);
+        client.StreamBytes = environment.Keyspace.Memory.Streams;
+        if (kinds.HasWorkers) client.UseWorkers(new StatelessWorkers(calls.Workers.Has, calls.CallWorkerAsync));
+        _node.State.KindAliases = () => Hosts.Catalog.Aliases;
+    }
+
+    PID StartDeliveries(GrainEnvironment environment)
+    {
+        var options = _node.Options;
+        new ChannelService(_node.State, environment.Keyspace, _node.Deadlines).Serve(_node.Links.Handlers);
         var services = new EffectsActor.Services(
-            state, environment.Deliveries, calls, Hosts.HandlesUndelivered, options.ToDeliveryLimits(), options, links.Deadlines, time)
+            _node.State, environment.Deliveries, Hosting.Calls, Hosts.HandlesUndelivered, options.ToDeliveryLimits(), options,
+            _node.Deadlines, _node.Time)
         {
             Memory = environment.Keyspace.Memory,
-            Pacer = new BackgroundPacer(_shared.Background, time),
+            Pacer = new BackgroundPacer(_node.Scheduler.Schedule, _node.Time),
         };
         return StopLater(EffectsActor.Spawn(_system, services));
+    }
+
+    ApplicationService ServeApplications(ObserverHub hub, IBuildRegistry registry)
+    {
+        var service = new ApplicationService(_node, Hosts, Hosting.Attachments, hub, Hosting.Losses, new RecordedBuilds(_node, Hosts, registry));
+        service.Serve();
+        return service;
+    }
+
+    ApplicationRole Attach(ObserverHub hub, ApplicationSettings settings)
+    {
+        var storage = new StorageNodes(_node, settings, Hosts.Catalog.Own, Hosting.Attachments, Hosting.Guests);
+        var relay = new NotificationRelay(_node, hub.Local.Log);
+        var role = new ApplicationRole(_system.Root, Host, _node, storage, relay, Hosting.Guests);
+        hub.Relay = relay;
+        storage.MembersChanged += members =>
+        {
+            _node.State.Update(members);
+            relay.Update(members);
+            PollMembers(members);
+        };
+        storage.Responded += (address, reply) =>
+        {
+            Hosting.Execution.AreEffectsHeldByStorage = reply.EffectsHeld || storage.AreEffectsHeld;
+            relay.Apply(address, reply);
+            role.Balance(reply.MeanActivations);
+        };
+        return role;
     }
 
     PID StopLater(PID actor)

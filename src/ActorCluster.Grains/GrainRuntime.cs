@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
+using ActorCluster.Grains.Applications;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Statistics;
@@ -117,15 +118,21 @@ public sealed partial class GrainRuntime
     /// <summary>Gets the keeper of the grains that transactions have locked. It is available after <see cref="Start"/>.</summary>
     internal IGrainLockKeeper? LockKeeper => _features?.LockKeeper;
 
-    internal NodeCondition ActivationsFull => Features.ActivationsFull;
+    /// <summary>Gets the number of activations that run here for other leaders, which on an application node are all.</summary>
+    internal int Activations => Features.Hosting.Guests.Count;
+
+    /// <inheritdoc cref="GrainEnvironment.Builds"/>
+    internal IBuildRegistry? Builds { get; init; }
+
+    /// <inheritdoc cref="GrainFeatures.Applications"/>
+    internal ApplicationService? Applications => Features.Applications;
 
     /// <summary>Gets the application versions that the members run, in order.</summary>
     internal IEnumerable<string> ApplicationVersions =>
         Features.Hosts.Catalog.Builds.Select(build => build.Manifest.Version).Where(name => name.Length > 0).Distinct().Order(StringComparer.Ordinal);
 
-    internal NodeCondition CrashCondition => Features.CrashCondition;
-
-    internal NodeCondition[] TopicConditions => Features.Topics.Conditions;
+    /// <inheritdoc cref="GrainFeatures.Conditions"/>
+    internal NodeCondition[] Conditions => Features.Conditions;
 
     GrainFeatures Features => _features ?? throw new InvalidOperationException("The node has not started.");
 
@@ -155,32 +162,49 @@ public sealed partial class GrainRuntime
     /// <param name="report">Notifies the coordinator's leader that a partition has the replicas that the map specifies.</param>
     public void Start(ActorSystem system, NodeLinks links, ReplicaStore replicas, Action<ReplicasSettled> report)
     {
-        _system = system;
-        foreach (var kind in _kinds.Names) GrainMetrics.Of(kind); // Report 0 until the kind is used.
         State.Address = system.Address;
-        Caller = NewCaller(CallSettings());
         var keys = new KvService(State, _keyspace, links.Deadlines);
-        Kv = new KvRouter(State, Caller, NewCaller(CallSettings() with { RequestTimeout = KeyOperations.WaitingTimeout }), keys);
-        Grains = new GrainClient(Caller, OutgoingFilters.Of(_kinds.OutgoingFilters));
-        DeadLetters = DeadLetterService.ClientOf(Caller);
-        Repair = new GrainRepairClient(Caller, static failure => new GrainCallException(failure));
-
-        var shared = new GrainHost.Shared(State, links, _kinds, _grains, _time, _nodeName) { Grains = Grains, Application = Application };
-        var environment = new GrainEnvironment(_keyspace, NewCaller(CallSettings()), NewCaller(CallSettings()), Observers)
-        {
-            Audit = Audit,
-            Crashes = _crashes = OpenCrashFile(),
-        };
-        _features = new GrainFeatures(system, shared, Lookup, environment);
+        StartGrains(system, links, keys, attaches: null);
         system.EventStream.Subscribe<PartitionLeadership>(_ => IndexBuilders.Update());
-        GrainMetrics.Watch(this, _features.DeadLetters.LocalSummary, _features.Topics);
-        Statistics = new StatisticsReporter(shared, _keyspace.History!);
-
+        ApplicationMetrics.Watch(Deployment, Hosts);
         _partitionHost = PartitionHost.Spawn(
             system, new PartitionHost.Services(State, replicas, report, keys, Kv, PartsOf, _keyspace, _time) { KeyRows = KeyRows });
         keys.Serve(links.Handlers);
         _cuts = new CutService(State, _keyspace, links.Deadlines, _time);
         _cuts.Serve(links.Handlers);
+    }
+
+    /// <summary>Starts the grains of an application node, which has no partitions and gets no membership snapshots.</summary>
+    internal ApplicationRole StartApplication(ActorSystem system, NodeLinks links, ApplicationSettings settings)
+    {
+        State.Address = ApplicationAddress.Of(State.Self);
+        Lookup.Use(system);
+        StartGrains(system, links, keys: null, settings);
+        return Features.Role!;
+    }
+
+    void StartGrains(ActorSystem system, NodeLinks links, KvService? keys, ApplicationSettings? attaches)
+    {
+        _system = system;
+        foreach (var kind in _kinds.Names) GrainMetrics.Of(kind); // Report 0 until the kind is used.
+        Caller = NewCaller(CallSettings());
+        Kv = new KvRouter(State, Caller, NewCaller(CallSettings() with { RequestTimeout = KeyOperations.WaitingTimeout }), keys);
+        Grains = new GrainClient(Caller, OutgoingFilters.Of(_kinds.OutgoingFilters));
+        DeadLetters = DeadLetterService.ClientOf(Caller);
+        Repair = new GrainRepairClient(Caller, static failure => new GrainCallException(failure));
+
+        var node = new NodeContext(State, links, _grains, _time, _nodeName);
+        var environment = new GrainEnvironment(_keyspace, NewCaller(CallSettings()), NewCaller(CallSettings()), Observers)
+        {
+            Application = Application,
+            Audit = Audit,
+            Crashes = _crashes = OpenCrashFile(),
+            Builds = Builds,
+            Attaches = attaches,
+        };
+        _features = new GrainFeatures(system, node, _kinds, Grains, Lookup, environment);
+        GrainMetrics.Watch(this, _features.DeadLetters.LocalSummary, _features.Hosting.Topics);
+        Statistics = new StatisticsReporter(node, Hosts, _features.Hosting.Statistics, _keyspace.History!);
 
         PartitionCaller NewCaller(CallOptions options) => new(links, State, options, _time, NextRandomDouble);
     }
@@ -239,6 +263,7 @@ public sealed partial class GrainRuntime
         if (_system is not { } system) return;
         _cuts?.Dispose();
         GrainMetrics.Forget(this);
+        ApplicationMetrics.Forget(Deployment);
         await Features.StopAsync();
         _crashes?.Dispose();
         if (_partitionHost is { } host) await system.Root.StopAsync(host);

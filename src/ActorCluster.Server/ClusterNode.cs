@@ -1,13 +1,16 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using ActorCluster.Access;
 using ActorCluster.Admin;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Features;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Applications;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Hosting;
 using ActorCluster.Keyspace.Actors;
+using ActorCluster.Links;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
@@ -27,7 +30,8 @@ namespace ActorCluster;
 
 /// <summary>
 /// A cluster node. It starts its layers in order and stops them in reverse, and can be started and stopped only once. Each layer has a host that owns
-/// its components.
+/// its components. Without <see cref="ActorClusterOptions.Storage"/> it is an application node, which has only grains and clients: the members about
+/// membership, Raft and Proto.Cluster then throw <see cref="InvalidOperationException"/>.
 /// </summary>
 public sealed partial class ClusterNode : IAsyncDisposable
 {
@@ -44,7 +48,11 @@ public sealed partial class ClusterNode : IAsyncDisposable
     readonly MembershipHost _member;
     readonly EngineHost _engine;
     readonly FeatureContext _features;
+
+    /// <summary>The layers of an application node, which has none of the other hosts.</summary>
+    readonly ApplicationHost? _application;
     KeyspaceHost _keyspace = null!;
+    Cluster _cluster = null!;
     NodeRowStores? _rows;
     AdminHost _admin = null!;
     NodeDeparture? _departure;
@@ -75,49 +83,50 @@ public sealed partial class ClusterNode : IAsyncDisposable
         // The in-memory file system fills up before the process runs out of memory. That acts as a full disk, which fails writes but not the process.
         var files = options.IsInMemory ? new InMemoryFileSystem(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2) : setup.Files;
         _member = new MembershipHost(Name, files, options.DataDirectory, setup.Time, setup.Loggers);
+        if (!options.Storage) _application = new ApplicationHost(options, _dated, Observers, Memory);
     }
 
     /// <summary>Gets the name of this node.</summary>
     public string Name => _options.Name;
 
-    /// <summary>Gets the uid of this node's data directory. Available after <see cref="StartAsync"/>.</summary>
-    public NodeUid Uid => _member.Identity?.Uid ?? NodeUid.None;
+    /// <summary>Gets the uid of this node's data directory, or of an application node's process. Available after <see cref="StartAsync"/>.</summary>
+    public NodeUid Uid => _application?.Runtime.State.Self ?? _member.Identity?.Uid ?? NodeUid.None;
 
     /// <summary>
     /// Gets the Proto.Cluster instance, for <c>Cluster.RequestAsync&lt;T&gt;(identity, kind, message, ct)</c>. Available after
     /// <see cref="StartAsync"/>.
     /// </summary>
-    public Cluster Cluster { get; private set; } = null!;
+    public Cluster Cluster => OfMember(_cluster);
 
     /// <summary>Gets the Proto.Actor actor system. Available after <see cref="StartAsync"/>.</summary>
-    public ActorSystem System => _engine.System;
+    public ActorSystem System => _application?.System ?? _engine.System;
 
     /// <summary>Gets the key-value API. Available after <see cref="StartAsync"/>.</summary>
-    public KvRouter Kv => _keyspace.Kv;
+    public KvRouter Kv => Runtime.Kv;
 
     /// <summary>Gets the client that calls replicated grains with retries and sessions. Available after <see cref="StartAsync"/>.</summary>
-    public GrainClient Grains => _keyspace.Grains;
+    public GrainClient Grains => Runtime.Grains;
 
     /// <summary>Gets the observers of the application. They are available before the node starts.</summary>
     internal ObserverRegistry Observers { get; }
 
     /// <summary>Gets the client that inspects and repairs single grains. It is available after <see cref="StartAsync"/>.</summary>
-    public GrainRepairClient Repair => _keyspace.Repair;
+    public GrainRepairClient Repair => Runtime.Repair;
 
     /// <summary>Gets the client that exports and imports grains. It is available after <see cref="StartAsync"/>.</summary>
-    public GrainTransferClient Transfer => _keyspace.Transfer;
+    public GrainTransferClient Transfer => Runtime.Transfer;
 
     /// <summary>Gets the messages and reminders whose handlers kept failing. It is available after <see cref="StartAsync"/>.</summary>
-    public DeadLetterClient DeadLetters => _keyspace.DeadLetters;
+    public DeadLetterClient DeadLetters => Runtime.DeadLetters;
 
     /// <summary>Gets the dead letters and the delayed deliveries of the partitions that this node leads, without I/O.</summary>
-    internal Protocol.Grains.DeliverySummary LocalDeliveries => _keyspace.LocalDeliveries;
+    internal Protocol.Grains.DeliverySummary LocalDeliveries => Runtime.LocalDeliveries;
 
     /// <summary>Gets the client that calls grains by method name with JSON. Available after <see cref="StartAsync"/>.</summary>
-    internal NamedCalls JsonGrains => _keyspace.NamedCalls;
+    internal NamedCalls JsonGrains => Runtime.NamedCalls;
 
     /// <summary>Gets the monitor that reports which node runs what. Available after <see cref="StartAsync"/>.</summary>
-    internal DeploymentMonitor Deployment => _keyspace.Deployment;
+    internal DeploymentMonitor Deployment => Runtime.Deployment;
 
     /// <summary>The kinds of replicated grains that this node hosts.</summary>
     internal GrainKinds Kinds => _setup.Kinds;
@@ -129,7 +138,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     internal GrpcApi GrpcApi => field ??= CreateGrpcApi();
 
     /// <summary>Gets the low-level table API that the node's protocol endpoints use. Available after <see cref="StartAsync"/>.</summary>
-    public TableCaller Tables => _keyspace.Tables;
+    public TableCaller Tables => field ??= _application is null ? _keyspace.Tables : new TableCaller(Runtime.Caller);
 
     /// <summary>
     /// Gets the address of the Amazon DynamoDB-compatible endpoint, or null if it is disabled. Available after <see cref="StartAsync"/>.
@@ -137,13 +146,13 @@ public sealed partial class ClusterNode : IAsyncDisposable
     public Uri? DynamoDb => _features.Endpoints.GetValueOrDefault(nameof(_options.DynamoDb));
 
     /// <summary>Gets the cluster membership service. Available after <see cref="StartAsync"/>.</summary>
-    public MembershipService Membership => _member.Membership;
+    public MembershipService Membership => OfMember(_member).Membership;
 
     /// <summary>Gets this node's replicas, including those that are no longer assigned to it. Available after <see cref="StartAsync"/>.</summary>
-    public IReadOnlyList<IReplicaGroup> Groups => _member.Raft!.Groups;
+    public IReadOnlyList<IReplicaGroup> Groups => OfMember(_member).Raft!.Groups;
 
     /// <summary>Gets this node's view of the keyspace. Available after <see cref="StartAsync"/>.</summary>
-    internal KeyspaceState Keyspace => _keyspace.State;
+    internal KeyspaceState Keyspace => Runtime.State;
 
     /// <summary>Gets the service that proposes changes to the partition map. Available after <see cref="StartAsync"/>.</summary>
     internal MapChanges MapChanges => _keyspace.Map;
@@ -155,7 +164,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     public MemoryBudget Memory { get; }
 
     /// <summary>Gets human-readable warnings about this node that need an operator's attention (docs/guides/monitoring.md, warnings).</summary>
-    public IReadOnlyList<string> Warnings => _member.Warnings?.Active ?? [];
+    public IReadOnlyList<string> Warnings => (_application?.Warnings ?? _member.Warnings)?.Active ?? [];
 
     /// <summary>The warnings about dead letters and delayed deliveries that other members have reported.</summary>
     internal IReadOnlyList<NodeWarning> ClusterWarnings => _admin?.ClusterWarnings ?? [];
@@ -197,29 +206,38 @@ public sealed partial class ClusterNode : IAsyncDisposable
     public Task Failed => _failed.Task;
 
     /// <summary>Gets a value that indicates whether this node is preparing to stop. It serves requests until it stops.</summary>
-    public bool IsStopping => _departure is { IsPreparing: true };
+    public bool IsStopping => _departure is { IsPreparing: true } || _application is { IsPreparing: true };
 
     /// <summary>
     /// Gets a task that completes, with the reason, when this node has permanently left the cluster, regardless of what initiated the leave. The node
-    /// should then be stopped; it rejoins when it is started again. Available after <see cref="StartAsync"/>.
+    /// should then be stopped; it rejoins when it is started again. It never completes on an application node. Available after
+    /// <see cref="StartAsync"/>.
     /// </summary>
-    public Task<string> Left => Membership.Left;
+    public Task<string> Left => field ??= _application is null ? Membership.Left : new TaskCompletionSource<string>().Task;
+
+    /// <summary>Gets the health of an application node that has started, or null for a member.</summary>
+    internal Web.Admin.HealthReport? ApplicationHealth => _application?.Health();
+
+    internal bool IsApplication => _application is not null;
+
+    /// <summary>Gets the grains of this node. Available after <see cref="StartAsync"/>.</summary>
+    internal GrainRuntime Runtime => _application?.Runtime ?? _keyspace.Runtime;
 
     /// <summary>Returns this node's view of the cluster's members.</summary>
-    public Members Members() => _admin.Members();
+    public Members Members() => OfMember(_admin).Members();
 
     /// <summary>Returns the status of the Raft groups that have a replica on this node.</summary>
-    public Protocol.Admin.Groups GroupReport() => _admin.Groups();
+    public Protocol.Admin.Groups GroupReport() => OfMember(_admin).Groups();
 
     /// <summary>Returns this node's view of the partitions, with their replicas and leaders.</summary>
-    public Partitions Partitions() => _admin.Partitions();
+    public Partitions Partitions() => OfMember(_admin).Partitions();
 
     /// <summary>Gets the statistics of each member, for the dashboard. Available after <see cref="StartAsync"/>.</summary>
-    internal IMemberFigures? Figures => _admin.Figures;
+    internal IMemberFigures? Figures => _admin?.Figures;
 
     /// <summary>Reads the committed state of a grain for display. Available after <see cref="StartAsync"/>.</summary>
     internal ValueTask<GrainStateTold> ReadGrainAsync(string kind, string identity, CancellationToken ct) =>
-        _keyspace.ReadGrainAsync(kind, identity, ct);
+        Runtime.ReadStateAsync(kind, identity, ct);
 
     /// <summary>
     /// Starts decommissioning a member, or cancels its drain. The drain continues in the background: the member table and that node's
@@ -229,9 +247,17 @@ public sealed partial class ClusterNode : IAsyncDisposable
     /// <param name="stay">True to cancel the drain, which is possible until the member is Removed.</param>
     /// <param name="ct">Cancels the request.</param>
     /// <exception cref="MembershipException">The member does not exist, or the coordinator rejected the request.</exception>
-    public Task<Drained> DecideLeaveAsync(string node, bool stay, CancellationToken ct) => _admin.DecideLeaveAsync(node, stay, ct);
+    public Task<Drained> DecideLeaveAsync(string node, bool stay, CancellationToken ct) => OfMember(_admin).DecideLeaveAsync(node, stay, ct);
 
-    /// <summary>Returns the startup stages. Shutdown runs them in reverse.</summary>
+    T OfMember<T>(T part, [CallerMemberName] string member = "") => _application is null ? part : throw MemberFeatures.Missing(member);
+
+    Stage[] StagesOf(ApplicationHost application) =>
+    [
+        new("connections", () => application.OpenLinks(LinkSettings()), application.CloseLinksAsync),
+        new("grains", () => StartGrains(application), application.StopGrainsAsync),
+    ];
+
+    /// <summary>Returns the startup stages of a member. Shutdown runs them in reverse.</summary>
     Stage[] StartupStages() =>
     [
         new("data directory", _member.OpenDirectory, _member.CloseDirectory),
@@ -262,13 +288,13 @@ public sealed partial class ClusterNode : IAsyncDisposable
 
     async Task StartStagesAsync()
     {
-        if (_options.IsInMemory) LogInMemory(Name);
-        if (UnauthenticatedEndpoints.Of(_options) is { Count: > 0 } open) LogOpen(Name, string.Join(", ", open));
+        if (_options.Storage && _options.IsInMemory) LogInMemory(Name);
+        if (_options.Storage && UnauthenticatedEndpoints.Of(_options) is { Count: > 0 } open) LogOpen(Name, string.Join(", ", open));
         if (!TimeZoneInfo.TryFindSystemTimeZoneById("America/New_York", out _)) LogNoTimeZones(Name);
         Watch(_member.Failed);
         try
         {
-            await _stages.StartAsync(StartupStages(), _cancelStart.Token).ConfigureAwait(false);
+            await _stages.StartAsync(_application is null ? StartupStages() : StagesOf(_application), _cancelStart.Token).ConfigureAwait(false);
         }
         catch
         {
@@ -277,16 +303,19 @@ public sealed partial class ClusterNode : IAsyncDisposable
         }
 
         _started = true;
-        LogStarted(Name, Uid, Membership.Incarnation, System.Address);
+        if (_application is null) LogStarted(Name, Uid, Membership.Incarnation, System.Address);
+        else LogStartedAsApplication(Name, string.Join(", ", _options.Seeds));
         _ = JoinAsync();
     }
 
     /// <summary>
     /// Prepares the node to stop while it continues to serve requests. It leaves the cluster if <see cref="ActorClusterOptions.OnStop"/> requires it,
-    /// transfers its leaderships, and gives load balancers time to react. Call <see cref="StopAsync"/> next.
+    /// transfers its leaderships, and gives load balancers time to react. An application node moves its grains to others. Call
+    /// <see cref="StopAsync"/> next.
     /// </summary>
     /// <param name="ct">Ends the preparation early, without loss of data.</param>
-    public Task PrepareStopAsync(CancellationToken ct = default) => _departure?.PrepareAsync(ct) ?? Task.CompletedTask;
+    public Task PrepareStopAsync(CancellationToken ct = default) =>
+        _application?.PrepareStopAsync(ct) ?? _departure?.PrepareAsync(ct) ?? Task.CompletedTask;
 
     /// <summary>
     /// Stops the node. It transfers its leaderships unless <see cref="PrepareStopAsync"/> has done so, stops what it hosts, notifies the other nodes,
@@ -310,6 +339,8 @@ public sealed partial class ClusterNode : IAsyncDisposable
         if (_started && !Failed.IsCompleted)
             await Grains.DrainAsync().WaitAsync(longest / 4, _setup.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_departure is not null) await _departure.FinishAsync().ConfigureAwait(false);
+        if (_application is not null && !Failed.IsCompleted)
+            await _application.DetachAsync(longest / 2).WaitAsync(longest * 0.6, _setup.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _stages.StopAsync(longest - _setup.Time.GetElapsedTime(began)).ConfigureAwait(false);
         if (_tls.IsValueCreated) _tls.Value?.Dispose();
         LogStopped(Name);
@@ -322,19 +353,28 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _member.OpenLog(
             _options.Log, new LogWriterOptions(MaxBatchBytes: Memory.LogBatch) { SyncInterval = _options.SyncInterval }, _cancelStart.Token);
 
+    LinkOptions LinkSettings() => _setup.ConfigureLinks(new()
+    {
+        Tls = _tls.Value?.Options.ForCalls(_setup.Time),
+        PeerName = _tls.Value?.Options.PeerName,
+        Token = Access.Secret,
+        Questions = Memory.Questions,
+        Responses = Memory.Responses,
+        MaxWaitingBytes = Memory.WaitingOnLink,
+    });
+
+    void StartGrains(ApplicationHost application)
+    {
+        application.StartGrains(Fail);
+        Watch(application.Storage.Failed);
+        WatchConditions(application.Warnings!);
+        JsonGrains.IsStopping = () => Volatile.Read(ref _stopping) != 0;
+        Joined = application.Storage.Joined;
+    }
+
     void OpenPort()
     {
-        _member.OpenPort(
-            _setup.ConfigureLinks(new()
-            {
-                Tls = _tls.Value?.Options.ForCalls(_setup.Time),
-                PeerName = _tls.Value?.Options.PeerName,
-                Token = Access.Secret,
-                Questions = Memory.Questions,
-                Responses = Memory.Responses,
-                MaxWaitingBytes = Memory.WaitingOnLink,
-            }),
-            Access.Refusal);
+        _member.OpenPort(LinkSettings(), Access.Refusal);
         Access.Stand(_member.Links);
         _member.Port.Origins = Access.EnforcedOrigins;
         _member.Port.Map(GrpcApi.MapLater, GrpcApi.AddTo);
@@ -358,15 +398,16 @@ public sealed partial class ClusterNode : IAsyncDisposable
             IsDiskless = _options.IsInMemory,
             HasBackup = !string.IsNullOrEmpty(_options.BackupTo),
         };
-        _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part, new ArchivePart()]);
+        _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part, new ArchivePart(), new ApplicationBuildsPart()]);
         var cacheBytes = _options.CacheMegabytes == 0 ? Memory.Cache : _options.CacheMegabytes * 1024L * 1024;
         _rows = new NodeRowStores(_options, _setup, cacheBytes, _member, Fail);
         var keyspace = _options.Keyspace with { Memory = Memory };
         if (!string.IsNullOrEmpty(_options.BackupTo)) keyspace = keyspace with { TracksChanges = true };
         var directory = _options.IsInMemory || !_setup.Files.IsOfSystem ? null : _options.DataDirectory;
-        _keyspace = new KeyspaceHost(Name, Observers, _dated, keyspace, _options.Grains, _rows, _member, directory, Fail);
-        Cluster = _keyspace.MakeCluster(System);
-        _keyspace.AuditRepairsWith(Access.Audit);
+        var builds = new BuildRegistry(_member, _setup.Time);
+        _keyspace = new KeyspaceHost(Name, Observers, _dated, keyspace, _options.Grains, _rows, _member, builds, directory, Fail);
+        _cluster = _keyspace.MakeCluster(System);
+        Runtime.Audit = Access.Audit;
     }
 
     async Task StopClusterAsync()
@@ -385,14 +426,15 @@ public sealed partial class ClusterNode : IAsyncDisposable
         });
         _departure = new NodeDeparture(_options, _member, _keyspace.State, Failed, _setup.Time, _logger);
         Membership.Changed += _departure.Follow;
-        WatchConditions(_member.Warnings!);
+        _member.Warnings!.Watch(_rows!.LibraryMissing);
+        if (Access.Issuer is { } issuer) _member.Warnings.Watch(new NodeCondition("issuer_unreachable", _ => issuer.CheckKeys()));
+        WatchConditions(_member.Warnings);
     }
 
     void WatchConditions(NodeWarnings warnings)
     {
-        warnings.Watch(_rows!.LibraryMissing, new OpenFilesWatch(NodeReports.OpenFiles, _setup.Time).Condition);
+        warnings.Watch(new OpenFilesWatch(NodeReports.OpenFiles, _setup.Time).Condition);
         if (_tls.Value is { } tls) warnings.Watch(tls.Conditions);
-        if (Access.Issuer is { } issuer) warnings.Watch(new NodeCondition("issuer_unreachable", _ => issuer.CheckKeys()));
         if (_setup.IgnoredProtection is { } ignored) warnings.Watch(new NodeCondition("protection_ignored", _ => ignored));
         foreach (var own in _setup.Warnings()) warnings.Watch(new NodeCondition(own.Name, _ => own.Problem));
         warnings.Look(); // What is wrong from the start is logged before the node serves.
@@ -412,11 +454,12 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _admin = new AdminHost(Name, _member, _keyspace.State, MapChanges, _keyspace.Loads, () => IsStopping, Access.Audit)
         {
             Deployment = Deployment.ReportAsync,
+            RemoveApplication = Runtime.Applications!.Builds.RemoveAsync,
             Backups = _backups?.Monitor,
             ResetTime = ct => TimeReset.RunAsync(_keyspace.State, _keyspace.Clock, ct),
             Tls = () => (_tls.Value?.ValidUntil, HttpTls is not null),
         };
-        _admin.Start(System, Access.Actors, _keyspace.ReportStatisticsAsync, _setup.Time);
+        _admin.Start(System, Access.Actors, Runtime.Statistics.ReportAsync, _setup.Time);
         JsonGrains.IsStopping = () => IsStopping || Volatile.Read(ref _stopping) != 0;
         Joined = UpAsync();
     }
@@ -426,9 +469,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
         try
         {
             // Proto.Cluster starts in client mode, because ActorCluster replaces its gossip, heartbeats and consensus.
-            await Cluster.StartClientAsync().ConfigureAwait(false);
+            if (_application is null) await Cluster.StartClientAsync().ConfigureAwait(false);
             await Joined.ConfigureAwait(false);
-            LogJoined(Name, Membership.ClusterId);
+            LogJoined(Name, Keyspace.Members.ClusterId);
         }
         catch (OperationCanceledException) when (Volatile.Read(ref _stopping) != 0)
         {
@@ -456,6 +499,9 @@ public sealed partial class ClusterNode : IAsyncDisposable
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Name} started: uid {Uid}, incarnation {Incarnation}, at {Address}")]
     partial void LogStarted(string name, NodeUid uid, ulong incarnation, string address);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Name} started as an application node, and looks for storage nodes at {Seeds}")]
+    partial void LogStartedAsApplication(string name, string seeds);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

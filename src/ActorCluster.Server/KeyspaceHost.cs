@@ -1,7 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Merging;
@@ -9,8 +8,6 @@ using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
-using ActorCluster.Protocol.Figures;
-using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
@@ -36,11 +33,12 @@ namespace ActorCluster;
 /// <param name="grains">The options for virtual actors.</param>
 /// <param name="rows">The row stores of the partitions.</param>
 /// <param name="member">The underlying membership and Raft layer.</param>
+/// <param name="builds">Records the builds of application nodes.</param>
 /// <param name="dataDirectory">The node's directory in the real file system, or null.</param>
 /// <param name="fail">Called when the node must stop.</param>
 sealed class KeyspaceHost(
     string name, ObserverRegistry observers, ClusterNodeSetup setup, KeyspaceOptions options, GrainOptions grains, NodeRowStores rows,
-    MembershipHost member, string? dataDirectory, Action<Exception> fail)
+    MembershipHost member, BuildRegistry builds, string? dataDirectory, Action<Exception> fail)
 {
     readonly GrainRuntime _runtime = new(member.Identity.Uid, name, setup.Kinds, options, grains, setup.Time, MembershipHost.Chance())
     {
@@ -50,6 +48,7 @@ sealed class KeyspaceHost(
         OtherParts = partition => rows.Parts(partition.Group),
         KeyRows = partition => rows.Keys(partition.Group),
         GrainRows = partition => rows.Grains(partition.Group),
+        Builds = builds,
     };
 
     MemoryWatch? _memory;
@@ -59,9 +58,7 @@ sealed class KeyspaceHost(
     SplitPlanner? _splits;
     LoadReports? _loads;
 
-    public NamedCalls NamedCalls => _runtime.NamedCalls;
-
-    public DeploymentMonitor Deployment => _runtime.Deployment;
+    public GrainRuntime Runtime => _runtime;
 
     public ClusterClock Clock => field ??= new ClusterClock(member.Links, State, setup.Time);
 
@@ -72,26 +69,6 @@ sealed class KeyspaceHost(
         new CallOptions { AttemptTimeout = options.AttemptTimeout, RequestTimeout = options.RequestTimeout },
         setup.Time,
         Random.Shared.NextDouble);
-
-    public KvRouter Kv => _runtime.Kv;
-
-    public GrainRepairClient Repair => _runtime.Repair;
-
-    public void AuditRepairsWith(Action<Protocol.Access.AuditEntry> audit) => _runtime.Audit = audit;
-
-    public GrainClient Grains => _runtime.Grains;
-
-    public GrainTransferClient Transfer => _runtime.Transfer;
-
-    public DeadLetterClient DeadLetters => _runtime.DeadLetters;
-
-    public DeliverySummary LocalDeliveries => _runtime.LocalDeliveries;
-
-    /// <summary>Reads the committed state of a grain for display.</summary>
-    public ValueTask<GrainStateTold> ReadGrainAsync(string kind, string identity, CancellationToken ct) =>
-        _runtime.ReadStateAsync(kind, identity, ct);
-
-    public Task<NodeStatistics> ReportStatisticsAsync(GetStatistics request) => _runtime.Statistics.ReportAsync(request);
 
     /// <summary>Gets the caller for table requests.</summary>
     public TableCaller Tables => field ??= new TableCaller(_runtime.Caller);
@@ -135,6 +112,7 @@ sealed class KeyspaceHost(
         _runtime.Start(system, member.Links, Replicas(), ReportSettled);
         new TableService(State, options, member.Links.Deadlines) { CommitTimes = new CommitTimes(Tables) }.Serve(member.Links.Handlers);
         Map.Serve();
+        builds.Serve();
         _chores = TableMaintenanceActor.Spawn(
             system,
             new TableMaintenanceActor.Services(State, Clock, member.Links.Deadlines, options.RequestTimeout, setup.Time));
@@ -154,12 +132,12 @@ sealed class KeyspaceHost(
             PartitionConditions.MemoryFull(options.Memory.State),
             PartitionConditions.RestoreAbandoned(State),
             PartitionConditions.DisklessMajority(State));
-        member.Warnings.Watch(_runtime.IndexBuilders.Condition, _runtime.ActivationsFull, _runtime.CrashCondition);
-        member.Warnings.Watch(DeliveryConditions.Of(() => LocalDeliveries, setup.Time, () => State.Replicas.Any(replica => replica.IsRestoring)));
-        member.Warnings.Watch(_runtime.TopicConditions);
+        member.Warnings.Watch([_runtime.IndexBuilders.Condition, .. _runtime.Conditions]);
+        member.Warnings.Watch(
+            DeliveryConditions.Of(() => _runtime.LocalDeliveries, setup.Time, () => State.Replicas.Any(replica => replica.IsRestoring)));
         member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));
         member.Warnings.Watch(Clock.Conditions);
-        member.Warnings.Watch(Deployment.Start(system));
+        member.Warnings.Watch(_runtime.Deployment.Start(system));
         member.Membership.Changed += _runtime.Update;
         var placement = system.Root.SpawnNamed(Props.FromProducer(() => new PlacementActor(PlacementServices())), PlacementActor.ActorName);
         var settled = LinkMessage.ContentOneofCase.ReplicasSettled;

@@ -58,7 +58,13 @@ public sealed partial class HttpApi : IDisposable
         if (_node.IsStopping) http.Response.Headers.Connection = "close";
         try
         {
-            if (_gate is not null)
+            if (_node.IsApplicationNode && !IsOfApplicationNode(RouteTable.Match(http, outside)))
+            {
+                var served = _gate is null ? "/health and /metrics" : "/health, because it cannot check tokens";
+                var message = $"an application node serves only {served}; send this request to a storage node";
+                await JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.NotFound, message));
+            }
+            else if (_gate is not null)
             {
                 await _gate.PrepareAsync(http);
                 await AuthorizeAndDispatchAsync(http, _gate, outside);
@@ -88,6 +94,9 @@ public sealed partial class HttpApi : IDisposable
             });
         }
     }
+
+    bool IsOfApplicationNode(RoutedRequest request) =>
+        request.Resource.Template.StartsWith("/health", StringComparison.Ordinal) || (_gate is null && request.Resource.Template == "/metrics");
 
     ValueTask AuthorizeAndDispatchAsync(HttpContext http, HttpGate gate, int outside)
     {

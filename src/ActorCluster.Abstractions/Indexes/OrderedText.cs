@@ -35,6 +35,18 @@ static class OrderedText
         }
     }
 
+    /// <summary>Returns whether <see cref="Write"/> can have produced these bytes.</summary>
+    public static bool IsValid(ReadOnlySpan<byte> bytes)
+    {
+        var at = 0;
+        while (at < bytes.Length) at += bytes[at] >= 0xe0 ? 3 : bytes[at] >= 0x80 ? 2 : 1;
+        if (at != bytes.Length) return false;
+        var text = Read(bytes);
+        var written = new byte[LengthOf(text)];
+        Write(text, written);
+        return bytes.SequenceEqual(written);
+    }
+
     public static string Read(ReadOnlySpan<byte> bytes)
     {
         Span<char> units = bytes.Length <= 512 ? stackalloc char[bytes.Length] : new char[bytes.Length];

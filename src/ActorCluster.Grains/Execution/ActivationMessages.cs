@@ -20,12 +20,21 @@ interface IActivationActor : IActivationInbox
 sealed record MailboxAction(Action Run) : IIgnoreDeadLetterLogging;
 
 /// <summary>Ends an activation if it is still idle by then.</summary>
-sealed record Passivate(long IdleMs, string Reason) : IIgnoreDeadLetterLogging;
+sealed record Passivate(long IdleMs, string Reason) : IIgnoreDeadLetterLogging
+{
+    /// <summary>Gets whether only the idle time has passed, and the node has enough room.</summary>
+    public bool IsRoutine { get; init; }
+}
 
 /// <summary>Ends an activation after the calls that it has started.</summary>
 sealed record Retire(DeactivationReason Why, string Reason) : IIgnoreDeadLetterLogging
 {
     public static readonly Retire ToMove = new(DeactivationReason.Moved, "it moves to a node that has the code for a call");
+    public static readonly Retire ToDrain = new(DeactivationReason.NodeStopping, "its node is about to stop");
+
+    /// <summary>An activation ignores this request if it has anything that the next one would not continue.</summary>
+    public static readonly Retire ToBalance = new(DeactivationReason.Moved, "its node has more activations than the others");
+
     public static readonly Retire OnRequest = new(DeactivationReason.Requested, "it called DeactivateOnIdle");
 }
 

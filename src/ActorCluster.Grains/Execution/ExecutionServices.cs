@@ -2,47 +2,51 @@ using ActorCluster.Grains.InMemory;
 using ActorCluster.Grains.Statistics;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
-using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>What the activations of one node need to run their calls.</summary>
-sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, GrainOptions options, TimeProvider time, string nodeName)
+sealed class ExecutionServices(NodeContext node)
 {
-    readonly long _start = time.GetTimestamp();
+    volatile bool _areEffectsHeldByStorage;
 
-    public KeyspaceState State => state;
+    public KeyspaceState State { get; } = node.State;
 
-    public GrainOptions Options => options;
+    public GrainOptions Options { get; } = node.Options;
 
-    public TimeProvider Time => time;
+    public TimeProvider Time { get; } = node.Time;
 
-    public DeadlineTokens Deadlines => deadlines;
+    public DeadlineTokens Deadlines { get; } = node.Deadlines;
 
     /// <summary>Signals, by the clock of <see cref="NowMs"/>, that the deadlines of turns are near.</summary>
-    public DeadlineTokens TurnDeadlines { get; } = new(time);
+    public DeadlineTokens TurnDeadlines { get; } = new(node.Time);
 
-    public long NowMs => (long)time.GetElapsedTime(_start).TotalMilliseconds;
+    public long NowMs => node.NowMs;
 
-    public uint Capability => state.Members.Capability;
+    public uint Capability => node.Capability;
 
-    public CallTimeouts CallTimeouts => new(options.RequestTimeout, time);
+    public CallTimeouts CallTimeouts => node.CallTimeouts;
 
-    public HandlerLog FaultLog { get; } = new(Proto.Log.CreateLogger("ActorCluster.Grains"), time, nodeName);
+    public HandlerLog FaultLog => node.FaultLog;
 
     public CallLog CallLog { get; } = new(Proto.Log.CreateLogger("ActorCluster.Grains"));
 
-    public CrashGuard Crashes { get => field ?? throw NotStarted(); set; }
+    public required CrashGuard Crashes { get; init; }
 
-    public InMemoryRecords InMemoryRecords { get; } = new(() => (long)time.GetElapsedTime(0).TotalMilliseconds);
+    public InMemoryRecords InMemoryRecords { get; } = new(() => (long)node.Time.GetElapsedTime(0).TotalMilliseconds);
+
+    public LiveStateBudget LiveStates { get; } = new(LiveStateBudget.DefaultBytes, node.Time);
 
     public BatchExclusions BatchExclusions { get; } = new();
 
     public PendingDeactivations PendingDeactivations { get; } = new();
 
-    public CodeScheduler Scheduler { get; set; } = CodeScheduler.ThreadPool;
+    public CodeScheduler Scheduler { get; } = node.Scheduler;
+
+    /// <summary>Replaces the blocking read of collection rows from a leader, which the one thread of a simulation cannot wait for.</summary>
+    public Func<string, PlacedGrain, PlacedReply>? ReadRemoteRows { get; set; }
 
     /// <summary>Replaces a turn's blocking wait for the next leader of its rows, which the one thread of a simulation cannot perform.</summary>
     public Func<Activation, ReadCollectionRows, PlacedReply?>? ReadFromAnyReplica { get; set; }
@@ -50,27 +54,25 @@ sealed class ExecutionServices(KeyspaceState state, DeadlineTokens deadlines, Gr
     /// <summary>Is called when a long poll has waited in vain, so that a unit test can skip ahead.</summary>
     public Action? WaitExpired { get; set; }
 
-    public ActivationMemory Memory { get; set; } = new(long.MaxValue);
+    public required ActivationMemory Memory { get; init; }
 
-    public ITransactionParticipants Transactions { get => field ?? throw NotStarted(); set; }
+    /// <summary>Gets or sets the node's transactions. They call grains, so they are created later, but before any request is served.</summary>
+    public ITransactionParticipants Transactions { get => field ?? throw new InvalidOperationException("The node has not started."); set; }
 
-    public WaitForGraph WaitForGraph { get => field ?? throw NotStarted(); set; }
+    public required WaitForGraph WaitForGraph { get; init; }
 
-    public Func<string, KindStatistics>? StatisticsOf { get; set; }
+    public Func<string, KindStatistics>? StatisticsOf { get; init; }
 
-    /// <summary>Gets or sets the application's version in UTF-8, which the grains that it changes record.</summary>
-    public ByteString ApplicationVersion { get; set; } = ByteString.Empty;
+    /// <summary>Gets the application's version in UTF-8, which the grains that it changes record.</summary>
+    public ByteString ApplicationVersion { get; init; } = ByteString.Empty;
 
-    /// <summary>Returns the name of a writer for a log entry, or nothing while some members would not store it.</summary>
-    public ByteString Stamp(string writer) => Capability >= Capabilities.GrainChanges ? ByteString.CopyFromUtf8(writer) : ByteString.Empty;
+    /// <summary>Gets or sets whether a restore holds the deliveries, as the storage nodes have last reported to an application node.</summary>
+    public bool AreEffectsHeldByStorage { get => _areEffectsHeldByStorage; set => _areEffectsHeldByStorage = value; }
 
     /// <summary>Returns whether a restore holds the deliveries of a grain. It holds all partitions, so any replica can answer that.</summary>
     public bool AreEffectsHeld(string identity) =>
-        ((state.Map is { } map ? state.Replica(map.Find(identity).Group) : null) ?? state.Replicas.FirstOrDefault())
-            ?.Part<GrainStatePart>().AreEffectsHeld == true;
+        ((State.Map is { } map ? State.Replica(map.Find(identity).Group) : null) ?? State.Replicas.FirstOrDefault())
+            ?.Part<GrainStatePart>().AreEffectsHeld ?? AreEffectsHeldByStorage;
 
-    public void After(TimeSpan delay, Action action) => _ = Task.Delay(delay, time)
-        .ContinueWith(_ => action(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-
-    static InvalidOperationException NotStarted() => new("The grain features of this node have not been started.");
+    public void After(TimeSpan delay, Action action) => node.After(delay, action);
 }

@@ -62,6 +62,9 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     ExecutionServices Services => _calls.Services;
 
+    /// <summary>Gets whether it has timers, streams or background work, which end with it. An open stream has a timer.</summary>
+    bool HasOngoingWork => Grain.Timers.HasAny || Grain.Timers.IsKeptLoaded || _calls.Background is { IsRunning: true };
+
     public static Props PropsOf(Activation activation, GrainTurns turns, IGrainLog log, ExecutionServices services, PID host)
     {
         var mailbox = new ActivationMailbox();
@@ -173,6 +176,8 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             case Adopted leader:
                 _calls.Survivor?.Adopt(leader).ForEach(Tick);
                 _calls.Continue();
+                break;
+            case Retire retire when retire == Retire.ToBalance && HasOngoingWork:
                 break;
             case Retire retire:
                 _calls.Retire(retire);

@@ -17,8 +17,8 @@ public sealed record GrainOptions
         GC.GetGCMemoryInfo() is var memory && memory.MemoryLoadBytes >= memory.HighMemoryLoadThresholdBytes;
 
     /// <summary>
-    /// Gets the maximum number of activations for the partitions that this node leads. Beyond it, the least recently used are deactivated. The
-    /// same limit applies separately to activations that other nodes place here (<see cref="GrainKindOptions.Placement"/>).
+    /// Gets the maximum number of activations that run on this node, whichever node leads their partitions. Beyond it, the least recently used
+    /// are deactivated.
     /// </summary>
     public int MaxActivations { get; init; } = 100_000;
 

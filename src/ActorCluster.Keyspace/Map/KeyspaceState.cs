@@ -226,6 +226,13 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
     /// <summary>Records a hint about a partition's leader.</summary>
     public void Learn(uint partition, string address, ulong term) => _hints[partition] = (address, term);
 
+    /// <summary>Removes the hints that name a node which has stopped responding.</summary>
+    internal void ForgetLeadersAt(string address)
+    {
+        foreach (var hint in _hints)
+            if (hint.Value.Address == address) _hints.TryRemove(hint);
+    }
+
     /// <summary>Applies a membership snapshot. Its partition map is ignored unless it is newer.</summary>
     /// <returns>Whether the partition map changed.</returns>
     internal bool Update(MembershipSnapshot members)

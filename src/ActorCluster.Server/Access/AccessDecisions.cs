@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Links.Access;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
 using Google.Protobuf;
@@ -21,7 +22,8 @@ static class AccessDecisions
     static readonly TimeSpan LongestLife = TimeSpan.FromDays(3650);
     static readonly TimeSpan DuplicateWindow = TimeSpan.FromHours(1);
 
-    public static (AccessState State, Failure? Failure) Apply(AccessState state, AccessCommand command)
+    /// <summary>Applies a command. Below the level that has the role of applications, the result is that of earlier releases.</summary>
+    public static (AccessState State, Failure? Failure) Apply(AccessState state, AccessCommand command, uint level = Capabilities.Current)
     {
         if (command.Noted is { } noted) return (Note(state, noted), null);
         var tokens = new SortedDictionary<string, Token>(StringComparer.Ordinal);
@@ -30,7 +32,8 @@ static class AccessDecisions
         Failure? failure;
         (auditEntry.What, failure) = command.CommandCase switch
         {
-            AccessCommand.CommandOneofCase.Create => ($"create token {TextOf(command.Create.Token)}", Create(tokens, command.Create, auditEntry)),
+            AccessCommand.CommandOneofCase.Create =>
+                ($"create token {TextOf(command.Create.Token, level)}", Create(tokens, command.Create, auditEntry, level)),
             AccessCommand.CommandOneofCase.Rotate => ($"rotate token {command.Rotate.Name}", Rotate(tokens, command.Rotate, auditEntry.AtMs)),
             AccessCommand.CommandOneofCase.Revoke =>
                 ($"revoke token {command.Revoke.Name}", tokens.Remove(command.Revoke.Name) ? null : NoToken(command.Revoke.Name)),
@@ -77,10 +80,10 @@ static class AccessDecisions
         return auditEntry;
     }
 
-    static Failure? Create(SortedDictionary<string, Token> tokens, CreateToken create, AuditEntry origin)
+    static Failure? Create(SortedDictionary<string, Token> tokens, CreateToken create, AuditEntry origin, uint level)
     {
         var asked = create.Token ?? new Token();
-        if ((Check(asked) ?? CheckHash(tokens, asked.Hash) ?? CheckLife(create.LivesMs)) is { } wrong) return wrong;
+        if ((Check(asked, level) ?? CheckHash(tokens, asked.Hash) ?? CheckLife(create.LivesMs)) is { } wrong) return wrong;
         if (tokens.ContainsKey(asked.Name))
             return Failures.NotExecuted(ErrorCode.Conflict, $"there is a token '{asked.Name}' already: rotate it, or revoke it first");
         if (tokens.Count >= MaxTokens)
@@ -113,14 +116,16 @@ static class AccessDecisions
         return null;
     }
 
-    static Failure? Check(Token token)
+    static Failure? Check(Token token, uint level)
     {
         if (!ActorClusterOptionsValidator.IsName(token.Name))
             return Wrong(string.Create(
                 CultureInfo.InvariantCulture,
                 $"name is \"{Printable.Of(token.Name)}\": give 1 to {ActorClusterOptionsValidator.MaxNameLength} of A-Z a-z 0-9 . _ -"));
-        if (token.Role is not (AccessRole.Reader or AccessRole.Writer or AccessRole.Operator))
-            return Wrong("role is none of reader, writer and operator");
+        if (!IsKnown(token.Role, level))
+            return Wrong($"role is none of reader, writer{(level >= Capabilities.ApplicationNodes ? ", application" : "")} and operator");
+        if (token.Role == AccessRole.Application && (token.Requests > 0 || token.Limits is { Keys.Count: > 0 } or { Tables.Count: > 0 }))
+            return Wrong("an application can be limited only to the kinds that it hosts, and not by keys, tables or a rate");
         var limits = token.Limits is null ? [] : token.Limits.Keys.Concat(token.Limits.Tables).Concat(token.Limits.Kinds).ToList();
         if (limits.Count > 0 && token.Role == AccessRole.Operator)
             return Wrong("keys, tables and kinds limit readers and writers: an operator may do everything");
@@ -145,11 +150,15 @@ static class AccessDecisions
             ? null
             : Wrong(string.Create(CultureInfo.InvariantCulture, $"a time is longer than {LongestLife.TotalDays:0} days"));
 
-    static string TextOf(Token? token)
+    static bool IsKnown(AccessRole role, uint level) => role is AccessRole.Reader or AccessRole.Writer or AccessRole.Operator
+        || (role == AccessRole.Application && level >= Capabilities.ApplicationNodes);
+
+    static string TextOf(Token? token, uint level)
     {
         if (token is null) return "";
         var limits = token.Limits is { } some && some.CalculateSize() > 0 ? $", {Caller.TextOf(some)}" : "";
-        return $"{Printable.Of(token.Name)} ({token.Role}{limits})";
+        var role = token.Role.ToString(token.Role == AccessRole.Nobody || IsKnown(token.Role, level) ? "G" : "D");
+        return $"{Printable.Of(token.Name)} ({role}{limits})";
     }
 
     static Failure NoToken(string name) => Failures.NotExecuted(ErrorCode.NotFound, $"there is no token '{Printable.Of(name)}'");

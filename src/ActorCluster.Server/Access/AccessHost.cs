@@ -100,8 +100,11 @@ sealed class AccessHost : IAsyncDisposable
             // Until the first view arrives, it is unknown whether any tokens exist.
             if (members.View > 0) Guard.Learn(members.Access);
         };
-        Service = new AccessService(_name, Part, new CoordinatorLeader(member.Membership, member.Links, _time), _reach =
-            new ViewPropagation(system, _time), member.Links, _time);
+        _reach = new ViewPropagation(system, _time);
+        Service = new AccessService(_name, Part, new CoordinatorLeader(member.Membership, member.Links, _time), _reach, member.Links, _time)
+        {
+            Level = () => member.Membership.Current.Capability,
+        };
         Service.Serve();
         _audit = new AuditTrail(_name, Service.NoteAsync, Guard, _time, _logger);
     }

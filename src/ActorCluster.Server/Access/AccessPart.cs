@@ -28,7 +28,7 @@ sealed class AccessPart : ICoordinatorPart
     public PartResult Apply(ByteString command, CommittedView view)
     {
         var before = _state;
-        (_state, var failure) = AccessDecisions.Apply(before, AccessCommand.Parser.ParseFrom(command));
+        (_state, var failure) = AccessDecisions.Apply(before, AccessCommand.Parser.ParseFrom(command), view.Capability);
         var isChanged = !ReferenceEquals(before.List, _state.List);
         return new PartResult(isChanged, new AccessReply { Failure = failure, View = isChanged ? view.View + 1 : 0 });
     }

@@ -1,4 +1,5 @@
 using ActorCluster.Links;
+using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
@@ -15,6 +16,9 @@ namespace ActorCluster.Access;
 sealed class AccessService(string node, AccessPart part, CoordinatorLeader leader, ViewPropagation spread, NodeLinks links, TimeProvider time)
     : IAccessOperations
 {
+    /// <summary>Gets the function that returns the cluster's capability level.</summary>
+    public Func<uint> Level { get; init; } = static () => Capabilities.Current;
+
     public void Serve() => links.Handlers.Answer(LinkMessage.ContentOneofCase.AccessRequest, AnswerAsync, forClients: true);
 
     public async Task<AccessReply> AskAsync(AccessRequest request, string by, string from, CancellationToken ct)
@@ -22,6 +26,8 @@ sealed class AccessService(string node, AccessPart part, CoordinatorLeader leade
         if (request.Command is { } command)
         {
             if (command.Noted is not null) return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "only nodes write the audit log"));
+            if (command.Create?.Token?.Role == AccessRole.Application && Level() < Capabilities.ApplicationNodes)
+                return Fail(Failures.NotExecuted(ErrorCode.InvalidArgument, "not all nodes know the role application yet; upgrade all nodes"));
             command.Origin = new AuditEntry { AtMs = (ulong)time.GetUtcNow().ToUnixTimeMilliseconds(), By = by, From = from, Node = node };
         }
 

@@ -57,6 +57,9 @@ sealed partial class AdminActor(
     /// <summary>Gets the function that sets back the time of the partitions that this node leads.</summary>
     public Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; } = static _ => Task.FromResult(new PartitionTimeReset());
 
+    /// <summary>Gets the function that forgets the kinds of an application whose application nodes are gone.</summary>
+    public Func<string, Task<ApplicationRemoved>> RemoveApplication { get; init; } = static _ => Task.FromResult(new ApplicationRemoved());
+
     public Task ReceiveAsync(IContext context) =>
         CallerInfo.Of(context.Headers).Failure is { } refused ? Refuse(context, refused) : AnswerAsync(context);
 
@@ -79,6 +82,7 @@ sealed partial class AdminActor(
         Drain drain => RespondLater(context, ct => decideLeave(drain.Node, drain.Stay, ct), $"{(drain.Stay ? "undrain" : "drain")} {drain.Node}"),
         ChangePartition change => RespondLater(context, ct => changePartition(change, ct), AuditActionOf(change)),
         ResetPartitionTime => RespondLater(context, ResetTime, "reset the time of partitions"),
+        RemoveApplication remove => RespondLater(context, _ => RemoveApplication(remove.Name), $"remove the application {remove.Name}"),
         Subscribe subscribe => OnSubscribe(context, subscribe.AllEvents),
         Unsubscribe => OnUnsubscribe(context, context.Sender),
         Terminated terminated => OnUnsubscribe(context, terminated.Who),

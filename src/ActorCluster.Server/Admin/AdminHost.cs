@@ -33,6 +33,9 @@ sealed class AdminHost(
 
     public required Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; }
 
+    /// <summary>Gets the function that removes the builds of an application, and returns their number.</summary>
+    public required Func<string, Task<(int Builds, Failure? Failure)>> RemoveApplication { get; init; }
+
     public BackupMonitor? Backups { get; init; }
 
     /// <summary>Gets the function that returns when the node's certificate expires, if it has one, and whether the HTTP API uses it.</summary>
@@ -94,6 +97,12 @@ sealed class AdminHost(
             ? await above.WhyNotMergedAsync(below, ct).ConfigureAwait(false)
             : null;
 
+    async Task<ApplicationRemoved> RemoveApplicationAsync(string application)
+    {
+        var (builds, failure) = await RemoveApplication(application).ConfigureAwait(false);
+        return failure is null ? new ApplicationRemoved { Builds = (uint)builds } : throw new MembershipException(failure);
+    }
+
     NodeUid Find(string node) => member.Membership.Current.FindCalled(node)?.Uid
         ?? throw new MembershipException(Failures.NotExecuted(ErrorCode.NotFound, $"no member has the name, address or uid '{node}'"));
 
@@ -106,6 +115,7 @@ sealed class AdminHost(
             Vitals = () => new(NodeReports.Vitals(name, member, Groups(), Tls(), time)) { ClusterWarnings = { ClusterWarnings } },
             Deployment = Deployment,
             ResetTime = ResetTime,
+            RemoveApplication = RemoveApplicationAsync,
             MayNotify = subscriber => gate.MayNotify(subscriber, system.Address),
         });
         system.Root.SpawnNamed(admin, AdminActor.Name);

@@ -34,6 +34,7 @@ public static class ActorClusterEndpoints
         var api = routes.ServiceProvider.GetRequiredService<NodeApi>();
         api.IsMapped = true;
         RaiseStreamLimit(routes);
+        MemberFeatures.WarnIfApplicationNode(routes.ServiceProvider, "MapActorCluster serves only the health probes and the metrics");
         var group = routes.MapGroup("");
         var apiRoutes = new ActorClusterRoutes(group, api);
         configure(apiRoutes);
@@ -54,7 +55,8 @@ public static class ActorClusterEndpoints
     {
         RaiseStreamLimit(routes);
         var group = routes.MapGroup("");
-        GrpcApi.Map(group, healthAndReflection);
+        if (!MemberFeatures.WarnIfApplicationNode(routes.ServiceProvider, "MapActorClusterGrpc maps nothing"))
+            GrpcApi.Map(group, healthAndReflection);
         return group;
     }
 

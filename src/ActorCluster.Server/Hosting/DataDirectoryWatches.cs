@@ -45,7 +45,8 @@ sealed partial class DataDirectoryWatches(IOptions<ActorClusterOptions> options,
     /// <summary>Returns the data directory if it is under the content root and contains no configuration file that is reloaded.</summary>
     string? WatchedDataDirectory()
     {
-        if (options.Value.IsInMemory || services.GetService<IHostEnvironment>() is not { ContentRootPath: { Length: > 0 } root }) return null;
+        if (!options.Value.Storage || options.Value.IsInMemory) return null;
+        if (services.GetService<IHostEnvironment>() is not { ContentRootPath: { Length: > 0 } root }) return null;
         var data = Path.GetFullPath(options.Value.DataDirectory);
         var reloaded = ((services.GetService<IConfiguration>() as IConfigurationRoot)?.Providers ?? [])
             .OfType<FileConfigurationProvider>()

@@ -78,7 +78,7 @@ sealed partial class DevelopmentCluster(
     }
 
     /// <summary>A node with only some of these settings is probably meant to join a real cluster, so it must not form one of its own.</summary>
-    static bool IsUnconfigured(ActorClusterOptions options) => options is { Seeds.Count: 0, Expect: 0 }
+    static bool IsUnconfigured(ActorClusterOptions options) => options is { Storage: true, Seeds.Count: 0, Expect: 0 }
         && Array.TrueForAll([options.Name, options.Listen, options.Advertise, options.DataDirectory], string.IsNullOrEmpty);
 
     string TakePort(int first)

@@ -43,6 +43,10 @@ sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
     public async ValueTask<DeploymentReport?> DeploymentAsync(CancellationToken ct) =>
         node.Starting.Length == 0 ? await node.Deployment.ReportAsync(ct).ConfigureAwait(false) : null;
 
+    public bool IsApplicationNode => node.IsApplication;
+
+    public HealthReport? ApplicationHealth => node.ApplicationHealth;
+
     public bool IsStopping => node.IsStopping;
 
     public string Starting => node.Starting;

@@ -11,7 +11,7 @@ static class NodeReadiness
         await node.Joined.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (node.Joined.IsCompletedSuccessfully && !node.IsStopping)
         {
-            if (node.Partitions().Partitions_.All(partition => partition.Leader != 0)) return true;
+            if (node.IsApplication || node.Partitions().Partitions_.All(partition => partition.Leader != 0)) return true;
             await Task.Delay(PollInterval, time, ct).ConfigureAwait(false);
         }
 

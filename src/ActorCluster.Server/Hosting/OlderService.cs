@@ -23,6 +23,7 @@ sealed partial class OlderService(ClusterNode node, IOptions<ActorClusterOptions
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         var wanted = options.Value;
+        if (!wanted.Storage) return;
         var apis = new OlderApis(new NodeOperations(node), new NodeStoreGroup(node, wanted), node.Memory, _time);
         if (HostPort.TryParse(wanted.OlderKeys, out var keys))
         {

@@ -39,12 +39,24 @@ public sealed class ActorClusterOptions
     /// <summary>Gets or sets the options for virtual actors.</summary>
     public GrainOptions Grains { get; set; } = new();
 
-    /// <summary>Gets or sets the name of this node, which must be unique in the cluster.</summary>
+    /// <summary>Gets or sets the name of this node, which must be unique among the members. An application node defaults to its host.</summary>
     public string Name
     {
-        get => Membership.Name;
+        get => Storage || Membership.Name.Length > 0 ? Membership.Name : ApplicationNodeName.OfProcess;
         set => Membership = Membership with { Name = value };
     }
+
+    /// <summary>
+    /// Gets or sets whether this node stores data and is a member of the cluster. If false, it is an application node: it runs grains for the storage
+    /// nodes that its <see cref="Seeds"/> name, and has no disk, vote or cluster port (docs/guides/application-nodes.md).
+    /// </summary>
+    public bool Storage { get; set; } = true;
+
+    /// <summary>
+    /// Gets or sets the token with which an application node authenticates to storage nodes that require tokens. It needs the role
+    /// <c>application</c>. A node with <see cref="Storage"/> does not use it.
+    /// </summary>
+    public string? ApplicationToken { get; set; }
 
     /// <summary>Gets or sets the address, as host:port, at which this node listens for other nodes and clients (Proto.Remote).</summary>
     public string Listen { get; set; } = "";

@@ -42,14 +42,7 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         CheckPlaces(options, problems);
         problems.AddRange(NodeTls.Check(options, time ?? TimeProvider.System));
         CheckAccess(options, problems);
-        Number(
-            problems,
-            nameof(options.Expect),
-            options.Expect,
-            1,
-            MaxExpect,
-            "the number of nodes that form the initial cluster, the same on every node, ");
-        CheckDirectory(options, problems);
+        if (options.Storage) CheckMember(options, problems);
         Number(problems, nameof(options.Partitions), options.Partitions, 1, MaxPartitions);
         Number(problems, nameof(options.ReplicationFactor), options.ReplicationFactor, 1, MaxReplicationFactor);
         Number(problems, nameof(options.CacheMegabytes), options.CacheMegabytes, 0, 1_000_000);
@@ -98,6 +91,13 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         return problems;
     }
 
+    static void CheckMember(ActorClusterOptions options, List<OptionProblem> problems)
+    {
+        const string Meaning = "the number of nodes that form the initial cluster, the same on every node, ";
+        Number(problems, nameof(options.Expect), options.Expect, 1, MaxExpect, Meaning);
+        CheckDirectory(options, problems);
+    }
+
     static void CheckPlaces(ActorClusterOptions options, List<OptionProblem> problems)
     {
         if (!IsName(options.Name))
@@ -108,6 +108,31 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
             problems.Add(new(nameof(options.Name), options.Name, allowed));
         }
 
+        if (options.Storage) CheckListen(options, problems);
+        if (!string.IsNullOrEmpty(options.Http))
+        {
+            var serves = HostPort.TryParse(options.Http, out var http);
+            if (!serves || (options.Storage && HostPort.TryParse(options.Listen, out var listen) && http.Port != 0 && http == listen))
+                problems.Add(
+                    new(nameof(options.Http), options.Http, "the host:port of the HTTP API, e.g. 127.0.0.1:8080, with a different port from Listen"));
+        }
+
+        if (options.Storage) CheckServices(options, problems);
+        CheckRoles(options, problems);
+        if (!IsName(options.Zone))
+            problems.Add(new(
+                nameof(options.Zone),
+                options.Zone,
+                string.Create(CultureInfo.InvariantCulture, $"1 to {MaxNameLength} characters from A-Z a-z 0-9 . _ -")));
+        var label = string.Create(CultureInfo.InvariantCulture, $"1 to {EntryAssembly.MaxLength} characters, without control characters");
+        if (!EntryAssembly.IsValid(options.Application)) problems.Add(new(nameof(options.Application), options.Application, label));
+        if (!EntryAssembly.IsValid(options.ApplicationVersion))
+            problems.Add(new(nameof(options.ApplicationVersion), options.ApplicationVersion, label));
+        CheckSeeds(options, problems);
+    }
+
+    static void CheckListen(ActorClusterOptions options, List<OptionProblem> problems)
+    {
         var listens = HostPort.TryParse(options.Listen, out var listen);
         if (!listens)
             problems.Add(new(nameof(options.Listen), options.Listen, "the host:port on which to listen for nodes and clients, e.g. 127.0.0.1:4050"));
@@ -124,29 +149,13 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
                 null,
                 $"a host:port that the other nodes can reach, because they cannot connect to Listen = {options.Listen}"));
         }
+    }
 
-        if (!string.IsNullOrEmpty(options.Http))
-        {
-            var serves = HostPort.TryParse(options.Http, out var http);
-            if (!serves || (listens && http.Port != 0 && http == listen))
-                problems.Add(
-                    new(nameof(options.Http), options.Http, "the host:port of the HTTP API, e.g. 127.0.0.1:8080, with a different port from Listen"));
-        }
-
+    static void CheckServices(ActorClusterOptions options, List<OptionProblem> problems)
+    {
         problems.AddRange(OptionalPackage.Validate(options));
         if (!problems.Exists(p => p.Field == nameof(options.BackupTo)) && BackupTarget.Check(options) is { } target) problems.Add(target);
         CheckOlder(options, problems);
-        CheckRoles(options, problems);
-        if (!IsName(options.Zone))
-            problems.Add(new(
-                nameof(options.Zone),
-                options.Zone,
-                string.Create(CultureInfo.InvariantCulture, $"1 to {MaxNameLength} characters from A-Z a-z 0-9 . _ -")));
-        var label = string.Create(CultureInfo.InvariantCulture, $"1 to {EntryAssembly.MaxLength} characters, without control characters");
-        if (!EntryAssembly.IsValid(options.Application)) problems.Add(new(nameof(options.Application), options.Application, label));
-        if (!EntryAssembly.IsValid(options.ApplicationVersion))
-            problems.Add(new(nameof(options.ApplicationVersion), options.ApplicationVersion, label));
-        CheckSeeds(options, problems);
     }
 
     static void CheckOlder(ActorClusterOptions options, List<OptionProblem> problems)
@@ -173,7 +182,7 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
             if (ClusterSecret.Read(options.ClusterSecret, out var unread).Count == 0)
                 problems.Add(new(nameof(options.ClusterSecret), options.ClusterSecret, $"{ClusterSecret.Allowed} ({unread})"));
         }
-        else if (options.Tokens && string.IsNullOrEmpty(options.TlsCertificate))
+        else if (options.Storage && options.Tokens && string.IsNullOrEmpty(options.TlsCertificate))
         {
             problems.Add(new(
                 nameof(options.ClusterSecret), null, $"{ClusterSecret.Allowed}, or TLS, because with Tokens the nodes must authenticate each other"));

@@ -37,6 +37,16 @@ public static class ActorClusterSettings
     public static IReadOnlyList<ActorClusterSetting> All { get; } =
     [
         String("Name", "--name", "NAME", "", "name of this node, unique in the cluster", (o, v) => o.Name = v),
+        Flag(
+            "Storage",
+            "--storage",
+            Defaults.Storage,
+            "false: an application node, which runs grains without a disk, a vote or a cluster port, and needs only Seeds",
+            (o, v) => o.Storage = v),
+        String(
+            "ApplicationToken", "--application-token", "TOKEN", "none",
+            "token with which an application node authenticates; set it in the environment or a secret store, because arguments are visible",
+            (o, v) => o.ApplicationToken = v),
         String("Listen", "--listen", "HOST:PORT", "", "address on which this node listens for other nodes and clients", (o, v) => o.Listen = v),
         String(
             "Advertise", "--advertise", "HOST:PORT", "Listen", "address that other nodes and clients connect to, if it differs from Listen", (o, v) =>

@@ -21,7 +21,7 @@ sealed partial class IgnoredSettings
     [
         "Name", "Listen", "Advertise", "Http", "DynamoDb", "AllowedOrigins", "Issuer", "IssuerAudience", "Roles", "Zone", "Seeds", "Expect",
         "DataDirectory", "CacheMegabytes", "SyncInterval", "GracePeriod", "Removal", "Tick", "ProbeInterval", "Quarantine", "Metrics",
-        "RequestTimeout", "ShutdownTimeout", "OnStop", "StopDelay", "Application", "ApplicationVersion",
+        "RequestTimeout", "ShutdownTimeout", "OnStop", "StopDelay", "Application", "ApplicationVersion", "Storage", "ApplicationToken",
     ];
 
     readonly List<(string Field, string Advice)> _found = [];

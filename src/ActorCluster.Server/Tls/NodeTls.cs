@@ -132,7 +132,8 @@ sealed class NodeTls : IDisposable
         return new TlsFiles(options.TlsCertificate, options.TlsKey, options.TlsAuthority)
         {
             PeerName = NameOf(options),
-            Expects = certificate => members.Lacks(certificate, host) ?? NoAddress(certificate, options),
+            // An application node connects as a client does, so its certificate need not name a member.
+            Expects = options.Storage ? certificate => members.Lacks(certificate, host) ?? NoAddress(certificate, options) : null,
         };
     }
 

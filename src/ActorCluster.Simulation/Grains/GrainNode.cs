@@ -75,25 +75,22 @@ sealed class GrainNode : IDisposable
         _lookup = new ReplicatedIdentityLookup(_state, options, time);
         _lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random), OutgoingFilters.Of(kinds.OutgoingFilters));
-        var shared = new GrainHost.Shared(_state, _links, kinds, options, _time, name)
-        {
-            Grains = Grains,
-            ReadRemoteRows = (leader, request) => Peers.FirstOrDefault(peer => peer.Address == leader)?._features.Placed.ReadRows(request)
-                ?? new PlacedReply { Failure = Failures.NotExecuted(ErrorCode.NotLeader, $"{leader} is not listening") },
-        };
-        Execution = shared.Execution;
-        Execution.Scheduler = new CodeScheduler(soon, waits);
-        Execution.ReadFromAnyReplica = (activation, read) => Peers.SelectMany(peer => peer._state.Replicas)
-            .Select(replica => replica.Part<GrainStatePart>().Open(activation.Kind, activation.Identity).Collections?.Source.Rows)
-            .Select(rows => rows is null ? null : new LentCollections(rows, activation, shared).Read(read))
-            .FirstOrDefault(reply => reply is { Failure: null });
+        var node = new NodeContext(_state, _links, options, _time, name) { Scheduler = new CodeScheduler(soon, waits) };
         var caller = SimCaller.Make(_links, _state, new CallOptions(), time, random);
         var observers = new ObserverRegistry(NullLoggerFactory.Instance, time) { Schedule = soon };
         var environment = new GrainEnvironment(_options, SimCaller.Make(_links, _state, deliveries, time, random), caller, observers)
         {
             Crashes = crashes,
         };
-        _features = new GrainFeatures(_system, shared, _lookup, environment);
+        _features = new GrainFeatures(_system, node, kinds, Grains, _lookup, environment);
+        Execution = _features.Hosting.Execution;
+        Execution.ReadRemoteRows = (leader, request) =>
+            Peers.FirstOrDefault(peer => peer.Address == leader)?._features.Hosting.Placed.ReadRows(request)
+                ?? new PlacedReply { Failure = Failures.NotExecuted(ErrorCode.NotLeader, $"{leader} is not listening") };
+        Execution.ReadFromAnyReplica = (activation, read) => Peers.SelectMany(peer => peer._state.Replicas)
+            .Select(replica => replica.Part<GrainStatePart>().Open(activation.Kind, activation.Identity).Collections?.Source.Rows)
+            .Select(rows => rows is null ? null : new LentCollections(rows, activation, node).Read(read))
+            .FirstOrDefault(reply => reply is { Failure: null });
         _features.Update(members);
 
         new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
@@ -133,9 +130,7 @@ sealed class GrainNode : IDisposable
     /// <summary>The active warnings about load and clocks, each after the name of its condition.</summary>
     public IEnumerable<string> Warnings =>
         from condition in DeliveryConditions.Of(_features.DeadLetters.LocalSummary, _time)
-            .Append(_features.ActivationsFull)
-            .Append(_features.CrashCondition)
-            .Concat(_features.Topics.Conditions)
+            .Concat(_features.Conditions)
             .Concat(_state.Clock?.Conditions ?? [])
         let reason = condition.Look(false)
         where reason is not null

@@ -22,6 +22,12 @@ public interface IAdminQueries
     /// <summary>Returns which node runs what, or null while the node is starting.</summary>
     ValueTask<DeploymentReport?> DeploymentAsync(CancellationToken ct) => ValueTask.FromResult<DeploymentReport?>(null);
 
+    /// <summary>Gets a value that indicates whether this is an application node, which reports only its health and its metrics.</summary>
+    bool IsApplicationNode => false;
+
+    /// <summary>Gets the health of an application node that has started, or null for a member.</summary>
+    HealthReport? ApplicationHealth => null;
+
     /// <summary>Gets a value that indicates whether the node is about to stop, in which case callers should use other nodes.</summary>
     bool IsStopping { get; }
 

@@ -11,6 +11,7 @@ public sealed class NodeHealth(string self, IAdminQueries admin)
     public HealthReport Report()
     {
         if (admin.Starting is { Length: > 0 } reason) return HealthReport.OfStarting(self, reason);
+        if (admin.ApplicationHealth is { } own) return own;
         var members = admin.Members();
         var report = HealthReport.From(self, members, members.Formed ? admin.Partitions() : null, admin.Groups(), _wasReady);
         if (report.IsReady) _wasReady = true;

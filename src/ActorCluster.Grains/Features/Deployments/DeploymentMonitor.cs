@@ -8,9 +8,12 @@ using Proto;
 namespace ActorCluster.Grains.Deployments;
 
 /// <summary>Reports which node runs what, and warns of stored work that no node can handle. This class is thread-safe.</summary>
-/// <param name="shared">The services of this node.</param>
+/// <param name="node">This node.</param>
+/// <param name="kinds">The kinds of this node.</param>
+/// <param name="hosts">The nodes that have each kind.</param>
+/// <param name="guests">The activations that other leaders have placed here.</param>
 /// <param name="deliveries">Returns the delayed deliveries of the partitions that this node leads.</param>
-sealed class DeploymentMonitor(GrainHost.Shared shared, Func<DeliverySummary> deliveries)
+sealed class DeploymentMonitor(NodeContext node, GrainKinds kinds, KindHosts hosts, GuestIndex guests, Func<DeliverySummary> deliveries)
 {
     public const string ConditionName = "unserved_grains";
 
@@ -23,13 +26,13 @@ sealed class DeploymentMonitor(GrainHost.Shared shared, Func<DeliverySummary> de
 
     static readonly TimeSpan MaxAgeOfReport = TimeSpan.FromMinutes(1);
 
-    readonly PartitionInventories _inventories = new(shared);
+    readonly PartitionInventories _inventories = new(node);
     EventStreamSubscription<object>? _leaderships;
 
     /// <summary>Starts monitoring, and returns the node warning. Sends are left to the warning <c>awaiting_deployment</c>.</summary>
     public NodeCondition Start(ActorSystem system)
     {
-        shared.Hosts.Changed += _inventories.OnBuildsChanged;
+        hosts.Changed += _inventories.OnBuildsChanged;
         // A new leader reads its partition immediately, before the group can fall asleep.
         _leaderships = system.EventStream.Subscribe<PartitionLeadership>(_ => _inventories.Refresh(TimeSpan.MaxValue));
         return new NodeCondition(ConditionName, isActive =>
@@ -51,19 +54,32 @@ sealed class DeploymentMonitor(GrainHost.Shared shared, Func<DeliverySummary> de
     public DeploymentReply ReportOwn()
     {
         _inventories.Refresh(MaxAgeOfReport);
-        return new DeploymentReply { Unserved = { Find(deliveries().Delayed) }, Guests = (uint)shared.GuestCount };
+        return new DeploymentReply { Unserved = { Find(deliveries().Delayed) }, Guests = (uint)guests.Count, Waiting = { Waiting() } };
     }
+
+    /// <summary>Returns for each application of application nodes how many grains have recently found none of its nodes.</summary>
+    public Dictionary<string, uint> Waiting()
+    {
+        var waiting = hosts.Waiting.Count();
+        return hosts.Catalog.Applications.Builds.GroupBy(build => build.Manifest.Name, StringComparer.Ordinal).ToDictionary(
+            application => application.Key,
+            application => (uint)waiting.Where(kind => application.Any(build => build.Find(kind.Key) is not null)).Sum(kind => kind.Value),
+            StringComparer.Ordinal);
+    }
+
+    /// <summary>Returns the application nodes that are attached to this node.</summary>
+    public IEnumerable<DeployedNode> ApplicationNodes() => DeploymentReports.ApplicationNodesOf(hosts.Catalog);
 
     /// <summary>Returns the report of the whole cluster.</summary>
     public async Task<DeploymentReport> ReportAsync(CancellationToken ct)
     {
-        var catalog = shared.Hosts.Catalog;
+        var catalog = hosts.Catalog;
         var request = new DeploymentRequest { Report = new GetDeployment() };
         var replies = catalog.Available.Select(
-            async member => (member.Uid, await shared.Hosts.AskAsync(member, request, MemberTimeout, ct).ConfigureAwait(false)));
+            async member => (member.Uid, await hosts.AskAsync(member, request, MemberTimeout, ct).ConfigureAwait(false)));
         return DeploymentReports.Of(catalog, (await Task.WhenAll(replies).ConfigureAwait(false)).ToDictionary());
     }
 
     List<UnservedWork> Find(IEnumerable<DelayedDeliveries> delayed) =>
-        Unserved.Find(_inventories.Needs, delayed, shared.Hosts.Catalog, shared.Kinds.IsBuiltIn);
+        Unserved.Find(_inventories.Needs, delayed, hosts.Catalog, kinds.IsBuiltIn);
 }

@@ -9,11 +9,15 @@ using Op = ActorCluster.Protocol.Deployments.DeploymentRequest.OpOneofCase;
 namespace ActorCluster.Grains.Deployments;
 
 /// <summary>Serves the deployment requests of other nodes. Clients cannot send them. This class is thread-safe.</summary>
-/// <param name="shared">The services of this node.</param>
+/// <param name="node">This node.</param>
+/// <param name="kinds">The kinds of this node.</param>
+/// <param name="hosts">The nodes that have each kind.</param>
+/// <param name="placer">Runs placement strategies.</param>
 /// <param name="grains">Has this node's stateless workers.</param>
 /// <param name="named">Executes forwarded HTTP and gRPC calls. A simulation has none.</param>
 /// <param name="monitor">Reports unserved work. A simulation has none.</param>
-sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, NamedCalls named, DeploymentMonitor monitor)
+sealed class DeploymentService(
+    NodeContext node, GrainKinds kinds, KindHosts hosts, GrainPlacer placer, GrainService grains, NamedCalls named, DeploymentMonitor monitor)
 {
     public void Serve(LinkHandlers handlers) => handlers.Answer(
         LinkMessage.ContentOneofCase.DeploymentRequest,
@@ -24,12 +28,12 @@ sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, Nam
         switch (request.OpCase)
         {
             case Op.Advertise:
-                shared.Hosts.Exchange.Learn(request.Advertise);
-                return new DeploymentReply { Advertisement = shared.Hosts.Exchange.Advertise() };
+                hosts.Exchange.Learn(request.Advertise);
+                return new DeploymentReply { Advertisement = hosts.Exchange.Advertise() };
             case Op.Bind:
                 return await InBackground(() => new DeploymentReply { Failure = Bind(request.Bind) }).ConfigureAwait(false);
             case Op.ChooseHost:
-                return await InBackground(() => new GrainPlacer(shared).Choose(request.ChooseHost)).ConfigureAwait(false);
+                return await InBackground(() => placer.Choose(request.ChooseHost)).ConfigureAwait(false);
             case Op.CallWorker when grains.Workers.Has(request.CallWorker.Kind):
                 var reply = await grains.Workers.CallAsync(request.CallWorker, default).ConfigureAwait(false);
                 return new DeploymentReply { Reply = reply };
@@ -41,7 +45,7 @@ sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, Nam
             case Op.Report:
                 return monitor.ReportOwn();
             default:
-                return new() { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, $"node {shared.NodeName} cannot serve {request.OpCase}") };
+                return new() { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, $"node {node.Name} cannot serve {request.OpCase}") };
         }
     }
 
@@ -49,17 +53,17 @@ sealed class DeploymentService(GrainHost.Shared shared, GrainService grains, Nam
     Task<DeploymentReply> InBackground(Func<DeploymentReply> run)
     {
         var result = new TaskCompletionSource<DeploymentReply>();
-        shared.Background(() => result.SetResult(run()));
+        node.Scheduler.Schedule(() => result.SetResult(run()));
         return result.Task;
     }
 
     /// <summary>Returns why this node cannot execute a call, or null if it can.</summary>
     Failure? Bind(CallGrain request)
     {
-        if (!shared.Hosts.Catalog.Own.Build.Handles(request.Kind, request.Call.MessageType)) return DeploymentFailures.Unhandled(request);
+        if (!hosts.Catalog.Own.Build.Handles(request.Kind, request.Call.MessageType)) return DeploymentFailures.Unhandled(request);
         try
         {
-            shared.Kinds.FindMethod(request.Kind, request.Call.MessageType)?.Read(CallSignature.MessageOf(request.Call));
+            kinds.FindMethod(request.Kind, request.Call.MessageType)?.Read(CallSignature.MessageOf(request.Call));
             return null;
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)

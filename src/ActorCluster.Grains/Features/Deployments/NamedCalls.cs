@@ -13,9 +13,13 @@ namespace ActorCluster.Grains.Deployments;
 /// Executes the grain calls of the HTTP API and the gRPC API. Only a node that has a method can translate its name and its JSON, so a call that this
 /// node cannot translate is passed whole to a node that can. This class is thread-safe.
 /// </summary>
-/// <param name="shared">The services of this node.</param>
+/// <param name="node">This node.</param>
+/// <param name="execution">What activations need to run their calls.</param>
+/// <param name="kinds">The kinds of this node.</param>
+/// <param name="hosts">The nodes that have each kind.</param>
+/// <param name="attachments">The attachments to other nodes.</param>
 /// <param name="local">Translates and executes calls with this node's code.</param>
-sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
+sealed class NamedCalls(NodeContext node, ExecutionServices execution, GrainKinds kinds, KindHosts hosts, Attachments attachments, JsonCalls local)
 {
     readonly ConcurrentDictionary<(string Node, ulong Id), CancellationTokenSource> _served = new();
     ulong _lastId;
@@ -31,7 +35,7 @@ sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
 
     /// <summary>Does what <see cref="GrainKinds.HostedMethod"/> does, unless a class on any node has the kind itself.</summary>
     public (string Kind, string Method) HostedMethod(string kind, string method) =>
-        shared.Hosts.Catalog.IsMixed && shared.Hosts.IsKnown(kind) ? (kind, method) : shared.Kinds.HostedMethod(kind, method);
+        hosts.Catalog.IsMixed && hosts.IsKnown(kind) ? (kind, method) : kinds.HostedMethod(kind, method);
 
     /// <summary>Tries one node of each other build that has the kind.</summary>
     /// <param name="call">The call.</param>
@@ -40,9 +44,9 @@ sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
     public async Task<GrainReply> ForwardAsync(NamedCall call, Failure rejection, CancellationToken deadline)
     {
         call.TraceParent = GrainTracing.Sent;
-        List<Build> tried = [shared.Hosts.Catalog.Own.Build];
+        List<Build> tried = [hosts.Catalog.Own.Build];
         Failure? unknown = null;
-        for (var catalog = shared.Hosts.Catalog; catalog.Expects(call.Kind, Fits); catalog = shared.Hosts.Catalog)
+        for (var catalog = hosts.Catalog; catalog.Expects(call.Kind, Fits); catalog = hosts.Catalog)
         {
             foreach (var host in BuildCatalog.Rank(catalog.HostsOf(Fits), call.Identity).Where(host => Fits(catalog.Of(host)!.Build)))
             {
@@ -60,7 +64,8 @@ sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
                 if (rejection.Code == ErrorCode.UnknownKind) rejection = reply.Failure;
             }
 
-            if (catalog.Expects(call.Kind, Fits) && !await shared.Hosts.PauseAsync(deadline).ConfigureAwait(false))
+            if (catalog.Expects(call.Kind, Fits)) hosts.Waiting.Note(call.Kind, call.Identity);
+            if (catalog.Expects(call.Kind, Fits) && !await hosts.PauseAsync(deadline).ConfigureAwait(false))
                 return new GrainReply { Failure = unknown ?? DeploymentFailures.Unavailable($"method '{call.Method}' of kind '{call.Kind}'") };
         }
 
@@ -70,21 +75,21 @@ sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
     }
 
     /// <summary>Executes a call that another node has forwarded, until that node cancels it.</summary>
-    public async Task<DeploymentReply> ServeAsync(string node, NamedCall call)
+    public async Task<DeploymentReply> ServeAsync(string sender, NamedCall call)
     {
-        if (IsStopping()) return new() { Failure = Failures.NotExecuted(ErrorCode.NodeStopping, $"node {shared.NodeName} is stopping") };
-        var cancellation = _served[(node, call.Id)] = new CancellationTokenSource(CallTimeouts.Longest, shared.Time);
+        if (IsStopping()) return new() { Failure = Failures.NotExecuted(ErrorCode.NodeStopping, $"node {node.Name} is stopping") };
+        var cancellation = _served[(sender, call.Id)] = new CancellationTokenSource(CallTimeouts.Longest, node.Time);
         // Deserializers and filters are application code, which must not run on the thread that reads the link.
-        var execution = Task.Run(() => ExecuteAsync(call, cancellation.Token));
-        shared.PendingDeactivations.Add(execution); // A stopping node waits for it, because the other node cannot retry it.
-        var reply = await execution.ConfigureAwait(false);
-        if (_served.TryRemove((node, call.Id), out _)) cancellation.Dispose();
+        var running = Task.Run(() => ExecuteAsync(call, cancellation.Token));
+        execution.PendingDeactivations.Add(running); // A stopping node waits for it, because the other node cannot retry it.
+        var reply = await running.ConfigureAwait(false);
+        if (_served.TryRemove((sender, call.Id), out _)) cancellation.Dispose();
         return new DeploymentReply { Reply = reply };
     }
 
-    public void Cancel(string node, ulong id)
+    public void Cancel(string sender, ulong id)
     {
-        if (_served.TryRemove((node, id), out var cancellation)) _ = cancellation.CancelAsync();
+        if (_served.TryRemove((sender, id), out var cancellation)) _ = cancellation.CancelAsync();
     }
 
     async Task<GrainReply> ExecuteAsync(NamedCall call, CancellationToken ct)
@@ -100,19 +105,19 @@ sealed class NamedCalls(GrainHost.Shared shared, JsonCalls local)
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
-            shared.FaultLog.Threw(kind, call.Identity, method, e);
-            return new GrainReply { Failure = Failures.Unknown(ErrorCode.Internal, $"the call failed on {shared.NodeName}; see its log") };
+            node.FaultLog.Threw(kind, call.Identity, method, e);
+            return new GrainReply { Failure = Failures.Unknown(ErrorCode.Internal, $"the call failed on {node.Name}; see its log") };
         }
     }
 
     async Task<DeploymentReply> SendAsync(Member host, NamedCall call, CancellationToken deadline)
     {
         var request = new DeploymentRequest { CallNamed = new NamedCall(call) { Id = Interlocked.Increment(ref _lastId) } };
-        using var wait = CancellationTokenSource.CreateLinkedTokenSource(deadline, shared.Lives.Of(host));
-        var response = await shared.Hosts.AskAsync(host, request, CallTimeouts.Longest, wait.Token).ConfigureAwait(false);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(deadline, attachments.Of(host).Lost);
+        var response = await hosts.AskAsync(host, request, CallTimeouts.Longest, wait.Token).ConfigureAwait(false);
         if (response.Failure?.Outcome != OutcomeKind.Unknown) return response;
         var cancel = new DeploymentRequest { CancelNamed = request.CallNamed.Id };
-        _ = shared.Hosts.AskAsync(host, cancel, shared.Options.RequestTimeout, CancellationToken.None).AsTask();
+        _ = hosts.AskAsync(host, cancel, node.Options.RequestTimeout, CancellationToken.None).AsTask();
         return response;
     }
 }

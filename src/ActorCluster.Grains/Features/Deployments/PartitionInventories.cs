@@ -12,7 +12,7 @@ namespace ActorCluster.Grains.Deployments;
 /// read again only after a change of its leader or of the builds, after a restore, or on request. A partition without new entries is never read
 /// again, so its group stays asleep. This class is thread-safe.
 /// </summary>
-sealed partial class PartitionInventories(GrainHost.Shared shared)
+sealed partial class PartitionInventories(NodeContext node)
 {
     readonly ILogger _logger = Proto.Log.CreateLogger("ActorCluster.Grains");
     readonly ConcurrentDictionary<GroupId, Inventory> _inventories = new();
@@ -22,7 +22,7 @@ sealed partial class PartitionInventories(GrainHost.Shared shared)
     int _buildChanges;
 
     /// <summary>Gets the counts of the partitions that this node leads, as they were last read.</summary>
-    public IEnumerable<UnservedWork> Needs => shared.State.Led.SelectMany(led => _inventories.GetValueOrDefault(led.Partition.Group)?.Needs ?? []);
+    public IEnumerable<UnservedWork> Needs => node.State.Led.SelectMany(led => _inventories.GetValueOrDefault(led.Partition.Group)?.Needs ?? []);
 
     public void OnBuildsChanged() => Interlocked.Increment(ref _buildChanges);
 
@@ -44,10 +44,10 @@ sealed partial class PartitionInventories(GrainHost.Shared shared)
     }
 
     IEnumerable<PartitionReplica> Outdated(TimeSpan maxAge) =>
-        from replica in shared.State.Led.Select(led => shared.State.Replica(led.Partition.Group)).OfType<PartitionReplica>()
+        from replica in node.State.Led.Select(led => node.State.Replica(led.Partition.Group)).OfType<PartitionReplica>()
         let known = _inventories.GetValueOrDefault(replica.Partition.Group)
         where known is null || (known.AppliedIndex < replica.Group.Status.AppliedIndex
-            && (known.Cause != CauseOf(replica) || shared.NowMs - known.AtMs >= maxAge.TotalMilliseconds))
+            && (known.Cause != CauseOf(replica) || node.NowMs - known.AtMs >= maxAge.TotalMilliseconds))
         select replica;
 
     Cause CauseOf(PartitionReplica replica) => new(
@@ -59,11 +59,11 @@ sealed partial class PartitionInventories(GrainHost.Shared shared)
 
     async Task RefreshAsync(TimeSpan maxAge)
     {
-        foreach (var group in _inventories.Keys.Except(shared.State.Led.Select(led => led.Partition.Group))) _inventories.TryRemove(group, out _);
+        foreach (var group in _inventories.Keys.Except(node.State.Led.Select(led => led.Partition.Group))) _inventories.TryRemove(group, out _);
         var tried = new HashSet<GroupId>();
         while (!_isStopped && Outdated(maxAge).FirstOrDefault(replica => tried.Add(replica.Partition.Group)) is { } next)
         {
-            var inventory = new Inventory(CauseOf(next), next.Group.Status.AppliedIndex, shared.NowMs, []);
+            var inventory = new Inventory(CauseOf(next), next.Group.Status.AppliedIndex, node.NowMs, []);
             try
             {
                 if (await ReadAsync(next).ConfigureAwait(false) is { } needs) _inventories[next.Partition.Group] = inventory with { Needs = needs };
@@ -78,10 +78,10 @@ sealed partial class PartitionInventories(GrainHost.Shared shared)
 
     async Task<List<UnservedWork>?> ReadAsync(PartitionReplica replica)
     {
-        if (shared.State.Map is not { } map || map.ById(replica.Partition.Id) is not { } partition) return null;
+        if (node.State.Map is not { } map || map.ById(replica.Partition.Id) is not { } partition) return null;
         // This read bypasses the replica, so that it does not count as load. The scan must not continue in the group's mailbox.
         var read = await replica.Group
-            .ReadAsync(_ => replica.Part<GrainStatePart>().CaptureRows(), shared.Deadlines.After(TimeSpan.FromSeconds(1)))
+            .ReadAsync(_ => replica.Part<GrainStatePart>().CaptureRows(), node.Deadlines.After(TimeSpan.FromSeconds(1)))
             .ConfigureAwait(false);
         using var rows = read.Value;
         return read.Ok ? await Task.Run(() => StoredInventory.Of(rows!, map.RangeOf(partition))).ConfigureAwait(false) : null;

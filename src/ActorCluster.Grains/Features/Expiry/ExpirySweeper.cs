@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Expiry;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
@@ -18,7 +19,8 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     /// <summary>The longest wait before a newly led partition is swept, or a failed sweep is retried.</summary>
     const long MaxPauseMs = 60_000;
 
-    readonly GrainHost.Shared _shared;
+    readonly NodeContext _node;
+    readonly KindHosts _hosts;
     readonly ActivationControl _activations;
     readonly ILogger _logger = Proto.Log.CreateLogger("ActorCluster.Grains");
     readonly CancellationTokenSource _stop = new();
@@ -28,10 +30,10 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     /// <summary>When the last complete sweep began, for the partitions that this node leads.</summary>
     Dictionary<(uint Partition, string Kind), long> _sweptMs = [];
 
-    public ExpirySweeper(GrainHost.Shared shared, ActivationControl activations)
+    public ExpirySweeper(NodeContext node, KindHosts hosts, ActivationControl activations)
     {
-        (_shared, _activations) = (shared, activations);
-        shared.Hosts.Changed += () => _changed?.TrySetResult();
+        (_node, _hosts, _activations) = (node, hosts, activations);
+        hosts.Changed += () => _changed?.TrySetResult();
         _running = RunAsync();
     }
 
@@ -39,10 +41,10 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     /// Returns the time to live on which all builds with a kind agree, which is the longest one. It is 0 if a build has none or is not known yet. So
     /// a canary never deletes more, and the first node with a longer setting protects the grains of all partitions.
     /// </summary>
-    public static ulong TimeToLiveMs(GrainHost.Shared shared, string kind)
+    public static ulong TimeToLiveMs(NodeContext node, KindHosts hosts, string kind)
     {
-        if (shared.State.Members.Capability < Capabilities.Repair || shared.Hosts.Catalog is not { Members.Count: > 0, Pending.Count: 0 }) return 0;
-        var settings = SettingsOf(shared, kind).DefaultIfEmpty().ToList();
+        if (node.State.Members.Capability < Capabilities.Repair || hosts.Catalog is not { Members.Count: > 0, Pending.Count: 0 }) return 0;
+        var settings = SettingsOf(hosts, kind).DefaultIfEmpty().ToList();
         return settings.Contains(0) ? 0 : settings.Max();
     }
 
@@ -53,8 +55,8 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     }
 
     /// <summary>Built-in kinds are not advertised, so only this node's setting is known for them.</summary>
-    static IEnumerable<ulong> SettingsOf(GrainHost.Shared shared, string kind) => shared.Hosts.ManifestsOf(kind).Select(other => other.TimeToLiveMs)
-        .Concat(shared.Kinds.Contains(kind) ? [shared.Kinds.OptionsOf(kind).TimeToLiveMs] : []);
+    static IEnumerable<ulong> SettingsOf(KindHosts hosts, string kind) => hosts.ManifestsOf(kind).Select(other => other.TimeToLiveMs)
+        .Concat(hosts.HasCode(kind) ? [hosts.OptionsOf(kind).TimeToLiveMs] : []);
 
     static long PeriodMs(ulong timeToLiveMs) => (long)Math.Min(timeToLiveMs / SweepsPerTimeToLive, MaxPeriodMs);
 
@@ -62,10 +64,10 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     {
         while (!_stop.IsCancellationRequested)
         {
-            _changed = new TaskCompletionSource(_shared.Execution.Scheduler.Continuations);
-            var shortest = _shared.Hosts.Names.SelectMany(kind => SettingsOf(_shared, kind)).Where(ms => ms > 0).DefaultIfEmpty().Min();
+            _changed = new TaskCompletionSource(_node.Scheduler.Continuations);
+            var shortest = _hosts.Names.SelectMany(kind => SettingsOf(_hosts, kind)).Where(ms => ms > 0).DefaultIfEmpty().Min();
             var pause = TimeSpan.FromMilliseconds(shortest == 0 ? Timeout.Infinite : Math.Min(PeriodMs(shortest), MaxPauseMs));
-            await _changed.Task.WaitAsync(pause, _shared.Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _changed.Task.WaitAsync(pause, _node.Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
                 await SweepDueAsync();
@@ -80,12 +82,12 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     async Task SweepDueAsync()
     {
         var swept = new Dictionary<(uint, string), long>();
-        foreach (var kind in _shared.Hosts.Names)
+        foreach (var kind in _hosts.Names)
         {
-            if (TimeToLiveMs(_shared, kind) is not (> 0 and var timeToLive)) continue;
-            foreach (var replica in _shared.State.Led.Select(led => _shared.State.Replica(led.Partition.Group)).OfType<PartitionReplica>())
+            if (TimeToLiveMs(_node, _hosts, kind) is not (> 0 and var timeToLive)) continue;
+            foreach (var replica in _node.State.Led.Select(led => _node.State.Replica(led.Partition.Group)).OfType<PartitionReplica>())
             {
-                var (key, now) = ((replica.Partition.Id, kind), _shared.NowMs);
+                var (key, now) = ((replica.Partition.Id, kind), _node.NowMs);
                 if (_sweptMs.TryGetValue(key, out var last) && now - last < PeriodMs(timeToLive)) swept[key] = last;
                 else if (await SweepAsync(replica, kind) is { } failure) LogInterrupted(kind, replica.Partition.Id, failure.Message);
                 else swept[key] = now;
@@ -98,11 +100,11 @@ sealed partial class ExpirySweeper : IAsyncDisposable
     async Task<Failure?> SweepAsync(PartitionReplica replica, string kind)
     {
         // Each step reads the setting again, so that a deployment also stops a sweep that is in progress.
-        for (byte[]? from = null; !_stop.IsCancellationRequested && TimeToLiveMs(_shared, kind) is > 0 and var timeToLive;)
+        for (byte[]? from = null; !_stop.IsCancellationRequested && TimeToLiveMs(_node, _hosts, kind) is > 0 and var timeToLive;)
         {
-            var timeout = _shared.Deadlines.After(_shared.Options.RequestTimeout);
+            var timeout = _node.Deadlines.After(_node.Options.RequestTimeout);
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, timeout);
-            var agreedMs = _shared.State.Clock is { } clock ? await clock.NowMsAsync(CancellationToken.None) : replica.NowMs;
+            var agreedMs = _node.State.Clock is { } clock ? await clock.NowMsAsync(CancellationToken.None) : replica.NowMs;
             if (agreedMs is not { } nowMs) return Failures.NotExecuted(ErrorCode.NoQuorum, "no majority of the clocks agrees");
             (from, var failure) = await StepAsync(replica, kind, from, Math.Max(nowMs, timeToLive) - timeToLive, deadline.Token);
             if (failure is not null || from is null) return failure;
@@ -117,7 +119,7 @@ sealed partial class ExpirySweeper : IAsyncDisposable
         var (captured, unread) = await replica.ReadAsync(m => m.Part<GrainStatePart>().CaptureRows(), deadline);
         if (unread is not null) return (null, unread);
         using var rows = captured!;
-        await _shared.Execution.Scheduler.YieldAsync(); // The read may have completed on the replica's thread.
+        await _node.Scheduler.YieldAsync(); // The read may have completed on the replica's thread.
         var (command, next) = ExpiryRules.Scan(rows, kind, from, idleBeforeMs, replica.TimeMs);
         var inactive = command.Idle.Count == 0 ? null : await _activations.FindInactiveAsync(kind, [.. command.Idle], deadline);
         command.Idle.Clear();

@@ -12,7 +12,7 @@ namespace ActorCluster.Grains.Indexes;
 /// Defines, builds and drops the indexes of one partition while this node leads it, and supplies the values of pending grains. It has one step in
 /// flight, and no timer while there is nothing to do. All progress is in the partition's state, so the next leader continues it.
 /// </summary>
-sealed partial class IndexBuilder(GrainHost.Shared shared, IndexService indexes, PartitionReplica replica)
+sealed partial class IndexBuilder(NodeContext node, IndexService indexes, PartitionReplica replica)
 {
     /// <summary>The number of steps after which a build or a drop lets the other indexes catch up.</summary>
     const int StepsPerPass = 64;
@@ -37,7 +37,7 @@ sealed partial class IndexBuilder(GrainHost.Shared shared, IndexService indexes,
 
     IEnumerable<GrainIndexCommand> Changes => indexes.Catalog.ChangesFor([.. Store.All]);
 
-    CancellationToken Deadline => shared.Deadlines.After(shared.Options.RequestTimeout);
+    CancellationToken Deadline => node.Deadlines.After(node.Options.RequestTimeout);
 
     public void Start()
     {
@@ -55,7 +55,7 @@ sealed partial class IndexBuilder(GrainHost.Shared shared, IndexService indexes,
 
     void Wake()
     {
-        if (!_isStopped && Interlocked.Increment(ref _wakeUps) == 1) shared.Background(() => _ = RunAsync());
+        if (!_isStopped && Interlocked.Increment(ref _wakeUps) == 1) node.Scheduler.Schedule(() => _ = RunAsync());
     }
 
     async Task RunAsync()
@@ -76,7 +76,7 @@ sealed partial class IndexBuilder(GrainHost.Shared shared, IndexService indexes,
 
             _problem = pass.Problem;
             if (pass is { Repeats: false, Problem: null } && Interlocked.CompareExchange(ref _wakeUps, 0, seen) == seen) return;
-            await Task.Delay(pass is { Repeats: false, Problem: not null } ? StalledPause : Pause, shared.Time);
+            await Task.Delay(pass is { Repeats: false, Problem: not null } ? StalledPause : Pause, node.Time);
         }
     }
 

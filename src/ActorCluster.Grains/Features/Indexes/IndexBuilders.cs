@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Raft.Actors;
@@ -10,18 +11,20 @@ namespace ActorCluster.Grains.Indexes;
 /// </summary>
 sealed class IndexBuilders : IDisposable
 {
-    readonly GrainHost.Shared _shared;
+    readonly NodeContext _node;
+    readonly KindHosts _hosts;
     readonly IndexService _indexes;
     readonly Dictionary<(PartitionReplica Replica, ulong Term), IndexBuilder> _builders = [];
     bool _isDisposed;
 
-    public IndexBuilders(GrainHost.Shared shared, IndexService indexes)
+    public IndexBuilders(NodeContext node, KindHosts hosts, IndexService indexes)
     {
-        _shared = shared;
+        _node = node;
+        _hosts = hosts;
         _indexes = indexes;
-        indexes.Serve(shared.Links.Handlers);
-        shared.Hosts.Changed += Update;
-        shared.State.CapabilityChanged += Update;
+        indexes.Serve(node.Links.Handlers);
+        hosts.Changed += Update;
+        node.State.CapabilityChanged += Update;
     }
 
     /// <summary>Gets the node warning about indexes that cannot be completed.</summary>
@@ -36,13 +39,13 @@ sealed class IndexBuilders : IDisposable
         lock (_builders)
         {
             var current = new HashSet<(PartitionReplica, ulong)>();
-            foreach (var leadership in _isDisposed ? [] : _shared.State.Led)
+            foreach (var leadership in _isDisposed ? [] : _node.State.Led)
             {
-                if (_shared.State.Replica(leadership.Partition.Group) is not { } replica) continue;
+                if (_node.State.Replica(leadership.Partition.Group) is not { } replica) continue;
                 var key = (replica, leadership.Term);
                 current.Add(key);
                 if (_builders.TryGetValue(key, out var builder)) builder.FollowDeclarations();
-                else if (NeedsBuilder(replica)) (_builders[key] = new IndexBuilder(_shared, _indexes, replica)).Start();
+                else if (NeedsBuilder(replica)) (_builders[key] = new IndexBuilder(_node, _indexes, replica)).Start();
             }
 
             foreach (var key in _builders.Keys.Except(current).ToArray())
@@ -52,12 +55,12 @@ sealed class IndexBuilders : IDisposable
 
     public void Dispose()
     {
-        _shared.Hosts.Changed -= Update;
-        _shared.State.CapabilityChanged -= Update;
+        _hosts.Changed -= Update;
+        _node.State.CapabilityChanged -= Update;
         lock (_builders) _isDisposed = true;
         Update();
     }
 
     bool NeedsBuilder(PartitionReplica replica) => replica.Part<GrainStatePart>().Indexes.All.Any()
-        || (_indexes.Catalog.All.Count > 0 && _shared.State.Members.Capability >= Capabilities.GrainIndexes);
+        || (_indexes.Catalog.All.Count > 0 && _node.State.Members.Capability >= Capabilities.GrainIndexes);
 }

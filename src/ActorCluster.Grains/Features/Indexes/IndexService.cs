@@ -11,17 +11,17 @@ using ActorCluster.Protocol.Links;
 namespace ActorCluster.Grains.Indexes;
 
 /// <summary>Opens indexes for queries, and computes missing values on a node that has the code for them. This class is thread-safe.</summary>
-sealed class IndexService(GrainHost.Shared shared)
+sealed class IndexService(NodeContext node, GrainKinds kinds, KindHosts hosts)
 {
     volatile Tuple<BuildCatalog, IndexCatalog>? _catalog;
 
     /// <summary>Gets the indexes that the members declare.</summary>
-    public IndexCatalog Catalog => shared.Hosts.Catalog is var builds && _catalog is { } known && known.Item1 == builds
+    public IndexCatalog Catalog => hosts.Catalog is var builds && _catalog is { } known && known.Item1 == builds
         ? known.Item2
         : (_catalog = new(builds, IndexCatalog.Of(builds))).Item2;
 
     public void Serve(LinkHandlers handlers) => handlers.Answer(LinkMessage.ContentOneofCase.ComputeIndexValues, async (_, message) =>
-        await ComputeHereAsync(message.ComputeIndexValues, shared.Deadlines.After(shared.Options.RequestTimeout)));
+        await ComputeHereAsync(message.ComputeIndexValues, node.Deadlines.After(node.Options.RequestTimeout)));
 
     /// <summary>Returns the indexes of a kind that a query may use. The ready ones come first, and among those the newest.</summary>
     public IReadOnlyList<GrainIndexDefinition> DefinitionsOf(IRowReader rows, string kind) =>
@@ -48,7 +48,7 @@ sealed class IndexService(GrainHost.Shared shared)
     public async ValueTask<(IndexReader? Reader, Failure? Failure)> OpenAsync(
         IRowReader rows, HashRange range, GrainIndexDefinition index, CancellationToken ct)
     {
-        if (shared.State.TooNew(Capabilities.GrainIndexes, "indexes of grains") is { } tooNew) return (null, tooNew);
+        if (node.State.TooNew(Capabilities.GrainIndexes, "indexes of grains") is { } tooNew) return (null, tooNew);
         var stored = IndexRows.ReadIndex(rows, index);
         if (IndexStep.ToComplete(rows, range, stored) is not { } steps)
         {
@@ -73,10 +73,10 @@ sealed class IndexService(GrainHost.Shared shared)
     {
         if (request.Grains.Count == 0) return ([], null);
         var reply = await ComputeHereAsync(request, ct);
-        foreach (var address in shared.Kinds.Declares(request.Kind, request.Id) ? [] : Catalog.AddressesFor(request.Id))
+        foreach (var address in kinds.Declares(request.Kind, request.Id) ? [] : Catalog.AddressesFor(request.Id))
         {
             var message = new LinkMessage { ComputeIndexValues = request };
-            var (_, response, _) = await shared.Links.AskAsync(address, message, shared.Options.ActivationTimeout, ct);
+            var (_, response, _) = await node.Links.AskAsync(address, message, node.Options.ActivationTimeout, ct);
             if (response?.ComputedIndexValues is { } remote) return (remote.Values, null);
         }
 
@@ -93,14 +93,14 @@ sealed class IndexService(GrainHost.Shared shared)
 
     async ValueTask<LinkMessage> ComputeHereAsync(ComputeIndexValues request, CancellationToken ct)
     {
-        if (!shared.Kinds.Declares(request.Kind, request.Id))
+        if (!kinds.Declares(request.Kind, request.Id))
             return Fail(ErrorCode.NotAMember, $"an index of kind '{request.Kind}' lacks values, and no node that declares it is available");
         var done = new TaskCompletionSource<LinkMessage>();
         using var timeout = ct.UnsafeRegister(
             _ => done.TrySetResult(Fail(ErrorCode.DeadlineExceeded, $"the index values of kind '{request.Kind}' were not computed in time")), null);
-        shared.Background(() =>
+        node.Scheduler.Schedule(() =>
         {
-            if (!done.Task.IsCompleted) done.TrySetResult(new LinkMessage { ComputedIndexValues = shared.Kinds.Compute(request) });
+            if (!done.Task.IsCompleted) done.TrySetResult(new LinkMessage { ComputedIndexValues = kinds.Compute(request) });
         });
         return await done.Task;
 

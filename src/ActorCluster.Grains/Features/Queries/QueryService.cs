@@ -1,5 +1,6 @@
 using ActorCluster.Calls.Queries;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
@@ -16,30 +17,30 @@ namespace ActorCluster.Grains.Queries;
 /// Serves a partition's share of a query from a linearizable snapshot of any replica. The snapshot is read outside the replica's actor, so a query
 /// delays no write. The link has checked the caller's rights. This class is thread-safe.
 /// </summary>
-sealed class QueryService(GrainHost.Shared shared, IndexService indexes)
+sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, DirectoryIndex directory, IGrainLocks locks, IndexService indexes)
 {
     const int MaxBatch = 512;
 
-    readonly RequestDispatcher _dispatcher = new(shared.State, shared.Deadlines);
+    readonly RequestDispatcher _dispatcher = new(node.State, node.Deadlines);
 
     public void Serve()
     {
         _dispatcher.Register(
-            shared.Links.Handlers,
+            node.Links.Handlers,
             LinkMessage.ContentOneofCase.GrainQueryRequest,
             (_, message) => ExecuteAsync(message.GrainQueryRequest, RequestDispatcher.TimeLeft(message)),
             reply => new LinkMessage { GrainQueryReply = reply },
             reply => reply.Failure,
             forClients: true);
-        shared.Links.Handlers.Answer(LinkMessage.ContentOneofCase.EvaluateStates, (_, message) => new(EvaluateHereAsync(message.EvaluateStates)));
+        node.Links.Handlers.Answer(LinkMessage.ContentOneofCase.EvaluateStates, (_, message) => new(EvaluateHereAsync(message.EvaluateStates)));
     }
 
     Task<LinkMessage> EvaluateHereAsync(EvaluateStates request)
     {
         // A caller on this node must not continue on one of the few threads that run grains. A simulation has no other thread.
-        var options = shared.Execution.Scheduler.Continuations;
-        var evaluation = new Task<LinkMessage>(() => new() { GrainQueryReply = StateEvaluator.Evaluate(shared.Kinds, request) }, options);
-        shared.Background(() => evaluation.RunSynchronously(TaskScheduler.Default));
+        var options = node.Scheduler.Continuations;
+        var evaluation = new Task<LinkMessage>(() => new() { GrainQueryReply = StateEvaluator.Evaluate(kinds, request) }, options);
+        node.Scheduler.Schedule(() => evaluation.RunSynchronously(TaskScheduler.Default));
         return evaluation;
     }
 
@@ -60,9 +61,9 @@ sealed class QueryService(GrainHost.Shared shared, IndexService indexes)
         var admission = _dispatcher.Admit(RequestTarget.OfId(request.Partition), anyReplica: !listsActive);
         if (admission.IsRejected) return Fail(admission.Failure);
         var (kind, hashes) = (request.Query.Kind, new HashRange(request.Slice.FirstHash, request.Slice.LastHash));
-        var deadline = _dispatcher.Deadline(shared.Options.RequestTimeout, timeLeft);
+        var deadline = _dispatcher.Deadline(node.Options.RequestTimeout, timeLeft);
         // The partition's own log decides what it owns, because every map may be behind a split.
-        var (rows, failure) = await shared.Transactions.Locks.ReadCommittedAsync(
+        var (rows, failure) = await locks.ReadCommittedAsync(
             admission.Replica, kind, hashes.Last,
             machine => machine.Place.Range.Contains(hashes.First) ? machine.Part<GrainStatePart>().CaptureRows() : null, deadline);
         if (rows is null)
@@ -71,11 +72,11 @@ sealed class QueryService(GrainHost.Shared shared, IndexService indexes)
         using (rows)
         {
             GrainQueryReply reply;
-            if (listsActive) reply = ActiveGrainPage.Of(request, shared.Active.IdentitiesOf(kind), rows);
+            if (listsActive) reply = ActiveGrainPage.Of(request, directory.IdentitiesOf(kind), rows);
             else if (request.Query.Operation == Operation.Indexes) reply = new() { Indexes = { indexes.StatusOf(rows, hashes, kind) } };
             else reply = await RunBestPlanAsync(request, rows, hashes, deadline);
             var all = QueryPlan.RowsOf(kind, "");
-            reply.KnowsKind = shared.Hosts.IsKnown(kind) || rows.Read(all.From, all.To).Any();
+            reply.KnowsKind = hosts.IsKnown(kind) || rows.Read(all.From, all.To).Any();
             return reply;
         }
     }
@@ -167,8 +168,8 @@ sealed class QueryService(GrainHost.Shared shared, IndexService indexes)
             Grains = { batch },
         };
         var newest = batch.Select(grain => grain.StateVersion).DefaultIfEmpty().Max();
-        var (response, failure) = await shared.Hosts.AskAsync(
-            query.Kind, new LinkMessage { EvaluateStates = request }, shared.Options.RequestTimeout, deadline, newest);
+        var (response, failure) = await hosts.AskAsync(
+            query.Kind, new LinkMessage { EvaluateStates = request }, node.Options.RequestTimeout, deadline, newest);
         if (failure is null) return response!.GrainQueryReply;
         return failure.Code == ErrorCode.UnknownKind && query.StateForm == StateForm.Json && plan.Residual.Count == 0
             ? new GrainQueryReply { Grains = { batch.Select(grain => StateEvaluator.AsStored(grain, "no node has the code to read this state")) } }

@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -20,19 +21,27 @@ namespace ActorCluster.Grains.Actors;
 /// </summary>
 sealed class RepairService
 {
-    readonly GrainHost.Shared _shared;
+    readonly NodeContext _node;
+    readonly KindHosts _hosts;
+    readonly IGrainLocks _locks;
     readonly ActivationControl _activations;
     readonly Action<AuditEntry> _audit;
     readonly RequestDispatcher _dispatcher;
     readonly StateConversions _conversions;
     readonly GrainInspector _inspector;
 
-    public RepairService(GrainHost.Shared shared, ActivationControl activations, Action<AuditEntry> audit)
+    public RepairService(
+        NodeContext node, KindHosts hosts, IGrainLocks locks, StateConversions conversions, GrainInspector inspector, ActivationControl activations,
+        Action<AuditEntry> audit)
     {
-        (_shared, _activations, _audit) = (shared, activations, audit);
-        _dispatcher = new RequestDispatcher(shared.State, shared.Deadlines);
-        _conversions = new StateConversions(shared);
-        _inspector = new GrainInspector(shared, _conversions);
+        _node = node;
+        _hosts = hosts;
+        _locks = locks;
+        _activations = activations;
+        _audit = audit;
+        _dispatcher = new RequestDispatcher(node.State, node.Deadlines);
+        _conversions = conversions;
+        _inspector = inspector;
     }
 
     public void Serve(LinkHandlers handlers)
@@ -57,7 +66,7 @@ sealed class RepairService
         if (Check(request) is { } invalid) return Fail(invalid);
         var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity), level: Capabilities.Repair);
         if (admission.IsRejected) return Fail(admission.Failure);
-        var deadline = _dispatcher.Deadline(_shared.Options.RequestTimeout);
+        var deadline = _dispatcher.Deadline(_node.Options.RequestTimeout);
         if (RepairRules.IsRead(request)) return await _inspector.ReadAsync(admission.Replica, request, deadline);
 
         var reply = await ChangeAsync(admission.Replica, request, deadline);
@@ -79,7 +88,7 @@ sealed class RepairService
     async ValueTask<RepairReply> ChangeAsync(PartitionReplica replica, RepairRequest request, CancellationToken deadline)
     {
         var (kind, identity, hash) = (request.Kind, request.Identity, HashOf(request));
-        var ((stored, earlier), failure) = await _shared.Transactions.Locks.ReadCommittedAsync(
+        var ((stored, earlier), failure) = await _locks.ReadCommittedAsync(
             replica, kind, identity,
             m => (m.Part<GrainStatePart>().Find(kind, identity), request.Session is { } session ? m.Look(session, hash) : null), deadline);
         if (failure is not null) return Fail(failure);
@@ -93,10 +102,10 @@ sealed class RepairService
     }
 
     async ValueTask<RepairReply> DeactivateAsync(RepairRequest request, StoredGrain stored, CancellationToken deadline) =>
-        !_shared.Hosts.IsKnown(request.Kind) ? Fail(GrainInspector.UnknownKind(request.Kind))
+        !_hosts.IsKnown(request.Kind) ? Fail(GrainInspector.UnknownKind(request.Kind))
         : await _activations.DeactivateAsync(request.Kind, request.Identity, deadline) is { } wasActive
             ? new RepairReply { Result = new() { Version = stored.Version, WasActive = wasActive } }
-            : Fail(Failures.Unknown(ErrorCode.DeadlineExceeded, $"node {_shared.NodeName} did not deactivate the grain before the deadline"));
+            : Fail(Failures.Unknown(ErrorCode.DeadlineExceeded, $"node {_node.Name} did not deactivate the grain before the deadline"));
 
     async ValueTask<CommandReply> CommitAsync(
         PartitionReplica replica, RepairRequest request, StoredGrain stored, ulong hash, CancellationToken deadline)
@@ -105,7 +114,7 @@ sealed class RepairService
         var grows = request.HasFireReminder || request.Replace?.Json.Length > stored.State.Length;
         if (grows && replica.Full() is { } full) return new CommandReply { Failure = full };
         var command = CommandOf(request, replica);
-        command.ChangedBy = _shared.Execution.Stamp(ChangeNames.Repair);
+        command.ChangedBy = _node.Stamp(ChangeNames.Repair);
         if (request.Replace is { } replacement)
         {
             var (state, invalid) = await _conversions.ConvertAsync(request.Kind, stored, replacement, deadline);

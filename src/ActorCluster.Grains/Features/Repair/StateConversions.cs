@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
@@ -7,13 +8,13 @@ using ActorCluster.Protocol.Links;
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>Runs a kind's <see cref="StateCodec"/> on a node that has the kind, because a partition's leader may lack it.</summary>
-sealed class StateConversions(GrainHost.Shared shared)
+sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts hosts)
 {
     /// <summary>Conversions run application code, which must not run on the thread that reads a link.</summary>
     public void Serve(LinkHandlers handlers) =>
         handlers.Answer(LinkMessage.ContentOneofCase.ConvertState, async (_, message) =>
         {
-            await shared.Execution.Scheduler.YieldAsync();
+            await node.Scheduler.YieldAsync();
             return Convert(message.ConvertState);
         });
 
@@ -30,13 +31,13 @@ sealed class StateConversions(GrainHost.Shared shared)
         {
             var request = new ConvertState { Kind = kind, State = stored.State, StateVersion = stored.StateVersion, Version = stored.Version };
             (request.Replace, request.EnumNames) = (replacement, enumNames);
-            return shared.Hosts.AskAsync(kind, new LinkMessage { ConvertState = request }, shared.Options.RequestTimeout, ct, stateVersion);
+            return hosts.AskAsync(kind, new LinkMessage { ConvertState = request }, node.Options.RequestTimeout, ct, stateVersion);
         }
     }
 
     LinkMessage Convert(ConvertState request)
     {
-        if (shared.Kinds.StateCodecOf(request.Kind) is not { } codec || shared.Kinds.OptionsOf(request.Kind).Workers > 0)
+        if (kinds.StateCodecOf(request.Kind) is not { } codec || kinds.OptionsOf(request.Kind).Workers > 0)
             return new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.UnknownKind, $"kind '{request.Kind}' has no replicated state") };
         var stored = new StoredGrain(request.State, Epoch.None, request.Version) { StateVersion = request.StateVersion };
         try
@@ -50,7 +51,7 @@ sealed class StateConversions(GrainHost.Shared shared)
                 {
                     Result = state,
                     StateVersion = codec.StateVersion,
-                    IndexValues = shared.Kinds.IndexValuesOf(request.Kind, state, codec.StateVersion),
+                    IndexValues = kinds.IndexValuesOf(request.Kind, state, codec.StateVersion),
                     DependsOnVersion = codec.DependsOnEvents(replace.AllowUnknown),
                 },
             };

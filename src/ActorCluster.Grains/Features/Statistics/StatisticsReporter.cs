@@ -1,24 +1,26 @@
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol.Figures;
 
 namespace ActorCluster.Grains.Statistics;
 
 /// <summary>Builds this node's share of the statistics that a dashboard shows. This class is thread-safe.</summary>
-sealed class StatisticsReporter(GrainHost.Shared shared, PartitionHistory partitions)
+sealed class StatisticsReporter(
+    NodeContext node, KindHosts hosts, GrainStatistics statistics, PartitionHistory partitions)
 {
     const int MaxFaults = 20;
 
-    readonly ulong _sinceMs = (ulong)shared.Time.GetUtcNow().ToUnixTimeMilliseconds();
-    readonly SurveyRunner _sizes = new(shared, static (survey, rows, range) => survey.AddSizes(rows, range));
-    readonly SurveyRunner _reminders = new(shared, static (survey, rows, range) => survey.AddReminders(rows, range));
+    readonly ulong _sinceMs = (ulong)node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    readonly SurveyRunner _sizes = new(node, static (survey, rows, range) => survey.AddSizes(rows, range));
+    readonly SurveyRunner _reminders = new(node, static (survey, rows, range) => survey.AddReminders(rows, range));
 
     public async Task<NodeStatistics> ReportAsync(GetStatistics request)
     {
         await Task.Yield(); // The thread that reads the link must not add up histories.
         var report = new NodeStatistics { SinceMs = _sinceMs };
-        var kinds = shared.Statistics.Names.Where(Includes).ToArray();
-        foreach (var kind in kinds) shared.Statistics.Of(kind).AddTo(report.Calls, request.FromSlot);
+        var kinds = statistics.Names.Where(Includes).ToArray();
+        foreach (var kind in kinds) statistics.Of(kind).AddTo(report.Calls, request.FromSlot);
         if (request.OnlyHistory)
         {
             partitions.Reads.AddTo(request.FromSlot, report.Reads.At);
@@ -28,9 +30,9 @@ sealed class StatisticsReporter(GrainHost.Shared shared, PartitionHistory partit
 
         var (sizes, reminders) = (_sizes.ReportAsync(Includes), _reminders.ReportAsync(Includes));
         report.Kinds.Add(kinds.Select(kind => ReportOf(kind, request)));
-        report.Faults.Add(shared.FaultLog.Recent.Newest(Includes, MaxFaults));
+        report.Faults.Add(node.FaultLog.Recent.Newest(Includes, MaxFaults));
         report.Hottest.Add(kinds.SelectMany(HottestOf).OrderByDescending(grain => grain.Value).Take(Survey.Top));
-        report.Unbatched.Add(kinds.SelectMany(kind => shared.Statistics.Of(kind).Unbatched.Report(kind)));
+        report.Unbatched.Add(kinds.SelectMany(kind => statistics.Of(kind).Unbatched.Report(kind)));
         (report.Sizes, report.Reminders) = (await sizes, await reminders);
         return report;
 
@@ -39,11 +41,11 @@ sealed class StatisticsReporter(GrainHost.Shared shared, PartitionHistory partit
 
     KindReport ReportOf(string kind, GetStatistics request)
     {
-        var report = shared.Statistics.Of(kind).Report(request, shared.Application.Version);
-        report.IsPlain = report.Methods.Count == 0 && !shared.Kinds.Contains(kind);
+        var report = statistics.Of(kind).Report(request, hosts.Catalog.Own.Build.Manifest.Version);
+        report.IsPlain = report.Methods.Count == 0 && !hosts.IsKnown(kind);
         return report;
     }
 
     IEnumerable<RankedGrain> HottestOf(string kind) =>
-        shared.Statistics.Of(kind).Hottest.Rates().Select(hot => new RankedGrain { Kind = kind, Identity = hot.Identity, Value = hot.PerSecond });
+        statistics.Of(kind).Hottest.Rates().Select(hot => new RankedGrain { Kind = kind, Identity = hot.Identity, Value = hot.PerSecond });
 }

@@ -10,9 +10,9 @@ namespace ActorCluster.Grains.Statistics;
 /// Runs a <see cref="Survey"/> of the partitions that this node leads when a dashboard requests one, and shares the result. After each run it pauses
 /// for a hundred times as long as it has read, so it uses at most 1% of a processor however much is stored. This class is thread-safe.
 /// </summary>
-/// <param name="shared">The node's services.</param>
+/// <param name="node">This node.</param>
 /// <param name="read">Adds one partition to a survey, and returns whether it has read all of it.</param>
-sealed partial class SurveyRunner(GrainHost.Shared shared, Func<Survey, IRowReader, HashRange, bool> read)
+sealed partial class SurveyRunner(NodeContext node, Func<Survey, IRowReader, HashRange, bool> read)
 {
     const int PauseFactor = 100;
 
@@ -30,31 +30,31 @@ sealed partial class SurveyRunner(GrainHost.Shared shared, Func<Survey, IRowRead
     {
         lock (_gate)
         {
-            var isFresh = _latest is { } last && shared.Time.GetElapsedTime(last.Ended) < last.Pause;
+            var isFresh = _latest is { } last && node.Time.GetElapsedTime(last.Ended) < last.Pause;
             if (_running.IsCompleted && !isFresh) _running = Task.Run(RunAsync);
         }
 
-        await _running.WaitAsync(MaxWait, shared.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _running.WaitAsync(MaxWait, node.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _latest is { } result ? new SurveyReport(result.Survey.Report(includesKind)) { Partitions = { result.Partitions } } : null;
     }
 
     async Task RunAsync()
     {
-        var survey = new Survey((ulong)shared.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var survey = new Survey((ulong)node.Time.GetUtcNow().ToUnixTimeMilliseconds());
         var (complete, busy) = (new List<uint>(), TimeSpan.Zero);
-        foreach (var partition in shared.State.Led.Select(led => led.Partition))
+        foreach (var partition in node.State.Led.Select(led => led.Partition))
         {
-            if (shared.State.Replica(partition.Group) is not { } replica) continue;
+            if (node.State.Replica(partition.Group) is not { } replica) continue;
             try
             {
                 var ((rows, range), failure) = await replica.ReadAsync(
-                    m => (m.Part<GrainStatePart>().CaptureRows(), m.Place.Range), shared.Deadlines.After(shared.Options.RequestTimeout));
+                    m => (m.Part<GrainStatePart>().CaptureRows(), m.Place.Range), node.Deadlines.After(node.Options.RequestTimeout));
                 if (failure is not null) continue; // The report lacks the partition, and the dashboard says so.
                 using var view = rows;
                 await Task.Yield(); // The read may have completed on the thread that applies the log.
-                var began = shared.Time.GetTimestamp();
+                var began = node.Time.GetTimestamp();
                 if (read(survey, view, range)) complete.Add(partition.Id);
-                busy += shared.Time.GetElapsedTime(began);
+                busy += node.Time.GetElapsedTime(began);
             }
             catch (Exception e)
             {
@@ -62,7 +62,7 @@ sealed partial class SurveyRunner(GrainHost.Shared shared, Func<Survey, IRowRead
             }
         }
 
-        _latest = new Result(survey, complete, shared.Time.GetTimestamp(), TimeSpan.FromTicks(Math.Max(MinPause.Ticks, busy.Ticks * PauseFactor)));
+        _latest = new Result(survey, complete, node.Time.GetTimestamp(), TimeSpan.FromTicks(Math.Max(MinPause.Ticks, busy.Ticks * PauseFactor)));
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Partition {Partition} could not be read for the dashboard's statistics")]

@@ -55,6 +55,10 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         if (report.Health != AttemptHealth.Sound) return new(new AttemptEnd(report.FirstFailure, Retries: report.Health == AttemptHealth.Conflict));
         var home = node.Admit(anchor.Key);
         if (home.IsRejected) return new(AttemptEnd.Rejected(home.Failure));
+
+        // The report may come from an application node.
+        foreach (var item in report.Items.AsSpan())
+            if (home.Replica.Part<ITransactionTables>().CheckForm(item) is { } malformed) return new(AttemptEnd.Rejected(malformed));
         var shares = Divide(home.Map);
         if (reply is null || !Writes()) return ValidateAsync([.. shares.Values]);
         var own = shares.Remove(home.Partition.Id, out var share) ? share : new TransactionShare();
@@ -103,7 +107,7 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         var isCommitted = failure is null && stored!.Version == version;
         if (failure is null) node.Shares.End(command, isCommitted ? version : 0);
         var resolved = ResolveAsync(others, prepared, isCommitted ? (ulong)stored!.Number : null);
-        if (!resolved.IsCompleted) resolved = resolved.WaitAsync(node.Shared.Deadlines.After(node.Caller.AttemptTimeout / 2));
+        if (!resolved.IsCompleted) resolved = resolved.WaitAsync(node.Context.Deadlines.After(node.Caller.AttemptTimeout / 2));
         await resolved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (failure is null) return new AttemptEnd(null, Stored: stored);
         return failure.Outcome == OutcomeKind.Unknown ? new AttemptEnd(failure) { IsInDoubt = true } : AttemptEnd.Rejected(failure);

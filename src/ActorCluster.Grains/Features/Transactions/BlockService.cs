@@ -80,8 +80,8 @@ sealed class BlockService(NodeTransactions node)
         var context = node.NewAttempt(TimeSpan.FromMilliseconds(Math.Min(request.ElapsedMs, longestMs)), request.IsRetry);
         // A client of release 0.3.0 sends no ID that lasts across attempts.
         var origin = $"{request.Session.Principal:x}/{(request.Transaction == 0 ? request.Block : request.Transaction):x16}";
-        var block = _blocks[key] = new Block(key, new TransactionScope(node, context, node.Shared.NowMs + remainingMs) { Origin = origin });
-        block.Expiry = node.Shared.Deadlines.After(TimeSpan.FromMilliseconds(remainingMs)).UnsafeRegister(_ => Remove(block), null);
+        var block = _blocks[key] = new Block(key, new TransactionScope(node, context, node.Context.NowMs + remainingMs) { Origin = origin });
+        block.Expiry = node.Context.Deadlines.After(TimeSpan.FromMilliseconds(remainingMs)).UnsafeRegister(_ => Remove(block), null);
         return block;
     }
 
@@ -110,7 +110,7 @@ sealed class BlockService(NodeTransactions node)
             // The call continues under this node's name, so it must keep nothing that only nodes may claim.
             var call = request.Call.Call;
             (call.Session, call.Tick, call.UsesNumber) = (null, null, false);
-            if (!from.IsNode) request.Call.Call = CheckedCall.Strip(call, Proto.MessageHeader.Empty);
+            if (!from.RunsGrains) request.Call.Call = CheckedCall.Strip(call, Proto.MessageHeader.Empty);
             reply.Reply = await block.Scope.CallAsync(request.Call, CancellationToken.None).ConfigureAwait(false);
         }
 

@@ -21,16 +21,16 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper, IGrainLo
 
     public void Check()
     {
-        foreach (var led in node.Shared.State.Led)
+        foreach (var led in node.Context.State.Led)
         {
-            if (node.Shared.State.Replica(led.Partition.Group) is not { } replica || !replica.Part<GrainStatePart>().Locks.HasAny) continue;
+            if (node.Context.State.Replica(led.Partition.Group) is not { } replica || !replica.Part<GrainStatePart>().Locks.HasAny) continue;
             if (_checking.TryAdd(replica.Partition.Id, true)) _ = CheckAsync(replica);
         }
     }
 
     public async Task<IReadOnlySet<TransactionId>> FinishAsync(IEnumerable<(TransactionId Transaction, string Grain)> committed, CancellationToken ct)
     {
-        var map = node.Shared.State.Map!;
+        var map = node.Context.State.Map!;
         var batches = committed.GroupBy(one => map.Find(GrainStatePart.IdentityOf(one.Grain)).Id).SelectMany(partition => partition.Chunk(AtOnce));
         var left = await Task.WhenAll(batches.Select(async batch =>
         {
@@ -89,7 +89,7 @@ sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper, IGrainLo
         {
             var (before, _) = await ReadAsync(replica, _ => true, node.StepDeadline).ConfigureAwait(false);
             var known = (before ?? []).Select(locked => locked.Transaction).Distinct().OrderBy(id => id.UntilMs).Take(AtOnce).ToHashSet();
-            await Task.Delay(TimeSpan.FromMilliseconds(TransactionLimits.LockMs), node.Shared.Time).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(TransactionLimits.LockMs), node.Context.Time).ConfigureAwait(false);
             if (!replica.Part<GrainStatePart>().Locks.HasAny) return;
             var (old, _) = await ReadAsync(replica, locked => known.Contains(locked.Transaction), node.StepDeadline).ConfigureAwait(false);
             await SettleAsync(old ?? [], aborts: true, node.StepDeadline).ConfigureAwait(false);

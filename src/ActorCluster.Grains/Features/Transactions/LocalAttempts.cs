@@ -5,9 +5,9 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>The holds and the outgoing calls that attempts have on this node. This class is thread-safe.</summary>
-/// <param name="shared">The node's services.</param>
+/// <param name="node">This node.</param>
 /// <param name="abortAt">Aborts an attempt on the node of a grain that it is calling.</param>
-sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abortAt)
+sealed class LocalAttempts(NodeContext node, Action<ulong, CallGrain> abortAt)
 {
     static readonly TimeSpan SweepEvery = TimeSpan.FromMilliseconds(200);
 
@@ -78,7 +78,7 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
         {
             var attempt = Open(id);
             (holds, calls) = ([.. attempt.Holds], attempt.AbortedMs is null ? [.. attempt.Calls] : []);
-            attempt.AbortedMs ??= shared.NowMs;
+            attempt.AbortedMs ??= node.NowMs;
         }
 
         foreach (var hold in holds) hold.End(HoldPhase.Open, 0);
@@ -96,7 +96,7 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
     void Trim(ulong id)
     {
         if (_attempts[id] is not { Holds.Count: 0, Calls.Count: 0 } unused) return;
-        if (unused.AbortedMs is null || shared.NowMs - unused.AbortedMs > TransactionLimits.PatienceMs) _attempts.Remove(id);
+        if (unused.AbortedMs is null || node.NowMs - unused.AbortedMs > TransactionLimits.PatienceMs) _attempts.Remove(id);
     }
 
     void SweepLater()
@@ -104,8 +104,8 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
         _isSweeping = true;
         // The timer must not keep the context of the handler that happens to start it.
         using var flow = ExecutionContext.SuppressFlow();
-        _ = Task.Delay(SweepEvery, shared.Time).ContinueWith(
-            _ => shared.Background(Sweep), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = Task.Delay(SweepEvery, node.Time).ContinueWith(
+            _ => node.Scheduler.Schedule(Sweep), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
     void Sweep()
@@ -119,7 +119,7 @@ sealed class LocalAttempts(GrainHost.Shared shared, Action<ulong, CallGrain> abo
             if (_attempts.Count > 0) SweepLater();
         }
 
-        var nowMs = shared.NowMs;
+        var nowMs = node.NowMs;
         foreach (var hold in holds)
         {
             if (hold.Phase == HoldPhase.Sealed && nowMs - (hold.SeenSealedMs ??= nowMs) >= TransactionLimits.SealedMs)

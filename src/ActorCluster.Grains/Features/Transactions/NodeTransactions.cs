@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace.Actors;
+using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -11,38 +13,42 @@ namespace ActorCluster.Grains.Transactions;
 /// <summary>Assembles the grain transactions of one node, and sends their requests. This class is thread-safe.</summary>
 sealed class NodeTransactions : ITransactionHost
 {
+    readonly Attachments _attachments;
+
     /// <summary>Creates the parts, and serves their requests from now on.</summary>
-    public NodeTransactions(GrainHost.Shared shared, GrainService grains, PartitionCaller caller)
+    public NodeTransactions(
+        NodeContext context, GrainKinds kinds, KindHosts hosts, Attachments attachments, PlacedGrainService placed, GrainService grains,
+        PartitionCaller caller)
     {
-        Shared = shared;
+        Context = context;
+        _attachments = attachments;
         Caller = caller;
         Participants = new ParticipantCalls(this, grains);
-        Dispatcher = new RequestDispatcher(shared.State, shared.Deadlines);
-        Attempts = new LocalAttempts(shared, Participants.AbortAt);
-        Shares = new ShareService(this);
+        Dispatcher = new RequestDispatcher(context.State, context.Deadlines);
+        Attempts = new LocalAttempts(context, Participants.AbortAt);
+        Shares = new ShareService(this, placed);
         Homes = new TransactionHomes(this);
-        Methods = new TransactionalCalls(this, grains);
+        Methods = new TransactionalCalls(this, kinds, hosts, grains);
         Keeper = new GrainLockKeeper(this);
         Reservations = new ReservationService(this);
         var blocks = new BlockService(this);
         Dispatcher.Register(
-            shared.Links.Handlers,
+            context.Links.Handlers,
             LinkMessage.ContentOneofCase.BlockRequest,
             (from, message) => blocks.ExecuteAsync(message.BlockRequest, from),
             reply => new LinkMessage { BlockReply = reply },
             reply => reply.Failure,
             forClients: true);
         Dispatcher.Register(
-            shared.Links.Handlers,
+            context.Links.Handlers,
             LinkMessage.ContentOneofCase.CommitRequest,
-            (_, message) =>
-                message.CommitRequest.Key.Length > 0 ? Shares.ExecuteAsync(message.CommitRequest) : ExecuteAsHostAsync(message.CommitRequest),
+            (from, message) => ExecuteAsync(from, message.CommitRequest),
             reply => new LinkMessage { CommitReply = reply },
             reply => reply.Failure);
-        shared.Links.Handlers.Take(LinkMessage.ContentOneofCase.CommitRequest, (from, message) => _ = CallLeaderAsync(message.CommitRequest));
+        context.Links.Handlers.Take(LinkMessage.ContentOneofCase.CommitRequest, (from, message) => _ = CallLeaderAsync(message.CommitRequest));
     }
 
-    public GrainHost.Shared Shared { get; }
+    public NodeContext Context { get; }
 
     public PartitionCaller Caller { get; }
 
@@ -63,9 +69,7 @@ sealed class NodeTransactions : ITransactionHost
     public ReservationService Reservations { get; }
 
     /// <summary>Gets the deadline of a step of the commit protocol, which continues even if the transaction's caller no longer waits.</summary>
-    public CancellationToken StepDeadline => Shared.Deadlines.After(Shared.Options.RequestTimeout);
-
-    public IGrainLocks Locks => Keeper;
+    public CancellationToken StepDeadline => Context.Deadlines.After(Context.Options.RequestTimeout);
 
     public TransactionQueue NewQueue(CallDispatcher activation) => new ActivationHolds(this, activation);
 
@@ -78,22 +82,27 @@ sealed class NodeTransactions : ITransactionHost
         ? new AdmissionResult(unsupported)
         : Dispatcher.Admit(RequestTarget.OfKey(key));
 
-    public long ExpiryOf(GrainCall call) => Shared.NowMs + (long)Shared.CallTimeouts.Of(call).TotalMilliseconds;
+    public long ExpiryOf(GrainCall call) => Context.NowMs + (long)Context.CallTimeouts.Of(call).TotalMilliseconds;
 
     /// <summary>Creates the context of an attempt. Its patience grows with the transaction's age, so that a slow one completes too.</summary>
     public TransactionContext NewAttempt(TimeSpan age, bool isRetry) => new()
     {
         IsRetry = isRetry,
         Attempt = Caller.DrawNumber() | 1,
-        BeganTicks = (Shared.Time.GetUtcNow() - age).UtcTicks,
+        BeganTicks = (Context.Time.GetUtcNow() - age).UtcTicks,
         PatienceMs = (uint)Math.Max(TransactionLimits.PatienceMs, age.TotalMilliseconds),
     };
 
     /// <summary>Releases the holds of an attempt that will not commit. If a message is lost, its holds time out.</summary>
     public void Release(ulong attempt, TransactionReport report)
     {
-        foreach (var host in report.Participants.Select(participant => participant.Host).Distinct(StringComparer.Ordinal))
-            _ = CallHostAsync(host, new CommitRequest { Attempt = attempt, Abort = true }).AsTask();
+        foreach (var participant in report.Participants.DistinctBy(participant => participant.Host, StringComparer.Ordinal))
+        {
+            // An application node reaches no other one, so the grain's leader passes the step on.
+            if (Context.IsApplication && participant.Host != Context.State.Address)
+                NotifyLeader(new CommitRequest { Key = participant.Identity, Attempt = attempt, AbortAt = participant.Host });
+            else _ = CallHostAsync(participant.Host, new CommitRequest { Attempt = attempt, Abort = true }).AsTask();
+        }
     }
 
     /// <summary>Sends a step to the leader of its partition. Any failure is returned as the rejection.</summary>
@@ -105,9 +114,9 @@ sealed class NodeTransactions : ITransactionHost
         var reply = LeaderOf(step.Key) switch
         {
             null => null,
-            var leader when leader == Shared.State.Address => await Shares.ExecuteAsync(step).ConfigureAwait(false),
+            var leader when leader == Context.State.Address => await Shares.ExecuteAsync(step).ConfigureAwait(false),
             var leader =>
-                (await Shared.Links.AskInlineAsync(leader, new() { CommitRequest = step }, timeout).ConfigureAwait(false)).Message?.CommitReply,
+                (await Context.Links.AskInlineAsync(leader, new() { CommitRequest = step }, timeout).ConfigureAwait(false)).Message?.CommitReply,
         };
         return reply is { Failure: null } ? reply : await FindLeaderAndCallAsync(step, timeout, StepDeadline).ConfigureAwait(false);
     }
@@ -115,14 +124,14 @@ sealed class NodeTransactions : ITransactionHost
     /// <summary>Sends a step to the leader of its partition as a one-way message, which may be lost.</summary>
     public void NotifyLeader(CommitRequest step)
     {
-        if (LeaderOf(step.Key) is not { } leader || leader == Shared.State.Address) _ = CallLeaderAsync(step);
-        else if (Shared.Links.Carrier is null) Shared.Links.Send(leader, new LinkMessage { CommitRequest = step });
-        // A carrier that replaces the connections transports only requests.
-        else _ = Shared.Links.AskAsync(leader, new LinkMessage { CommitRequest = step }, Caller.AttemptTimeout, default).AsTask();
+        if (LeaderOf(step.Key) is not { } leader || leader == Context.State.Address) _ = CallLeaderAsync(step);
+        else if (Context.Links.Carrier is null && !Context.IsApplication) Context.Links.Send(leader, new LinkMessage { CommitRequest = step });
+        // A carrier that replaces the connections transports only requests, and only members may send other messages.
+        else _ = Context.Links.AskAsync(leader, new LinkMessage { CommitRequest = step }, Caller.AttemptTimeout, default).AsTask();
     }
 
     /// <summary>Leaves the mailbox or the replica that completed a step, because application code may continue after it.</summary>
-    public ConfiguredTaskAwaitable YieldAsync() => Shared.Execution.Scheduler.YieldAsync();
+    public ConfiguredTaskAwaitable YieldAsync() => Context.Scheduler.YieldAsync();
 
     /// <summary>Sends a step until a leader executes it. Any failure is returned as the rejection.</summary>
     public async Task<CommitReply> FindLeaderAndCallAsync(CommitRequest step, TimeSpan timeout, CancellationToken ct)
@@ -134,13 +143,26 @@ sealed class NodeTransactions : ITransactionHost
 
     /// <summary>Sends a step to the node of an activation. Any failure is returned as the rejection.</summary>
     public ValueTask<CommitReply> CallHostAsync(string host, CommitRequest step) =>
-        host == Shared.State.Address ? ExecuteAsHostAsync(step) : CallOtherHostAsync(host, step);
+        host == Context.State.Address ? ExecuteAsHostAsync(step) : CallOtherHostAsync(host, step);
 
     async ValueTask<CommitReply> CallOtherHostAsync(string host, CommitRequest step)
     {
-        var (_, response, _) = await Shared.Links.AskAsync(host, new LinkMessage { CommitRequest = step }, Caller.AttemptTimeout, default)
+        // An application node may have supplied the address, so it must not make this node connect anywhere.
+        if (!_attachments.IsKnown(host)) return new CommitReply { Rejection = TransactionFailures.Conflict("the node of a grain is gone") };
+        var (_, response, _) = await Context.Links.AskAsync(host, new LinkMessage { CommitRequest = step }, Caller.AttemptTimeout, default)
             .ConfigureAwait(false);
         return response?.CommitReply ?? new CommitReply { Rejection = TransactionFailures.Conflict($"{host} did not respond") };
+    }
+
+    ValueTask<CommitReply> ExecuteAsync(LinkPeer from, CommitRequest step)
+    {
+        if (step.HasAbortAt) return CallHostAsync(step.AbortAt, new CommitRequest { Attempt = step.Attempt, Abort = true });
+
+        // The commit protocol runs between leaders. A handler on an application node only reserves table items.
+        var isReservation = step is { Key.Length: > 0 } and ({ Reserve.Items: [{ Table: not null }] } or { Release.Table: not null });
+        if (from.IsApplication && !isReservation)
+            return new(new CommitReply { Rejection = TransactionFailures.Invalid($"an application node cannot send the step {step.StepCase}") });
+        return step.Key.Length > 0 ? Shares.ExecuteAsync(step) : ExecuteAsHostAsync(step);
     }
 
     ValueTask<CommitReply> ExecuteAsHostAsync(CommitRequest step)
@@ -153,5 +175,5 @@ sealed class NodeTransactions : ITransactionHost
             : new(new CommitReply { Rejection = TransactionFailures.Conflict($"it no longer holds {seal.Participant.Key()}") });
     }
 
-    public string? LeaderOf(string key) => Shared.State.Map is { } map ? Shared.State.Whom(map.Find(key).Id, isRead: false, attempt: 0) : null;
+    public string? LeaderOf(string key) => Context.State.Map is { } map ? Context.State.Whom(map.Find(key).Id, isRead: false, attempt: 0) : null;
 }

@@ -16,9 +16,9 @@ sealed class ParticipantCalls(NodeTransactions node, GrainService grains)
     /// <summary>Sends a call straight to the known leader, and retries it if that fails.</summary>
     public async ValueTask<GrainReply> CallAsync(CallGrain request, long expiresMs, CancellationToken ct)
     {
-        var (shared, call) = (node.Shared, request.Call);
-        call.PatienceMs = (uint)Math.Max(1, expiresMs - shared.NowMs);
-        if (!ct.CanBeCanceled) ct = shared.Deadlines.After(TimeSpan.FromMilliseconds(call.PatienceMs));
+        var (local, call) = (node.Context, request.Call);
+        call.PatienceMs = (uint)Math.Max(1, expiresMs - local.NowMs);
+        if (!ct.CanBeCanceled) ct = local.Deadlines.After(TimeSpan.FromMilliseconds(call.PatienceMs));
         var message = new LinkMessage { GrainRequest = request, TimeLeftMs = call.PatienceMs };
         // On this node, the steps of the called grain would otherwise resume in the context of the calling one.
         SynchronizationContext.SetSynchronizationContext(null);
@@ -26,8 +26,8 @@ sealed class ParticipantCalls(NodeTransactions node, GrainService grains)
         call.Session = new SessionRef { SessionId = (node.Caller.DrawNumber() >> 1) | 1, Sequence = 1, LowestPending = 1 };
         if (ct.IsCancellationRequested || node.LeaderOf(request.Identity) is not { } leader)
             return await RetryAsync(request, mayBeRunning: false, ct).ConfigureAwait(false);
-        var reply = (await shared.Links.AskAsync(leader, message, node.Caller.AttemptTimeout, ct).ConfigureAwait(false)).Message?.GrainReply;
-        if (leader == shared.State.Address) await node.YieldAsync();
+        var reply = (await local.Links.AskAsync(leader, message, node.Caller.AttemptTimeout, ct).ConfigureAwait(false)).Message?.GrainReply;
+        if (leader == local.State.Address) await node.YieldAsync();
         return reply is not null && (reply.Failure is null || !Failures.IsTransient(reply.Failure.Code))
             ? reply
             : await RetryAsync(request, mayBeRunning: reply?.Failure.Outcome != OutcomeKind.NotExecuted, ct).ConfigureAwait(false);

@@ -11,13 +11,13 @@ sealed class ReservationService(NodeTransactions node)
     /// <summary>How long one step waits. Between steps, an attempt notices that an older one has aborted it.</summary>
     static readonly TimeSpan StepWaits = TimeSpan.FromMilliseconds(100);
 
-    ItemReservations Local => node.Shared.State.Reservations;
+    ItemReservations Local => node.Context.State.Reservations;
 
     /// <summary>Waits until an attempt has the only item of its context.</summary>
     public async ValueTask<Failure?> ReserveAsync(TransactionContext context, long expiresMs)
     {
         var step = new CommitRequest { Key = TransactionRows.RouteOf(context.Items[0].Route), Attempt = context.Attempt, Reserve = context };
-        while (node.Shared.NowMs < expiresMs && !node.Attempts.IsAborted(context.Attempt))
+        while (node.Context.NowMs < expiresMs && !node.Attempts.IsAborted(context.Attempt))
         {
             var reply = await node.FindLeaderAndCallAsync(step, node.Caller.AttemptTimeout, node.StepDeadline).ConfigureAwait(false);
             await node.YieldAsync();
@@ -48,9 +48,9 @@ sealed class ReservationService(NodeTransactions node)
             return new CommitReply();
         }
 
-        var expiry = node.Shared.Deadlines.After(TimeSpan.FromMilliseconds(context.PatienceMs));
+        var expiry = node.Context.Deadlines.After(TimeSpan.FromMilliseconds(context.PatienceMs));
         var granted = Local.ReserveAsync(NameOf(context.Items[0]), step.Attempt, context.BeganTicks, expiry);
-        await granted.WaitAsync(node.Shared.Deadlines.After(StepWaits)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await granted.WaitAsync(node.Context.Deadlines.After(StepWaits)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!granted.IsCompleted) return new CommitReply { Queued = true };
         // A read could miss the writes that are proposed already. They have been applied when this empty command has.
         var (_, failure, _) = await node.Shares.ProposeAsync(replica, new TransactionCommand { Resolve = new Resolutions() }).ConfigureAwait(false);

@@ -1,5 +1,7 @@
+using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
+using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -10,10 +12,10 @@ namespace ActorCluster.Grains.Transactions;
 /// Executes the steps of the commit protocol on a partition's leader. Invariant: a sealed hold is ended only by the code that sealed it, or after
 /// its transaction is decided. This class is thread-safe.
 /// </summary>
-sealed class ShareService(NodeTransactions node)
+sealed class ShareService(NodeTransactions node, PlacedGrainService placed)
 {
     readonly DeferredResolutions _deferred = new(
-        node.Shared.Time, (replica, resolutions) => _ = node.Shares.ResolveAsync(replica, new CommitRequest { Resolve = resolutions }).AsTask());
+        node.Context.Time, (replica, resolutions) => _ = node.Shares.ResolveAsync(replica, new CommitRequest { Resolve = resolutions }).AsTask());
 
     public ValueTask<CommitReply> ExecuteAsync(CommitRequest step)
     {
@@ -43,6 +45,12 @@ sealed class ShareService(NodeTransactions node)
             if (reply.Turn is { } turn)
             {
                 command.Grains.Add(new GrainLock { Turn = turn, Host = participant.Host, Attempt = attempt, Hold = participant.Hold });
+                if (ApplicationAddress.Is(participant.Host) && placed.CheckSealed(participant, turn) is { } invalid)
+                {
+                    End(command, invalid);
+                    return (command, invalid);
+                }
+
                 if ((bytes += turn.CalculateSize()) <= TransactionLimits.PartitionBytes) continue;
             }
 
@@ -87,7 +95,7 @@ sealed class ShareService(NodeTransactions node)
 
     void End(GrainLock locked, ulong? version)
     {
-        if (locked.Host == node.Shared.State.Address)
+        if (locked.Host == node.Context.State.Address)
         {
             node.Attempts.Find(locked.Attempt, locked.Hold)?.End(HoldPhase.Sealed, version);
             return;
@@ -127,7 +135,7 @@ sealed class ShareService(NodeTransactions node)
     /// command, because a query reads one snapshot of the partition.
     /// </summary>
     bool CanEndEarly(PartitionReplica replica, TransactionCommand command) => command is { Grains: [var locked], Items.Count: 0 }
-        && locked.ChangesOnlyState() && locked.Host == node.Shared.State.Address && !replica.Part<GrainStatePart>().Locks.NeedsGaps;
+        && locked.ChangesOnlyState() && locked.Host == node.Context.State.Address && !replica.Part<GrainStatePart>().Locks.NeedsGaps;
 
     CommitReply EndEarly(PartitionReplica replica, CommitRequest step)
     {

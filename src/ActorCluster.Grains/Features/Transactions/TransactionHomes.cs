@@ -26,7 +26,7 @@ sealed class TransactionHomes(NodeTransactions node)
 
     public async ValueTask<(TransactionId? Id, Failure? Failure)> CreateAsync(PartitionReplica replica, HashRange range)
     {
-        var (partition, nowMs) = (replica.Partition.Id, node.Shared.NowMs);
+        var (partition, nowMs) = (replica.Partition.Id, node.Context.NowMs);
         var isKnown = _homes.TryGetValue(partition, out var home) && home.Range == range;
         if (!isKnown || nowMs - home.ReadMs > FreshMs)
         {

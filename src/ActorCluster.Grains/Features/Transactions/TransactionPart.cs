@@ -23,13 +23,13 @@ sealed class TransactionPart(NodeTransactions node, Hold? hold) : ITransactionPa
 
     public GrainReply Report(Invocation call, GrainReply reply)
     {
-        hold?.EndCall(node.Shared.NowMs, reply.Message.Length);
+        hold?.EndCall(node.Context.NowMs, reply.Message.Length);
         if (_scope is null || !call.HasStarted) return Rejection(reply.Failure);
         var self = hold is null ? null : new Participant
         {
             Kind = call.Turn.Grain.Kind,
             Identity = call.Turn.Grain.Identity,
-            Host = node.Shared.State.Address,
+            Host = node.Context.State.Address,
             Hold = hold.Id,
             Calls = 1,
             MayWrite = !call.Handler.IsReadOnly || call.Request.Call?.Tick is not null,

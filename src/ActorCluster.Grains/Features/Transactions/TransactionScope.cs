@@ -138,7 +138,7 @@ sealed class TransactionScope : ITransactionScope
     /// <summary>A handler that cancels a call would do so again in a retry, unless it reacts to an abort or to its deadline.</summary>
     void NoteCancellation(CallGrain request)
     {
-        if (_node.Attempts.IsAborted(Attempt) || _node.Shared.NowMs + DeadlineTokens.GranularityMs >= _expiresMs) return;
+        if (_node.Attempts.IsAborted(Attempt) || _node.Context.NowMs + DeadlineTokens.GranularityMs >= _expiresMs) return;
         var failure = Failures.NotExecuted(ErrorCode.GrainFailed, $"the transaction canceled its call of {request.Kind}/{request.Identity}");
         lock (_ledger)
             if (WhyNot() is null) _ledger.Fail(failure, AttemptHealth.Invalid);

@@ -1,20 +1,32 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Transactions;
 
 /// <summary>Runs the calls that start a transaction, on the leader of the called identity's partition. This class is thread-safe.</summary>
-sealed class TransactionalCalls(NodeTransactions node, GrainService grains) : ITransactionalCalls
+sealed class TransactionalCalls(NodeTransactions node, GrainKinds kinds, KindHosts hosts, GrainService grains) : ITransactionalCalls
 {
     readonly ConcurrentDictionary<(string Kind, string Identity, CallKey? Call), Running> _running = new();
 
-    public bool StartsOne(CallGrain request) =>
-        request.Call.Transaction is null
-        && TraitsOf(request)?.Transaction is TransactionOption.Create or TransactionOption.CreateOrJoin
-        && !node.Shared.Hosts.Catalog.IsMixed;
+    public bool StartsOne(CallGrain request)
+    {
+        if (request.Call.Transaction is not null) return false;
+        if (!hosts.Catalog.IsMixed) return TraitsOf(request)?.Transaction is TransactionOption.Create or TransactionOption.CreateOrJoin;
+        var startsOne = false;
+        foreach (var method in MethodsOf(request))
+        {
+            if (method?.StartsTransaction != true) return false;
+            startsOne = true;
+        }
+
+        // A member that has not advertised its build may have another version of the method.
+        return startsOne && hosts.Catalog.Pending.Count == 0;
+    }
 
     public async ValueTask<GrainReply> RunAsync(CallGrain request, bool isRemote = false)
     {
@@ -53,29 +65,39 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains) : IT
     }
 
     MethodTraits? TraitsOf(CallGrain request) =>
-        node.Shared.Kinds.Find(request.Kind) is { HasTransactions: true } kind ? kind.Prototype.Find(request.Call)?.Traits : null;
+        kinds.Find(request.Kind) is { HasTransactions: true } kind ? kind.Prototype.Find(request.Call)?.Traits : null;
+
+    /// <summary>Returns the method of a call in each build that has its kind, or null where a build lacks the method.</summary>
+    IEnumerable<MethodManifest?> MethodsOf(CallGrain request) =>
+        hosts.Catalog.Builds.Select(build => build.Find(request.Kind)).OfType<KindCode>().Select(code => code.Find(request.Call.MessageType));
+
+    TimeSpan? DeclaredTimeoutOf(CallGrain request)
+    {
+        if (TraitsOf(request) is { } traits) return traits.Timeout;
+        return MethodsOf(request).Max(method => method?.TimeoutMs) is > 0 and var ms ? TimeSpan.FromMilliseconds((long)ms) : null;
+    }
 
     long ExpiryOf(CallGrain request)
     {
         var isBackground = CallOrigins.Of(request.Call).IsBackground();
-        var timeout = TraitsOf(request)?.Timeout ?? (isBackground ? node.Shared.Options.BackgroundTimeout : null);
+        var timeout = DeclaredTimeoutOf(request) ?? (isBackground ? node.Context.Options.BackgroundTimeout : null);
         if (timeout > CallTimeouts.Longest) timeout = CallTimeouts.Longest;
-        return timeout is { } limit ? node.Shared.NowMs + (long)limit.TotalMilliseconds : node.ExpiryOf(request.Call);
+        return timeout is { } limit ? node.Context.NowMs + (long)limit.TotalMilliseconds : node.ExpiryOf(request.Call);
     }
 
     async ValueTask<GrainReply> RetryAsync(Running running, bool isRemote)
     {
-        var (shared, call) = (node.Shared, running.Request.Call);
-        var began = shared.Time.GetTimestamp();
+        var (local, call) = (node.Context, running.Request.Call);
+        var began = local.Time.GetTimestamp();
         var expiresMs = ExpiryOf(running.Request);
         var attempts = 0;
         Failure? last = null;
-        while (shared.NowMs < expiresMs && !running.IsCanceled)
+        while (local.NowMs < expiresMs && !running.IsCanceled)
         {
             var home = node.Admit(running.Anchor.Key);
             if (home.IsRejected) return Fail(home.Failure);
             if (call.Repeated && await FindStoredAsync(running.Anchor).ConfigureAwait(false) is { } stored) return stored;
-            var context = node.NewAttempt(shared.Time.GetElapsedTime(began), isRetry: attempts > 0);
+            var context = node.NewAttempt(local.Time.GetElapsedTime(began), isRetry: attempts > 0);
             var reply = await CallAsync(running, context, expiresMs).ConfigureAwait(false);
             var report = ReportOf(ref reply, context, expiresMs);
             var commit = new AttemptCommit(node, context.Attempt, report, running.Anchor)
@@ -91,7 +113,7 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains) : IT
             // A call that has committed before may fail on the later state, or find nothing to write.
             if (!end.Retries) return await FindStoredAsync(running.Anchor).ConfigureAwait(false) ?? reply;
             last = end.Failure;
-            await Task.Delay(TransactionFailures.PauseAfter(++attempts, node.Caller.DrawNumber()), shared.Time).ConfigureAwait(false);
+            await Task.Delay(TransactionFailures.PauseAfter(++attempts, node.Caller.DrawNumber()), local.Time).ConfigureAwait(false);
         }
 
         return await FindStoredAsync(running.Anchor).ConfigureAwait(false) ?? Fail(TransactionFailures.TimedOut(attempts, last));
@@ -101,7 +123,7 @@ sealed class TransactionalCalls(NodeTransactions node, GrainService grains) : IT
     {
         (running.Attempt, context.HoldsNothing) = (context.Attempt, true);
         var request = running.Request.Clone();
-        (request.Call.Transaction, request.Call.PatienceMs) = (context, (uint)Math.Max(1, expiresMs - node.Shared.NowMs));
+        (request.Call.Transaction, request.Call.PatienceMs) = (context, (uint)Math.Max(1, expiresMs - node.Context.NowMs));
         return grains.CallInTransactionAsync(request);
     }
 

@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -16,10 +17,11 @@ namespace ActorCluster.Grains.Transfer;
 /// Serves exports and imports for the partitions that this node leads, and converts states for leaders that lack the code of a kind. The link has
 /// checked the caller's rights. This class is thread-safe.
 /// </summary>
-sealed class TransferService(GrainHost.Shared shared, ActivationControl activations)
+sealed class TransferService(
+    NodeContext node, GrainKinds kinds, KindHosts hosts, DirectoryIndex directory, IGrainLocks locks, ActivationControl activations)
 {
-    readonly RequestDispatcher _dispatcher = new(shared.State, shared.Deadlines);
-    readonly PinnedViews _views = new(shared.Time);
+    readonly RequestDispatcher _dispatcher = new(node.State, node.Deadlines);
+    readonly PinnedViews _views = new(node.Time);
 
     /// <summary>Creates a client that throws what the other calls of a node throw.</summary>
     public static GrainTransferClient ClientOf(PartitionCaller caller) => new(caller, static failure => new GrainCallException(failure));
@@ -39,7 +41,7 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
     /// <summary>A rewind stages a copy next to the live grain, and must not fill a node that serves callers.</summary>
     TransferReply NoRoomForCopy()
     {
-        var message = $"node {shared.NodeName} has too little memory for a second copy of the grain next to its other writes";
+        var message = $"node {node.Name} has too little memory for a second copy of the grain next to its other writes";
         return new TransferReply { Verdicts = { new ImportVerdict { Status = ImportStatus.Rejected, Message = message } } };
     }
 
@@ -47,7 +49,7 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
     {
         if (TransferValidation.Check(request) is { } invalid) return Fail(invalid);
         if (request.Describe is { Grains.Count: > 0 } states && !from.IsNode)
-            return await DescribeAsync(request.Kind, new() { Grains = { states.Grains } }, _dispatcher.Deadline(shared.Options.RequestTimeout));
+            return await DescribeAsync(request.Kind, new() { Grains = { states.Grains } }, _dispatcher.Deadline(node.Options.RequestTimeout));
         if ((request.Encode ?? request.Describe) is not null) return await InBackgroundAsync(() => Convert(request));
         var (kind, batch) = (request.Kind, request.Check ?? request.Write);
         var admission = _dispatcher.Admit(
@@ -55,13 +57,13 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
             level: batch?.Grains.Any(grain => grain.HasIfVersion) == true ? Capabilities.GrainChanges : Capabilities.GrainTransfer,
             needsMemory: request.Write?.Grains.Any(grain => grain.Step != ImportStep.Discard) == true);
         if (admission.IsRejected) return Fail(admission.Failure);
-        var (replica, deadline) = (admission.Replica, _dispatcher.Deadline(shared.Options.RequestTimeout));
+        var (replica, deadline) = (admission.Replica, _dispatcher.Deadline(node.Options.RequestTimeout));
         if (request.Write?.Grains is [{ Step: ImportStep.Stage, Rewind: not null }] && !replica.HasHeadroom) return NoRoomForCopy();
         if (batch is null)
         {
             var read = await (request.Part is { } part ? ReadAsync(replica, kind, part, deadline) : ReadAsync(replica, kind, request.Page, deadline));
             var hasProtobuf = read.Grains.SelectMany(grain => grain.Collections).Any(collection => collection.IsProtobuf);
-            if (request.Restricted && shared.Hosts.CheckRedaction(kind, hasProtobuf) is { } redacted) return Fail(redacted);
+            if (request.Restricted && hosts.CheckRedaction(kind, hasProtobuf) is { } redacted) return Fail(redacted);
             return read.Grains.Any(grain => grain.HasStateBytes) ? await DescribeAsync(kind, read, deadline) : read;
         }
 
@@ -83,13 +85,13 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
     async Task<TransferReply> ReadAsync(PartitionReplica replica, string kind, ExportPage page, CancellationToken deadline)
     {
         if (!replica.Place.Range.Contains(page.FirstHash)) return Fail(ErrorCode.WrongPartition, $"partition {page.Partition} has other hashes");
-        var (rows, failure) = await shared.Transactions.Locks.ReadCommittedAsync(
+        var (rows, failure) = await locks.ReadCommittedAsync(
             replica, kind, page.LastHash, m => m.Part<GrainStatePart>().CaptureRows(), deadline);
         if (failure is not null) return Fail(failure);
         using (rows)
         {
             var reply = await InBackgroundAsync(() => new ExportReader(rows!, kind).Read(page));
-            reply.IsKindUnknown = !shared.Hosts.IsKnown(kind);
+            reply.IsKindUnknown = !hosts.IsKnown(kind);
             return reply;
         }
     }
@@ -136,9 +138,9 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
 
     async Task<TransferReply> WriteAsync(PartitionReplica replica, TransferRequest request, ImportBatch batch, CancellationToken deadline)
     {
-        var writer = shared.Execution.Stamp(batch.Grains[0].Rewind is null ? ChangeNames.Import : ChangeNames.Rewind);
+        var writer = node.Stamp(batch.Grains[0].Rewind is null ? ChangeNames.Import : ChangeNames.Rewind);
         // The ticks of an imported reminder are new calls, although they may have run before.
-        var serial = shared.Execution.Capability >= Capabilities.NestedCalls ? replica.NowMs : 0;
+        var serial = node.Capability >= Capabilities.NestedCalls ? replica.NowMs : 0;
         foreach (var reminder in batch.Grains.SelectMany(grain => grain.Reminders)) reminder.Serial = serial;
         var command = new GrainCommand { Kind = request.Kind, Imported = batch.ToByteString(), ChangedBy = writer }.ToByteString();
         var hash = StableHash.Of(request.Kind) ^ StableHash.Of(request.Write.ToByteArray());
@@ -150,7 +152,7 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
         foreach (var (grain, verdict) in batch.Grains.Zip(reply.Verdicts))
         {
             var isWritten = grain.Step == ImportStep.Commit && verdict.Status is ImportStatus.Created or ImportStatus.Replaced;
-            if (isWritten && shared.Active.Find(request.Kind, grain.Identity, term) is not null)
+            if (isWritten && directory.Find(request.Kind, grain.Identity, term) is not null)
                 await activations.DeactivateAsync(request.Kind, grain.Identity, deadline);
         }
 
@@ -160,23 +162,23 @@ sealed class TransferService(GrainHost.Shared shared, ActivationControl activati
     /// <summary>Sends a conversion to a node that has the kind, preferably one that knows the newest state version in the batch.</summary>
     async Task<TransferReply> ConvertAsync(TransferRequest request, CancellationToken deadline)
     {
-        var newest = shared.Hosts.ManifestsOf(request.Kind).Select(manifest => manifest.StateVersion).DefaultIfEmpty().Max();
+        var newest = hosts.ManifestsOf(request.Kind).Select(manifest => manifest.StateVersion).DefaultIfEmpty().Max();
         var version = Math.Min(newest, (request.Encode ?? request.Describe).Grains.Max(grain => grain.StateVersion));
         var message = new LinkMessage { TransferRequest = request };
-        var (response, failure) = await shared.Hosts.AskAsync(request.Kind, message, shared.Options.RequestTimeout, deadline, version);
+        var (response, failure) = await hosts.AskAsync(request.Kind, message, node.Options.RequestTimeout, deadline, version);
         return failure is null ? response!.TransferReply : Fail(failure.Code, failure.Message);
     }
 
     TransferReply Convert(TransferRequest request) =>
-        shared.Kinds.StateCodecOf(request.Kind) is not { } codec ? Fail(ErrorCode.NotAMember, $"{shared.NodeName} lacks kind '{request.Kind}'")
+        kinds.StateCodecOf(request.Kind) is not { } codec ? Fail(ErrorCode.NotAMember, $"{node.Name} lacks kind '{request.Kind}'")
         : request.Describe is { } batch ? new TransferReply { Grains = { ExportStates.Describe(codec, batch) } }
-        : new TransferReply { Grains = { request.Encode.Grains.Select(new ImportEncoder(shared.Kinds, request.Kind).Encode) } };
+        : new TransferReply { Grains = { request.Encode.Grains.Select(new ImportEncoder(kinds, request.Kind).Encode) } };
 
     /// <summary>Application code and reads from disk must not delay the link or the replica that called this service.</summary>
     Task<TransferReply> InBackgroundAsync(Func<TransferReply> work)
     {
         var done = new TaskCompletionSource<TransferReply>();
-        shared.Background(() =>
+        node.Scheduler.Schedule(() =>
         {
             try
             {

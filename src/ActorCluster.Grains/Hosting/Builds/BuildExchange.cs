@@ -25,6 +25,7 @@ sealed class BuildExchange
     readonly Dictionary<NodeUid, (NodeBuild Node, long ReceivedAt)> _others = [];
     readonly HashSet<NodeUid> _exchanging = [];
     MembershipSnapshot _members;
+    ApplicationCatalog _applications = ApplicationCatalog.Empty;
     volatile BuildCatalog _catalog;
 
     public BuildExchange(NodeUid self, ApplicationManifest manifest, NodeLinks links, TimeProvider time)
@@ -48,7 +49,11 @@ sealed class BuildExchange
     /// <summary>Applies a membership snapshot, and contacts the members whose build is unknown.</summary>
     public void Update(MembershipSnapshot members)
     {
-        Change(() => _members = members);
+        Change(() =>
+        {
+            if (!ReferenceEquals(members.Applications, _members.Applications)) Record(members.Applications?.Builds ?? []);
+            _members = members;
+        });
         foreach (var member in _catalog.Pending)
         {
             bool isNew;
@@ -62,9 +67,31 @@ sealed class BuildExchange
     {
         var uid = new NodeUid(advertisement.Uid);
         if (uid == _catalog.Own.Uid || (_others.TryGetValue(uid, out var known) && known.Node.Incarnation > advertisement.Incarnation)) return;
-        var build = _catalog.Builds.FirstOrDefault(b => b.Id == advertisement.Build) ?? new Build(advertisement.Build, advertisement.Manifest);
+        var build = Known(advertisement.Build) ?? new Build(advertisement.Build, advertisement.Manifest);
         _others[uid] = (new NodeBuild(uid, advertisement.Incarnation, advertisement.StartedMs, build), _time.GetTimestamp());
     });
+
+    /// <summary>Lists an application node that has attached.</summary>
+    public ApplicationNode Add(Member member, ulong startedMs, Build build)
+    {
+        ApplicationNode? added = null;
+        Change(() =>
+        {
+            added = new ApplicationNode(new NodeBuild(member.Uid, member.Incarnation, startedMs, Known(build.Id) ?? build), member);
+            _applications = _applications.With(added);
+        });
+        return added!;
+    }
+
+    public void Remove(ApplicationNode node) => Change(() => _applications = _applications.Without(node.Code.Uid));
+
+    /// <summary>Builds are compared by reference, so each has one instance.</summary>
+    Build? Known(ulong id) => _catalog.Builds.FirstOrDefault(build => build.Id == id);
+
+    void Record(IEnumerable<ApplicationBuild> builds) => _applications = _applications with
+    {
+        Recorded = [.. builds.Select(build => Known(build.Id) ?? new Build(build.Id, ApplicationManifest.Parser.ParseFrom(build.Manifest)))],
+    };
 
     void Change(Action change)
     {
@@ -78,7 +105,7 @@ sealed class BuildExchange
 
             var before = _catalog;
             var own = before.Own with { Incarnation = _members.Find(before.Own.Uid)?.Incarnation ?? 0 };
-            _catalog = new BuildCatalog(_members, own, _others.Values.Select(other => other.Node));
+            _catalog = new BuildCatalog(_members, own, _others.Values.Select(other => other.Node), _applications);
             if (_catalog.IsEquivalentTo(before)) return;
         }
 

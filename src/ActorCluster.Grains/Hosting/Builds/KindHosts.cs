@@ -9,7 +9,7 @@ using ActorCluster.Protocol.Links;
 namespace ActorCluster.Grains.Deployments;
 
 /// <summary>Finds the nodes that have the code of a kind, and sends requests to them. This class is thread-safe.</summary>
-sealed class KindHosts(GrainHost.Shared shared)
+sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel application)
 {
     static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
 
@@ -20,27 +20,50 @@ sealed class KindHosts(GrainHost.Shared shared)
         remove => Exchange.Changed -= value;
     }
 
-    public BuildExchange Exchange { get; } = new(shared.State.Self, Manifests.Of(shared.Application, shared.Kinds), shared.Links, shared.Time);
+    public BuildExchange Exchange { get; } = new(node.State.Self, Manifests.Of(application, kinds), node.Links, node.Time);
 
     public BuildCatalog Catalog => Exchange.Catalog;
 
+    public WaitingGrains Waiting { get; } = new(() => node.NowMs);
+
     /// <summary>Gets the replicated kinds of all members, in sorted order.</summary>
-    public IEnumerable<string> Names => shared.Kinds.Names.Union(Catalog.Kinds, StringComparer.Ordinal).Order(StringComparer.Ordinal);
+    public IEnumerable<string> Names => kinds.Names.Union(Catalog.Kinds, StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
     /// <summary>Gets the singleton kinds of all members.</summary>
-    public IEnumerable<string> Singletons => shared.Kinds.Singletons.Union(Catalog.Kinds.Where(kind => OptionsOf(kind).IsSingleton));
+    public IEnumerable<string> Singletons => kinds.Singletons.Union(Catalog.Kinds.Where(kind => OptionsOf(kind).IsSingleton));
 
     /// <summary>Returns whether this node or another member has a replicated kind.</summary>
-    public bool IsKnown(string kind) => shared.Kinds.Contains(kind) || Catalog.Find(kind) is not null;
+    public bool IsKnown(string kind) => kinds.Contains(kind) || Catalog.Find(kind) is not null;
+
+    /// <summary>Returns whether this node has a kind. The class of an application node replaces a built-in kind, as it would on a member.</summary>
+    public bool HasCode(string kind)
+    {
+        if (kinds.Find(kind) is not { } own) return false;
+        return !own.IsBuiltIn || Catalog.Find(kind) is null || !Catalog.Applications.Builds.Any(build => build.Find(kind) is not null);
+    }
+
+    /// <summary>Returns whether the grains of a kind outlast their leaders.</summary>
+    public bool KeepsSurvivors(string kind) => node.Options.KeepsSurvivors && node.Capability >= Capabilities.Survivors && IsInMemory(kind);
+
+    /// <summary>Returns the failure for a call whose code is on no available node, and counts its grain as waiting.</summary>
+    public Failure Unavailable(string kind, string identity, string what)
+    {
+        Waiting.Note(kind, identity);
+        return DeploymentFailures.Unavailable(what);
+    }
+
+    /// <inheritdoc cref="Unavailable(string, string, string)"/>
+    public Failure Unavailable(CallGrain request) =>
+        Unavailable(request.Kind, request.Identity, $"{request.Call.MessageType} of kind '{request.Kind}'");
 
     /// <summary>Returns the description of a kind by each build that has it, this node's first. Built-in kinds have none.</summary>
     public IEnumerable<KindManifest> ManifestsOf(string kind) => Catalog.Builds.Select(build => build.Find(kind)?.Manifest).OfType<KindManifest>();
 
     /// <summary>Returns this node's options for a kind, or the advertised ones if only other nodes have the kind.</summary>
-    public GrainKindOptions OptionsOf(string kind) => Catalog is { IsMixed: true } catalog && !shared.Kinds.Contains(kind)
+    public GrainKindOptions OptionsOf(string kind) => Catalog is { IsMixed: true } catalog && !HasCode(kind)
         && catalog.Find(kind) is { } foreign
             ? foreign.Options
-            : shared.Kinds.OptionsOf(kind);
+            : kinds.OptionsOf(kind);
 
     /// <summary>Returns whether any node's grains of a kind may want to be notified of undeliverable messages.</summary>
     public bool HandlesUndelivered(string kind)
@@ -48,7 +71,7 @@ sealed class KindHosts(GrainHost.Shared shared)
         var catalog = Catalog;
         // A notice must not be lost because the only nodes that have the kind are down.
         if (!IsKnown(kind)) return catalog.Expects(kind, _ => false);
-        return shared.Kinds.HandlesUndelivered(kind) || catalog.Builds.Any(build => build.Handles(kind, Undelivered.Descriptor.FullName));
+        return kinds.HandlesUndelivered(kind) || catalog.Builds.Any(build => build.Handles(kind, Undelivered.Descriptor.FullName));
     }
 
     /// <summary>Returns whether any node's grains of a kind may keep track of their subscriptions.</summary>
@@ -69,7 +92,7 @@ sealed class KindHosts(GrainHost.Shared shared)
     public TimeSpan ShortestIdle(TimeSpan usual) => Names.Select(kind => OptionsOf(kind).IdleOr(usual)).Append(usual).Min();
 
     public bool IsInMemory(string kind) =>
-        shared.Kinds.Contains(kind) ? shared.Kinds.IsInMemory(kind) : Catalog.Find(kind)?.Manifest.IsInMemory == true;
+        HasCode(kind) ? kinds.IsInMemory(kind) : Catalog.Find(kind)?.Manifest.IsInMemory == true;
 
     /// <summary>Sends a request to this node if it has a kind, and otherwise to the nodes that have it, until one of them responds.</summary>
     /// <param name="kind">The kind whose code the request needs.</param>
@@ -80,21 +103,21 @@ sealed class KindHosts(GrainHost.Shared shared)
     public async ValueTask<(LinkMessage? Reply, Failure? Failure)> AskAsync(
         string kind, LinkMessage request, TimeSpan timeout, CancellationToken ct, uint stateVersion = 0)
     {
-        if (shared.Kinds.Contains(kind) && shared.Kinds.OptionsOf(kind).StateVersion >= stateVersion)
-            return await SendAsync(shared.NodeName, shared.State.Address, request, timeout, ct).ConfigureAwait(false);
+        if (HasCode(kind) && kinds.OptionsOf(kind).StateVersion >= stateVersion)
+            return await SendAsync(node.Name, node.State.Address, request, timeout, ct).ConfigureAwait(false);
 
         var what = stateVersion == 0 ? $"kind '{kind}'" : $"state version {stateVersion} of kind '{kind}'";
-        var began = shared.Time.GetTimestamp();
+        var began = node.Time.GetTimestamp();
         while (Catalog.Expects(kind, Fits))
         {
-            foreach (var host in BuildCatalog.Rank(Catalog.HostsOf(Fits), shared.NodeName))
+            foreach (var host in BuildCatalog.Rank(Catalog.HostsOf(Fits), node.Name))
             {
                 var response = await SendAsync(host.Name, host.Address, request.Clone(), timeout, ct).ConfigureAwait(false);
                 if (response.Failure is not { } failure || !Failures.IsTransient(failure.Code)) return response;
             }
 
-            if (shared.Time.GetElapsedTime(began) >= timeout || !await PauseAsync(ct).ConfigureAwait(false))
-                return (null, DeploymentFailures.Unavailable(what));
+            if (node.Time.GetElapsedTime(began) >= timeout || !await PauseAsync(ct).ConfigureAwait(false))
+                return (null, Unavailable(kind, identity: "", what));
         }
 
         return (null, DeploymentFailures.Of(ErrorCode.UnknownKind, $"no node has {what}; registered kinds: {string.Join(", ", Names)}"));
@@ -102,30 +125,30 @@ sealed class KindHosts(GrainHost.Shared shared)
         bool Fits(Build build) => build.Reads(kind, stateVersion);
     }
 
-    /// <summary>Sends a request to one member. If there is no response, the reply has a transient failure.</summary>
-    public async ValueTask<DeploymentReply> AskAsync(Member node, DeploymentRequest request, TimeSpan timeout, CancellationToken ct)
+    /// <summary>Sends a request to one node. If there is no response, the reply has a transient failure.</summary>
+    public async ValueTask<DeploymentReply> AskAsync(Member host, DeploymentRequest request, TimeSpan timeout, CancellationToken ct)
     {
         var message = new LinkMessage { DeploymentRequest = request };
-        var (reply, failure) = await SendAsync(node.Name, node.Address, message, timeout, ct).ConfigureAwait(false);
+        var (reply, failure) = await SendAsync(host.Name, host.Address, message, timeout, ct).ConfigureAwait(false);
         return reply?.DeploymentReply ?? new DeploymentReply { Failure = failure };
     }
 
     /// <summary>Waits before nodes are tried again. Returns false if the caller no longer waits.</summary>
     public async ValueTask<bool> PauseAsync(CancellationToken ct)
     {
-        await Task.Delay(RetryPause, shared.Time, CancellationToken.None).ConfigureAwait(false);
-        return !ct.IsCancellationRequested && !shared.Links.IsClosed;
+        await Task.Delay(RetryPause, node.Time, CancellationToken.None).ConfigureAwait(false);
+        return !ct.IsCancellationRequested && !node.Links.IsClosed;
     }
 
     async ValueTask<(LinkMessage? Reply, Failure? Failure)> SendAsync(
-        string node, string address, LinkMessage request, TimeSpan timeout, CancellationToken ct)
+        string name, string address, LinkMessage request, TimeSpan timeout, CancellationToken ct)
     {
-        var (outcome, reply, why) = await shared.Links.AskAsync(address, request, timeout, ct).ConfigureAwait(false);
+        var (outcome, reply, why) = await node.Links.AskAsync(address, request, timeout, ct).ConfigureAwait(false);
         return outcome switch
         {
             LinkOutcome.Answered => reply!.Failure is { } failure ? (null, failure) : (reply, null),
-            LinkOutcome.NotSent => (null, Failures.NotExecuted(ErrorCode.NotAMember, $"{node} cannot be reached: {why}")),
-            _ => (null, Failures.Unknown(ErrorCode.DeadlineExceeded, $"{node} did not respond: {why}")),
+            LinkOutcome.NotSent => (null, Failures.NotExecuted(ErrorCode.NotAMember, $"{name} cannot be reached: {why}")),
+            _ => (null, Failures.Unknown(ErrorCode.DeadlineExceeded, $"{name} did not respond: {why}")),
         };
     }
 }

@@ -42,6 +42,9 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
     /// <summary>Gets or sets whether a timeout is reported as overload.</summary>
     public bool IsOverloaded { get; set; }
 
+    /// <summary>Gets or sets whether the other suspects of <see cref="HostLosses"/> wait for this attempt.</summary>
+    public bool IsAloneAmongSuspects { get; set; }
+
     /// <summary>Gets whether the grain has already moved for this call.</summary>
     public bool HasMoved { get; init; }
 
@@ -112,7 +115,13 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
         _completion.SetResult(reply);
     }
 
-    void Expire() => Receive(new CallResponse(CallRouter.Late(Activation!), null));
+    public void ReleaseSuspects()
+    {
+        if (IsAloneAmongSuspects) router.Losses.Release();
+        IsAloneAmongSuspects = false;
+    }
+
+    void Expire() => Receive(new CallResponse(MissingReplies.Late(Activation!), null));
 
     /// <summary>A step without a result has passed the attempt to its activation.</summary>
     void FinishAfter(ValueTask<GrainReply?> step)
@@ -155,6 +164,7 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
 
     void Count(GrainReply reply)
     {
+        ReleaseSuspects();
         var calls = _calls;
         _calls = null;
         calls?.End(Request, _began, reply);

@@ -11,21 +11,27 @@ using Failure = ActorCluster.Protocol.Failure;
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>Passes the attempts of calls to their activations or workers, and handles replies that call for another step. Thread-safe.</summary>
-sealed class CallRouter(ActorSystem system, GrainHost.Shared shared, ReplicatedIdentityLookup lookup, GrainMover mover, LocalWorkers workers)
+sealed class CallRouter(
+    ActorSystem system, NodeContext node, CallLog log, KindHosts hosts, DirectoryIndex directory, HostLosses losses, GrainFinder finder,
+    ReplicatedIdentityLookup lookup, GrainMover mover, LocalWorkers workers)
 {
-    readonly RequestDispatcher _dispatcher = new(shared.State, shared.Deadlines);
-    readonly GrainFinder _finder = new(system, shared);
-    readonly RemoteWorkers _remoteWorkers = new(shared);
+    readonly RequestDispatcher _dispatcher = new(node.State, node.Deadlines);
+    readonly RemoteWorkers _remoteWorkers = new(hosts);
 
-    public TimeProvider Time => shared.Time;
+    public TimeProvider Time => node.Time;
 
-    public CallLog Log => shared.Execution.CallLog;
+    public CallLog Log => log;
+
+    public HostLosses Losses => losses;
+
+    /// <summary>Gets or sets the node's transactions. They call grains, so they are created later, but before any request is served.</summary>
+    public ITransactionHost Transactions { get => field ?? throw new InvalidOperationException("The node has not started."); set; }
 
     /// <summary>Returns the final reply, or null if the attempt has gone to an activation, which will reply to it.</summary>
     public async ValueTask<GrainReply?> RouteAsync(CallAttempt attempt, CancellationToken cancellation)
     {
         var request = attempt.Request;
-        if (shared.Hosts.OptionsOf(request.Kind).Workers > 0) return await CallWorkerAsync(attempt, cancellation);
+        if (hosts.OptionsOf(request.Kind).Workers > 0) return await CallWorkerAsync(attempt, cancellation);
 
         // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
         var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
@@ -46,15 +52,17 @@ sealed class CallRouter(ActorSystem system, GrainHost.Shared shared, ReplicatedI
             if (admission.IsRejected) return Fail(admission.Failure);
         }
 
-        var active = shared.Active.Find(request.Kind, request.Identity, admission.Term);
-        var isReplicated = active is not null || _finder.IsReplicated(request.Kind);
+        if (losses.Admit(request, out var isAlone) is { } suspected) return Fail(suspected);
+        attempt.IsAloneAmongSuspects = isAlone;
+        var active = directory.Find(request.Kind, request.Identity, admission.Term);
+        var isReplicated = active is not null || finder.IsReplicated(request.Kind);
         attempt.Activation = active?.Pid;
         if (attempt.Activation is null && await ActivateAsync(attempt, isReplicated, admission.Term, admission.Partition) is { } rejection)
             return rejection;
-        if (shared.Transactions.Methods.StartsOne(request)) return await shared.Transactions.Methods.RunAsync(request, isRemote);
+        if (Transactions.Methods.StartsOne(request)) return await RunTransactionAsync(attempt, isRemote);
 
         // The continuation of a caller in this process is application code, which must not run in a mailbox.
-        attempt.ResumesElsewhere = !isRemote && request.Call.Transaction is null && shared.Execution.Scheduler.HasThreads;
+        attempt.ResumesElsewhere = !isRemote && request.Call.Transaction is null && node.Scheduler.HasThreads;
         if (!isReplicated) return await FollowUpAsync(attempt, await AskAsync(system, attempt.Activation!, request.Call, attempt.Deadline));
 
         attempt.AwaitReply();
@@ -71,7 +79,14 @@ sealed class CallRouter(ActorSystem system, GrainHost.Shared shared, ReplicatedI
 
         if (failure.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping)
             await ForgetAsync(attempt.Request, attempt.Activation!);
-        return failure.NeedsTransaction ? await shared.Transactions.Methods.RunAsync(attempt.Request) : reply;
+        return failure.NeedsTransaction ? await RunTransactionAsync(attempt, isRemote: false) : reply;
+    }
+
+    /// <summary>The transaction makes its own attempts of the call.</summary>
+    ValueTask<GrainReply> RunTransactionAsync(CallAttempt attempt, bool isRemote)
+    {
+        attempt.ReleaseSuspects();
+        return Transactions.Methods.RunAsync(attempt.Request, isRemote);
     }
 
     /// <summary>Sends a call to a local activation and returns its reply.</summary>
@@ -83,33 +98,27 @@ sealed class CallRouter(ActorSystem system, GrainHost.Shared shared, ReplicatedI
         }
         catch (DeadLetterException)
         {
-            return Gone(activation);
+            return MissingReplies.Gone(activation);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
-            return Late(activation);
+            return MissingReplies.Late(activation);
         }
     }
-
-    public static GrainReply Gone(PID activation) =>
-        Fail(Failures.NotExecuted(ErrorCode.StaleEpoch, $"activation {activation.Id} has been deactivated"));
-
-    public static GrainReply Late(PID activation) =>
-        Fail(Failures.Unknown(ErrorCode.DeadlineExceeded, $"activation {activation.Id} did not reply before the deadline"));
 
     async ValueTask<GrainReply> CallWorkerAsync(CallAttempt attempt, CancellationToken cancellation)
     {
         var request = attempt.Request;
         var isOwn = attempt.From is null;
-        if (!isOwn && request.Call.Session?.IdempotencyKey.Length is not > 0 && shared.Transactions.Methods.StartsOne(request))
-            return await shared.Transactions.Methods.RunAsync(request);
+        if (!isOwn && request.Call.Session?.IdempotencyKey.Length is not > 0 && Transactions.Methods.StartsOne(request))
+            return await Transactions.Methods.RunAsync(request);
 
         var local = workers.Has(request.Kind) ? await workers.CallAsync(request, cancellation).ConfigureAwait(false) : null;
         // Outside a transaction, a caller on this node sends the call to a partition if the local workers lack its method.
         if (isOwn && local is not null && request.Call.Transaction is null) return local;
 
         var reply = await _remoteWorkers.CompleteAsync(request, local);
-        return reply.Failure is { NeedsTransaction: true } ? await shared.Transactions.Methods.RunAsync(request) : reply;
+        return reply.Failure is { NeedsTransaction: true } ? await Transactions.Methods.RunAsync(request) : reply;
     }
 
     /// <summary>
@@ -119,7 +128,7 @@ sealed class CallRouter(ActorSystem system, GrainHost.Shared shared, ReplicatedI
     Failure? CheckSession(PartitionReplica replica, CallGrain request)
     {
         if (request.Call is not { Repeated: false, UsesNumber: false, Transaction: null, Session: { } session }) return null;
-        return replica.CheckSession(session.SessionId) is { } expired && !shared.Hosts.IsInMemory(request.Kind) ? expired : null;
+        return replica.CheckSession(session.SessionId) is { } expired && !hosts.IsInMemory(request.Kind) ? expired : null;
     }
 
     static ValueTask<(ulong Version, Failure? Failure)> ReadVersionAsync(
@@ -132,24 +141,25 @@ sealed class CallRouter(ActorSystem system, GrainHost.Shared shared, ReplicatedI
         var request = attempt.Request;
         mover.PrepareActivation(request);
         var identity = ClusterIdentity.Create(request.Identity, request.Kind);
-        var (activation, failure) = await lookup.FindAsync(identity, attempt.From?.Address ?? "", !isReplicated, attempt.Deadline);
+        var (activation, failure) = await lookup.FindAsync(identity, attempt.From?.ReplyAddress ?? "", !isReplicated, attempt.Deadline);
         if (activation is not null && (activation.Address != system.Address || IsOfEarlierTerm(activation, term)))
         {
             // The activation belongs to an earlier leader, possibly this node, and may reply late or never. The next attempt looks it up again.
             await ForgetAsync(request, activation);
-            return Fail(shared.State.NotLeader(partition));
+            return Fail(node.State.NotLeader(partition));
         }
 
         attempt.Activation = activation;
         if (!attempt.HasMoved && GrainMover.MayHelp(failure)) return await MoveAsync(attempt, Fail(failure!));
 
-        return activation is null ? Fail(failure ?? shared.State.NotLeader(partition)) : null;
+        return activation is null ? Fail(failure ?? node.State.NotLeader(partition)) : null;
     }
 
     /// <summary>Executes a rejected call again after its grain has moved to a node that has the code, if such a node exists.</summary>
     async ValueTask<GrainReply> MoveAsync(CallAttempt attempt, GrainReply rejection)
     {
         var request = attempt.Request;
+        attempt.ReleaseSuspects();
         request.Kind = mover.HostedKind(request.Kind, request.Call); // An advertisement may have arrived since the rejection.
         if (await mover.MoveAsync(request, rejection.Failure, attempt.Activation, attempt.Deadline) is { } failure)
             return ReferenceEquals(failure, rejection.Failure) ? rejection : Fail(failure);
@@ -163,7 +173,7 @@ sealed class CallRouter(ActorSystem system, GrainHost.Shared shared, ReplicatedI
 
     Task ForgetAsync(CallGrain request, PID activation)
     {
-        shared.Active.Remove(request.Kind, request.Identity, activation);
+        directory.Remove(request.Kind, request.Identity, activation);
         return lookup.RemovePidAsync(ClusterIdentity.Create(request.Identity, request.Kind), activation, CancellationToken.None);
     }
 

@@ -17,25 +17,24 @@ namespace ActorCluster.Grains.Actors;
 /// Serves requests to this node's grains: it checks what the caller may claim, and starts a <see cref="CallAttempt"/>. A non-leader replies with the
 /// leader's address. This class is thread-safe.
 /// </summary>
-sealed class GrainService(ActorSystem system, GrainHost.Shared shared, ReplicatedIdentityLookup lookup) : IAsyncDisposable
+sealed class GrainService(
+    ActorSystem system, NodeContext node, KindHosts hosts, DirectoryIndex directory, GrainFinder finder, GrainMover mover, CallRouter router,
+    PartitionRecords records, LocalWorkers workers, Func<string, KindCalls> createCalls) : IAsyncDisposable
 {
-    readonly RequestDispatcher _dispatcher = new(shared.State, shared.Deadlines);
-    readonly GrainFinder _finder = new(system, shared);
-    readonly GrainMover _mover = new(system, shared);
-    readonly PartitionRecords _records = new(shared);
+    readonly RequestDispatcher _dispatcher = new(node.State, node.Deadlines);
     readonly ConcurrentDictionary<string, KindCalls> _calls = new(StringComparer.Ordinal);
 
-    public LocalWorkers Workers { get; } = new(system, shared);
+    public LocalWorkers Workers => workers;
 
-    /// <summary>The router has no state, so two threads may each create one.</summary>
-    CallRouter Router => field ??= new(system, shared, lookup, _mover, Workers);
+    /// <inheritdoc cref="CallRouter.Transactions"/>
+    public ITransactionHost Transactions { get => router.Transactions; set => router.Transactions = value; }
 
     public void Serve(LinkHandlers handlers)
     {
         // Proto.Actor notifies only the sender of a message that a stopped actor did not handle.
         system.EventStream.Subscribe<DeadLetterEvent>(letter =>
         {
-            (letter.Message as CheckedCall)?.Reply?.Receive(new CallResponse(CallRouter.Gone(letter.Pid), null));
+            (letter.Message as CheckedCall)?.Reply?.Receive(new CallResponse(MissingReplies.Gone(letter.Pid), null));
             (letter.Message as WorkerPool.Call)?.Fail(ErrorCode.NodeStopping, "the node is stopping");
         });
         handlers.Answer(LinkMessage.ContentOneofCase.GrainRequest, RespondAsync, forClients: true);
@@ -57,7 +56,7 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     /// <summary>Executes one attempt of a call that has started a transaction on this node. The call is counted already.</summary>
     internal ValueTask<GrainReply> CallInTransactionAsync(CallGrain request)
     {
-        var attempt = new CallAttempt(Router, new LinkMessage { GrainRequest = request, TimeLeftMs = request.Call.PatienceMs }, from: null);
+        var attempt = new CallAttempt(router, new LinkMessage { GrainRequest = request, TimeLeftMs = request.Call.PatienceMs }, from: null);
         attempt.Start(calls: null);
         return attempt.ReplyAsync();
     }
@@ -68,19 +67,19 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
 
     CallAttempt Start(LinkMessage question, LinkPeer? from, CancellationToken cancellation)
     {
-        var attempt = new CallAttempt(Router, question, from);
+        var attempt = new CallAttempt(router, question, from);
         var request = attempt.Request;
-        Router.Log.Arrived(request, from);
+        router.Log.Arrived(request, from);
         if (Check(request, from) is { } rejection) return Finish(attempt, Fail(rejection));
 
-        request.Kind = _mover.HostedKind(request.Kind, request.Call);
-        var isReplicated = _finder.IsReplicated(request.Kind);
+        request.Kind = mover.HostedKind(request.Kind, request.Call);
+        var isReplicated = finder.IsReplicated(request.Kind);
         if (request.Call.Transaction is { } transaction && ExecuteWithoutGrain(request, transaction, isReplicated) is { } reply)
             return Finish(attempt, reply);
 
         if (request.Call.IsCancellation())
         {
-            shared.Transactions.Methods.Cancel(request);
+            Transactions.Methods.Cancel(request);
             // A plain actor would get the cancellation as a message.
             if (!isReplicated) return Finish(attempt, new GrainReply());
         }
@@ -91,10 +90,10 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
             return attempt;
         }
 
-        if (_records.Covers(request))
+        if (records.Covers(request))
         {
-            var applied = _records.Of(request);
-            if (_records.Begin(applied, request.Call) is { } first) return Finish(attempt, first);
+            var applied = records.Of(request);
+            if (records.Begin(applied, request.Call) is { } first) return Finish(attempt, first);
 
             attempt.Records = applied;
         }
@@ -120,12 +119,22 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         {
             if (call.Session is { } session && RequestValidation.CheckCaller(session) is { } invalid) return invalid;
 
+            call.Restored = null;
+        }
+
+        if (from is { IsApplication: true })
+        {
+            // Only the leader of an outbox delivers messages.
+            call.UsesNumber = false;
+            call.Followers.Clear();
+        }
+        else if (from is { IsNode: false })
+        {
             // Only grains have a call chain and a caller identity.
             call.Chain.Clear();
             call.Caller = null;
             call.Transaction = null;
             call.Nested = null;
-            call.Restored = null;
         }
 
         // This check precedes admission, because stateless workers belong to no partition.
@@ -137,16 +146,16 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
     {
         if (!isReplicated)
             return Fail(Failures.NotExecuted(ErrorCode.UnknownKind, $"a transaction can call only replicated grains, not kind '{request.Kind}'"));
-        if (!transaction.Abort || shared.Hosts.OptionsOf(request.Kind).Workers == 0) return null;
-        shared.Transactions.Abort(transaction.Attempt);
+        if (!transaction.Abort || hosts.OptionsOf(request.Kind).Workers == 0) return null;
+        Transactions.Abort(transaction.Attempt);
         return new GrainReply();
     }
 
     bool IsRetryUnderOverload(CallGrain request) =>
         request.Call is { Repeated: true, UsesNumber: false, Transaction: null, Session: not null }
         && !request.Call.IsCancellation()
-        && (shared.Execution.Scheduler.IsBehind()
-            || shared.Active.Find(request.Kind, request.Identity) is { HasLongQueue: true } or { AwaitsOverloaded: true });
+        && (node.Scheduler.IsBehind()
+            || directory.Find(request.Kind, request.Identity) is { HasLongQueue: true } or { AwaitsOverloaded: true });
 
     /// <summary>Ends an attempt before its caller does, so that the caller learns the cause. The call keeps its place for the next attempt.</summary>
     static void Shorten(CallAttempt attempt)
@@ -156,19 +165,18 @@ sealed class GrainService(ActorSystem system, GrainHost.Shared shared, Replicate
         attempt.IsOverloaded = true;
     }
 
-    KindCalls CallsOf(string kind) =>
-        _calls.GetOrAdd(kind, static (kind, shared) => new KindCalls(kind, shared.Hosts.OptionsOf(kind).MaxCalls, shared), shared);
+    KindCalls CallsOf(string kind) => _calls.GetOrAdd(kind, createCalls);
 
     async ValueTask<Located> LocateAsync(LinkMessage question)
     {
         try
         {
-            var host = PID.FromAddress(system.Address, GrainHost.ActorName);
+            var host = PID.FromAddress(system.Address, WellKnownNames.HostActor);
             return await system.Root.RequestAsync<Located>(host, question.Locate, _dispatcher.Deadline(RequestDispatcher.TimeLeft(question)));
         }
         catch (Exception e) when (e is DeadLetterException or TimeoutException or OperationCanceledException)
         {
-            var message = $"the actor '{GrainHost.ActorName}' at {system.Address} did not respond";
+            var message = $"the actor '{WellKnownNames.HostActor}' at {system.Address} did not respond";
             return new Located { Failure = Failures.NotExecuted(ErrorCode.NodeStopping, message) };
         }
     }

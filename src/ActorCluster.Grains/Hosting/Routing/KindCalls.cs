@@ -7,30 +7,34 @@ namespace ActorCluster.Grains.Actors;
 
 /// <summary>Counts and limits the calls of one kind that are in flight on a node. This class is thread-safe.</summary>
 /// <param name="kind">The grain kind.</param>
-/// <param name="maxCalls">The maximum number of calls, or null for no limit.</param>
-/// <param name="shared">The node's services.</param>
-sealed class KindCalls(string kind, int? maxCalls, GrainHost.Shared shared)
+/// <param name="node">This node.</param>
+/// <param name="kinds">The kinds of this node.</param>
+/// <param name="hosts">The nodes that have each kind.</param>
+/// <param name="directory">The activations of the partitions that this node leads.</param>
+/// <param name="statistics">The statistics of each kind.</param>
+sealed class KindCalls(string kind, NodeContext node, GrainKinds kinds, KindHosts hosts, DirectoryIndex directory, GrainStatistics statistics)
 {
     readonly GrainMetrics.Counts _counts = GrainMetrics.Of(kind);
-    readonly KindStatistics _statistics = shared.Statistics.Of(kind);
+    readonly KindStatistics _statistics = statistics.Of(kind);
+    readonly int? _maxCalls = hosts.OptionsOf(kind).MaxCalls;
     int _now;
 
     /// <summary>
     /// Whether a call is confirmed before it runs instead of after. An in-memory grain cannot undo a call, and its next call need not wait then.
     /// </summary>
-    public bool ConfirmsFirst { get; } = shared.Kinds.Contains(kind) && shared.Kinds.PrototypeOf(kind) is InMemoryGrain { SkipsQuorumCheck: false }
-        && shared.Kinds.OptionsOf(kind).Placement is null;
+    public bool ConfirmsFirst { get; } = kinds.Contains(kind) && kinds.PrototypeOf(kind) is InMemoryGrain { SkipsQuorumCheck: false }
+        && kinds.OptionsOf(kind).Placement is null;
 
     /// <summary>Admits a call, or returns the reason for rejecting it.</summary>
     public Failure? Begin(GrainCall call)
     {
-        if (Interlocked.Increment(ref _now) > maxCalls && !IsExempt(call))
+        if (Interlocked.Increment(ref _now) > _maxCalls && !IsExempt(call))
         {
             Interlocked.Decrement(ref _now);
             _counts.Refused(ErrorCode.Overloaded);
             var failure = Failures.NotExecuted(
                 ErrorCode.Overloaded,
-                $"this node has reached its limit of {maxCalls} concurrent calls of kind '{kind}'; retry later or raise MaxCalls");
+                $"this node has reached its limit of {_maxCalls} concurrent calls of kind '{kind}'; retry later or raise MaxCalls");
             _statistics.RecordUntimed(call.MessageType, failure);
             return failure;
         }
@@ -42,7 +46,7 @@ sealed class KindCalls(string kind, int? maxCalls, GrainHost.Shared shared)
     public void End(CallGrain request, long began, GrainReply reply)
     {
         Interlocked.Decrement(ref _now);
-        var now = shared.Time.GetTimestamp();
+        var now = node.Time.GetTimestamp();
         Record(request, began, now, reply.Failure);
         var followers = reply.FollowersTaken + (reply.FollowerFailure is null ? 0 : 1);
         for (var i = 0; i < followers; i++)
@@ -55,22 +59,17 @@ sealed class KindCalls(string kind, int? maxCalls, GrainHost.Shared shared)
 
     void Record(CallGrain request, long began, long now, Failure? failure)
     {
-        _counts.End(KindStatistics.IsLongPoll(request.Call) ? null : shared.Time.GetElapsedTime(began, now), failure);
+        _counts.End(KindStatistics.IsLongPoll(request.Call) ? null : node.Time.GetElapsedTime(began, now), failure);
         _statistics.Record(request, began, now, failure, OtherVersionOf(request));
     }
 
     /// <summary>Returns the application version that has run a call on another node, so that a canary's failures count against it.</summary>
     string? OtherVersionOf(CallGrain request)
     {
-        if (shared.Hosts.Catalog is not { IsMixed: true } catalog) return null;
-        return BuildOf(request, catalog) is { } build && build != catalog.Own.Build ? build.Manifest.Version : null;
-    }
-
-    Build? BuildOf(CallGrain request, BuildCatalog catalog)
-    {
-        var node = shared.Active.Find(kind, request.Identity)?.PlacedOn;
-        if (catalog.Members.FirstOrDefault(member => member.Name == node) is { } host) return catalog.Of(host)?.Build;
-        return catalog.Builds.FirstOrDefault(build => build.Handles(kind, request.Call.MessageType));
+        if (hosts.Catalog is not { IsMixed: true } catalog) return null;
+        if (directory.Find(kind, request.Identity) is { PlacedOn: not null } remote) return remote.PlacedVersion;
+        var build = catalog.Builds.FirstOrDefault(build => build.Handles(kind, request.Call.MessageType));
+        return build == catalog.Own.Build ? null : build?.Manifest.Version;
     }
 
     /// <summary>

@@ -1,4 +1,6 @@
+using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Actors;
@@ -7,10 +9,9 @@ namespace ActorCluster.Grains.Actors;
 /// <remarks>
 /// It reads the applied records without a confirmation. A record that it finds is committed, and the state machine finds any that it misses.
 /// </remarks>
-sealed class PartitionRecords(GrainHost.Shared shared)
+sealed class PartitionRecords(NodeContext node, KindHosts hosts, MemoryShare stateMemory)
 {
     const long MinCapacityKib = 256;
-    const long MaxCapacityKib = 16 * 1024;
 
     /// <summary>The records of all replicas of a node take at most this fraction of its memory for stored state.</summary>
     const int MemoryDivisor = 16;
@@ -19,7 +20,7 @@ sealed class PartitionRecords(GrainHost.Shared shared)
 
     /// <summary>Returns whether a call is one that the log records. An in-memory grain keeps its own records, which end with its data.</summary>
     public bool Covers(CallGrain request) =>
-        request.Call is { Nested: not null, Session: not null, Transaction: null } && !shared.Hosts.IsInMemory(request.Kind);
+        request.Call is { Nested: not null, Session: not null, Transaction: null } && !hosts.IsInMemory(request.Kind);
 
     /// <summary>Returns the first reply to a call that has one. Otherwise, it has the call's entry store a record.</summary>
     public GrainReply? Begin(NestedRecords? records, GrainCall call)
@@ -32,15 +33,15 @@ sealed class PartitionRecords(GrainHost.Shared shared)
 
     /// <summary>Returns the records of a call's partition, or null if this node has no replica of it.</summary>
     public NestedRecords? Of(CallGrain request) =>
-        shared.State.Map?.Find(request.Identity) is { } partition ? shared.State.Replica(partition.Group)?.Nested : null;
+        node.State.Map?.Find(request.Identity) is { } partition ? node.State.Replica(partition.Group)?.Nested : null;
 
     uint CapacityKib()
     {
-        var map = shared.State.Map;
+        var map = node.State.Map;
         if (_capacity is { } known && known.Map == map) return known.Kib;
-        var replicas = Math.Max(1, map?.Partitions.Count(partition => partition.HasReplica(shared.State.Self)) ?? 0);
-        var shareKib = (shared.StateMemory?.Limit ?? 0) / MemoryDivisor / replicas / 1024;
-        var capacity = _capacity = new Capacity(map, (uint)Math.Clamp(shareKib, MinCapacityKib, MaxCapacityKib));
+        var replicas = Math.Max(1, map?.Partitions.Count(partition => partition.HasReplica(node.State.Self)) ?? 0);
+        var shareKib = stateMemory.Limit / MemoryDivisor / replicas / 1024;
+        var capacity = _capacity = new Capacity(map, (uint)Math.Clamp(shareKib, MinCapacityKib, GrainLimits.NestedRecordsKib));
         return capacity.Kib;
     }
 

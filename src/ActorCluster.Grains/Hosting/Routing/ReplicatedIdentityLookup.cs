@@ -103,14 +103,14 @@ public sealed class ReplicatedIdentityLookup : IIdentityLookup
     /// <summary>Finds an activation, or has the leader create one.</summary>
     /// <param name="clusterIdentity">The kind and identity of the virtual actor.</param>
     /// <param name="caller">The address of the calling node, or empty for a client's call or if there is no caller.</param>
-    /// <param name="caches">Whether the result is cached. <see cref="LocalActivations"/> knows this node's replicated grains already.</param>
+    /// <param name="caches">Whether the result is cached. <see cref="DirectoryIndex"/> knows this node's replicated grains already.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <returns>The activation's PID, or the failure if it is known.</returns>
     internal async Task<(PID? Pid, Failure? Failure)> FindAsync(ClusterIdentity clusterIdentity, string caller, bool caches, CancellationToken ct)
     {
         var system = _system ?? throw new InvalidOperationException("the cluster has not been started");
         var (kind, identity) = (clusterIdentity.Kind, clusterIdentity.Identity);
-        if (kind == GrainHost.KvKind && KvGrain(system, identity) is { } kv) return (kv, null);
+        if (kind == WellKnownNames.KvKind && KvGrain(system, identity) is { } kv) return (kv, null);
 
         var locate = new Locate { Kind = kind, Identity = identity, Caller = caller };
         lock (_gate)
@@ -167,7 +167,7 @@ public sealed class ReplicatedIdentityLookup : IIdentityLookup
         try
         {
             var token = _deadlines.After(_options.ActivationTimeout);
-            return await system.Root.RequestAsync<Located>(PID.FromAddress(system.Address, GrainHost.ActorName), locate, token).WaitAsync(ct);
+            return await system.Root.RequestAsync<Located>(PID.FromAddress(system.Address, WellKnownNames.HostActor), locate, token).WaitAsync(ct);
         }
         catch (Exception e) when (e is DeadLetterException or TimeoutException or OperationCanceledException)
         {

@@ -50,11 +50,11 @@ public sealed class Activation(string kind, string identity, uint partition, Epo
     /// </summary>
     internal string? PlacedOn { get; set; }
 
+    /// <summary>The version of the application on the node of a remote activation, if it is known to differ from this node's.</summary>
+    internal string? PlacedVersion { get; set; }
+
     /// <summary>Whether it is an in-memory grain that continues when its partition gets another leader, splits or merges.</summary>
     internal bool Survives { get; set; }
-
-    /// <summary>Whether its leader's host has passed it to the host of guests on the same node.</summary>
-    internal bool IsReleased { get; set; }
 
     /// <summary>Whether the activation is included in this node's count of loaded activations.</summary>
     internal bool IsCounted { get; set; }

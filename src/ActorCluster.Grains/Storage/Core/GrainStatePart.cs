@@ -174,7 +174,13 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
                 $"{key}: the turn was computed from version {command.BaseVersion}, the applied one is {grain.Version}");
         if (command.Effects?.Tick is { } tick && !grain.Reminders.IsDue(tick))
             return Failures.NotExecuted(ErrorCode.Conflict, $"{key}: reminder '{tick.Name}' is not due at {tick.DueMs} any more");
-        return locked is null || followsLock ? null : _store.Locks.Check(key);
+        if (locked is not null && !followsLock) return _store.Locks.Check(key);
+
+        // Another node may have computed the turn, and only this state shows whether its changes fit.
+        var stateBytes = locked?.Turn is { HasState: true } earlier ? earlier.State.Length : grain.State.Length;
+        return TurnGrowth.CheckLimits(command, stateBytes, grain.Reminders) is { } problem
+            ? Failures.NotExecuted(ErrorCode.InvalidArgument, $"{key}: {problem}")
+            : null;
     }
 
     /// <summary>A turn that only consumes a message or sends one changes nothing that a rewind would undo.</summary>

@@ -1,4 +1,6 @@
 using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Effects;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains;
@@ -8,6 +10,19 @@ static class TurnGrowth
 {
     /// <summary>A turn that removes rows or consumes a message can also count that in its state. Each of them frees about this much.</summary>
     const int CounterBytes = 128;
+
+    /// <summary>Returns why a turn cannot be applied to a grain, or null. No activation computes such a turn.</summary>
+    public static string? CheckLimits(GrainCommand turn, int stateBytes, ReminderSet reminders)
+    {
+        foreach (var piece in turn.Pieces.AsSpan())
+            if ((long)piece.CopyOffset + piece.CopyLength > stateBytes) return $"a piece lies outside the applied state of {stateBytes} bytes";
+        if (turn.Appends && (long)stateBytes + turn.State.Length > Limits.MaxValueBytes)
+            return $"the state would exceed {Limits.MaxValueBytes} bytes";
+        if (turn.Effects is not { Reminders.Count: > 0 } effects || reminders.Count + effects.Reminders.Count <= GrainLimits.RemindersPerGrain)
+            return null;
+        var isWithin = reminders.After(effects).Count <= Math.Max(reminders.Count, GrainLimits.RemindersPerGrain);
+        return isWithin ? null : $"the grain would have more than {GrainLimits.RemindersPerGrain} reminders";
+    }
 
     /// <summary>Returns whether a turn adds no message, reminder or row. A deletion may send its last messages.</summary>
     public static bool AddsNoEffects(GrainCommand turn)

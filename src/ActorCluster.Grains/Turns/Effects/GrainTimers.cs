@@ -25,6 +25,14 @@ sealed class GrainTimers
         }
     }
 
+    public bool HasAny
+    {
+        get
+        {
+            lock (this) return _timers?.Exists(t => !t.IsOver) ?? false;
+        }
+    }
+
     public void KeepLoaded(TimeProvider time, TimeSpan delay)
     {
         var began = time.GetTimestamp();

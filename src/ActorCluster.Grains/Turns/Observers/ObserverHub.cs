@@ -2,6 +2,7 @@ using ActorCluster.Calls.Observers;
 using ActorCluster.Links;
 using ActorCluster.Observers;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
@@ -22,6 +23,8 @@ sealed class ObserverHub(ObserverRegistry local)
     readonly RecentSet<UInt128> _gone = new(ObserverLimits.Remembered);
     readonly RecentSet<ObserverId> _deleted = new(ObserverLimits.Remembered);
     ITimer? _timer;
+    ulong _revivals;
+    bool _hasRelayed;
     bool _isStopped;
 
     /// <summary>The last queue ID. It starts at a random value, so that the IDs differ after a restart.</summary>
@@ -30,6 +33,12 @@ sealed class ObserverHub(ObserverRegistry local)
     static ObserverHub() => ObserverMethod.TryRecord = ObserverTurns.TryRecord;
 
     public ObserverRegistry Local => local;
+
+    /// <summary>Gets or sets what replaces the queues on an application node. Set it before any grain runs.</summary>
+    public INotificationRelay? Relay { get; set; }
+
+    /// <summary>Gets how often a process that was gone has polled again.</summary>
+    public ulong Revivals => Volatile.Read(ref _revivals);
 
     /// <summary>Gets the size of the notifications that have not been acknowledged.</summary>
     public long QueuedBytes
@@ -46,6 +55,7 @@ sealed class ObserverHub(ObserverRegistry local)
     public bool IsGone(ObserverId observer)
     {
         if (observer.Process == local.Process) return !local.Contains(observer.Number);
+        if (Relay is { } relay) return relay.IsGone(observer);
         lock (_gate) return _gone.Contains(observer.Process) || _deleted.Contains(observer);
     }
 
@@ -63,8 +73,39 @@ sealed class ObserverHub(ObserverRegistry local)
             notification = new ObserverNotification { Observer = notification.Observer, Kind = notification.Kind };
         }
 
-        if (process == local.Process) local.Deliver(notification);
-        else if (Enqueue(process, notification) is (var reason, > 0 and var count)) local.Log.Dropped(reason, count);
+        if (process != local.Process && Relay is { } relay) relay.Send(process, notification);
+        else Deliver(process, notification);
+    }
+
+    /// <summary>Queues the notifications of an application node, and reports those whose receivers are gone.</summary>
+    public ApplicationReply Accept(RelayedNotifications relayed)
+    {
+        if (relayed.FollowsGap) ReportGap();
+        var reply = new ApplicationReply { Revivals = Revivals };
+        foreach (var (position, item) in relayed.Notifications.Index())
+        {
+            var observer = new ObserverId(new UInt128(item.ProcessHigh, item.ProcessLow), item.Notification.Observer);
+            lock (_gate)
+            {
+                _hasRelayed = true;
+                if (_gone.Contains(observer.Process)) reply.GoneProcesses.Add((uint)position);
+                else if (_deleted.Contains(observer)) reply.GoneObservers.Add((uint)position);
+            }
+
+            if (!Deliver(observer.Process, item.Notification)) reply.GoneObservers.Add((uint)position);
+        }
+
+        return reply;
+    }
+
+    /// <summary>Notifies all processes that they may have missed notifications, because an application node has lost some.</summary>
+    public void ReportGap()
+    {
+        local.ReportGap();
+        lock (_gate)
+        {
+            foreach (var queue in _queues.Values) local.Log.Dropped(DropReason.Overflow, queue.MarkGap());
+        }
     }
 
     public async ValueTask<LinkMessage> PollAsync(ObserverPoll poll)
@@ -102,6 +143,14 @@ sealed class ObserverHub(ObserverRegistry local)
         }
     }
 
+    /// <returns>Whether the observer exists, or belongs to another process.</returns>
+    bool Deliver(UInt128 process, ObserverNotification notification)
+    {
+        if (process == local.Process) return local.Deliver(notification);
+        if (Enqueue(process, notification) is (var reason, > 0 and var count)) local.Log.Dropped(reason, count);
+        return true;
+    }
+
     (DropReason Reason, int Dropped) Enqueue(UInt128 process, ObserverNotification notification)
     {
         lock (_gate)
@@ -119,7 +168,13 @@ sealed class ObserverHub(ObserverRegistry local)
     {
         if (_queues.TryGetValue(process, out var queue) || _queues.Count >= ObserverLimits.Processes) return queue;
         using (ExecutionContext.SuppressFlow()) _timer ??= local.Time.CreateTimer(_ => Tick(), null, ObserverLimits.Tick, ObserverLimits.Tick);
-        return _queues[process] = new ProcessQueue(++_lastQueue, _budget, local.Schedule) { WasGone = _gone.Remove(process) };
+        queue = _queues[process] = new ProcessQueue(++_lastQueue, _budget, local.Schedule) { WasGone = _gone.Remove(process) };
+        if (!queue.WasGone) return queue;
+        _revivals++;
+
+        // Until its next heartbeat, an application node still removes the subscriptions that the process renews after the first gap.
+        if (_hasRelayed) queue.TicksUntilGap = 2;
+        return queue;
     }
 
     void Tick()
@@ -128,6 +183,7 @@ sealed class ObserverHub(ObserverRegistry local)
         {
             foreach (var (process, queue) in _queues)
             {
+                if (queue.TicksUntilGap > 0 && --queue.TicksUntilGap == 0) local.Log.Dropped(DropReason.Overflow, queue.MarkGap());
                 if (++queue.SilentTicks > ObserverLimits.SilentTicks) Discard(process, DropReason.Gone);
                 else queue.Wake();
             }

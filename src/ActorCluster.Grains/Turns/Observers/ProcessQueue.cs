@@ -6,6 +6,9 @@ namespace ActorCluster.Grains.Observers;
 /// <summary>The notifications that one process has not acknowledged yet. Its hub's lock guards it.</summary>
 sealed class ProcessQueue(ulong id, NotificationBudget budget, Action<Action> schedule)
 {
+    /// <summary>Stands for a gap in a queue, so that the process acknowledges it like a notification.</summary>
+    static readonly ObserverNotification Gap = new();
+
     TaskCompletionSource? _waiting;
 
     public NotificationQueue Notifications { get; } = new(budget);
@@ -15,6 +18,16 @@ sealed class ProcessQueue(ulong id, NotificationBudget budget, Action<Action> sc
 
     /// <summary>Gets or sets the number of ticks since the last poll.</summary>
     public int SilentTicks { get; set; }
+
+    /// <summary>Gets or sets the number of ticks after which the process is told of a gap, or 0.</summary>
+    public int TicksUntilGap { get; set; }
+
+    /// <summary>Has the process learn of a gap, and returns the number of notifications that were dropped to make room.</summary>
+    public int MarkGap()
+    {
+        Wake();
+        return Notifications.Enqueue(Gap);
+    }
 
     /// <summary>Removes what a poll acknowledges, and returns a task that completes when the poll should get its response.</summary>
     public Task Accept(ObserverPoll poll)
@@ -39,7 +52,8 @@ sealed class ProcessQueue(ulong id, NotificationBudget budget, Action<Action> sc
         var (batch, bytes) = (new ObserverBatch { Queue = id, Next = Notifications.First, FollowsGap = followsGap }, 0);
         foreach (var notification in Notifications.Items)
         {
-            batch.Notifications.Add(notification);
+            if (ReferenceEquals(notification, Gap)) batch.FollowsGap = true;
+            else batch.Notifications.Add(notification);
             batch.Next++;
             if ((bytes += NotificationQueue.SizeOf(notification)) >= ObserverLimits.BatchBytes) break;
         }

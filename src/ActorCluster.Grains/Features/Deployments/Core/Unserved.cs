@@ -17,7 +17,7 @@ static class Unserved
     public static List<UnservedWork> Find(
         IEnumerable<UnservedWork> stored, IEnumerable<DelayedDeliveries> delayed, BuildCatalog catalog, Func<string, bool> isBuiltIn)
     {
-        var builds = catalog.Available.Select(member => catalog.Of(member)!.Build).Append(catalog.Own.Build).Distinct().ToList();
+        var builds = catalog.AvailableBuilds.Append(catalog.Own.Build).Distinct().ToList();
         // Of a node that has advertised nothing, only the kinds are known. It is assumed to handle all that they need.
         var assumed = catalog.Members.Where(member => member.IsActive && catalog.Of(member)?.Incarnation != member.Incarnation)
             .SelectMany(member => member.Node.Kinds).ToHashSet(StringComparer.Ordinal);

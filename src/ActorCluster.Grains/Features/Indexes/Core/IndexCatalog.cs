@@ -26,10 +26,13 @@ sealed class IndexCatalog(IReadOnlyList<IndexDeclarations> declarations, bool is
     /// <summary>Collects the declarations that the members have advertised.</summary>
     public static IndexCatalog Of(BuildCatalog builds)
     {
-        var addresses = builds.Available.ToLookup(member => builds.Of(member)!.Build, member => member.Address);
         var declarations = builds.Builds.SelectMany(
-            build => build.Manifest.Kinds, (build, kind) => new IndexDeclarations(addresses[build], kind.Name, kind.Indexes));
+            build => build.Manifest.Kinds, (build, kind) => new IndexDeclarations(AddressesOf(build), kind.Name, kind.Indexes));
         return new IndexCatalog([.. declarations], builds.Members.Count > 0 && builds.Pending.Count == 0);
+
+        // The sequence is enumerated only when values are missing, because there can be many application nodes.
+        IEnumerable<string> AddressesOf(Build build) =>
+            builds.Available.Concat(builds.ApplicationNodes).Where(node => builds.Of(node)!.Build == build).Select(node => node.Address);
     }
 
     /// <summary>Gets each declared index. Versions can differ in the members of an enum, and the version with the most is taken.</summary>

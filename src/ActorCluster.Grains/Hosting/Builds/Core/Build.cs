@@ -22,6 +22,8 @@ sealed class Build(ulong id, ApplicationManifest manifest)
 
     public ApplicationManifest Manifest => manifest;
 
+    public bool HasInMemoryKinds { get; } = manifest.Kinds.Any(kind => kind.IsInMemory);
+
     /// <summary>Gets the hosted kind for each kind that only an interface names.</summary>
     public IEnumerable<KeyValuePair<string, string>> Aliases => _aliases.Select(alias => KeyValuePair.Create(alias.Key, alias.First()));
 

@@ -29,9 +29,6 @@ public sealed class GrainKinds
     TypeRegistry? _types;
     InterfaceKinds? _interfaces;
 
-    /// <summary>The names that no kind can use, because they belong to partitions and to a node's well-known actors.</summary>
-    static readonly string[] Reserved = ["kv", "raft", "grains", "admin", "membership", "probe"];
-
     /// <summary>
     /// Registers the built-in kinds, <c>counter</c>, <c>signalr</c>, <c>topic</c>, <c>topic-shard</c> and <c>topic-catalog</c>. An application's
     /// kind of the same name replaces them.
@@ -122,7 +119,7 @@ public sealed class GrainKinds
 
     /// <summary>Returns why an application cannot register a kind, or null if it can.</summary>
     internal string? WhyTaken(string kind) =>
-        Reserved.Contains(kind, StringComparer.Ordinal) ? $"kind '{kind}' is reserved; choose another name with [Grain(\"name\")] on the interface"
+        WellKnownNames.Reserved.Contains(kind) ? $"kind '{kind}' is reserved; choose another name with [Grain(\"name\")] on the interface"
         : ClassOf(kind) is { } other ? $"kind '{kind}' is already registered for {other}; give one of the classes another kind with [Grain(\"name\")]"
             + (other.IsGenericType ? ", or, if their type arguments have the same name, rename one of those with [WireName]" : "")
         : null;

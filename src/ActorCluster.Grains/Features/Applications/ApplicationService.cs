@@ -1,0 +1,225 @@
+using ActorCluster.Calls.Observers;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Observers;
+using ActorCluster.Links;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Links;
+using ActorCluster.Protocol.Membership;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Grains.Applications;
+
+/// <summary>
+/// Serves the application nodes of a storage node: it opens their attachments, and closes those whose connection or heartbeats have ended. Each
+/// storage node decides that alone. It has no timer while there is no such node and nothing to forget. This class is thread-safe.
+/// </summary>
+sealed partial class ApplicationService(
+    NodeContext node, KindHosts hosts, Attachments attachments, ObserverHub observers, HostLosses losses, RecordedBuilds builds) : IDisposable
+{
+    readonly Lock _gate = new();
+    readonly ILogger _logger = Proto.Log.CreateLogger("ActorCluster.Applications");
+    readonly Dictionary<string, AttachedNode> _nodes = new(StringComparer.Ordinal);
+
+    /// <summary>The mean number of activations on the serving nodes of each build, as of the last tick.</summary>
+    Dictionary<Build, uint> _means = [];
+    ITimer? _timer;
+    bool _isStopped;
+
+    public RecordedBuilds Builds => builds;
+
+    public void Serve()
+    {
+        node.Links.CheckResponse = ResponseRules.Check;
+        node.Links.Reversed.Ended += Disconnected;
+        hosts.Changed += KeepTicking;
+        node.Links.Handlers.Answer(LinkMessage.ContentOneofCase.ApplicationRequest, async (from, message) =>
+            new LinkMessage { ApplicationReply = await ExecuteAsync(from, message.ApplicationRequest).ConfigureAwait(false) });
+    }
+
+    public void Dispose()
+    {
+        hosts.Changed -= KeepTicking;
+        lock (_gate)
+        {
+            _isStopped = true;
+            _timer?.Dispose();
+            foreach (var attached in _nodes.Values.ToArray())
+            {
+                attached.Attachment.IsLeaving = true;
+                Disconnect(attached, "this node is stopping");
+            }
+        }
+    }
+
+    static ApplicationReply Reject(ErrorCode code, string message) => new() { Failure = Failures.NotExecuted(code, message) };
+
+    async ValueTask<ApplicationReply> ExecuteAsync(LinkPeer from, ApplicationRequest request)
+    {
+        if (!from.IsApplication) return Reject(ErrorCode.InvalidArgument, "only an application node can send this request");
+        if ((node.State.Unready() ?? node.State.TooNew(Capabilities.ApplicationNodes, "application nodes")) is { } unready)
+            return new ApplicationReply { Failure = unready };
+        return request switch
+        {
+            { Relay: { } relayed } => Relay(from.Application, relayed),
+            { Heartbeat.Attachment: 0 } => Describe(knownView: null),
+            { Heartbeat.Attach: not null } => await AttachAsync(from, request.Heartbeat).ConfigureAwait(false),
+            { Heartbeat: { } heartbeat } => Continue(from.Application, heartbeat),
+            _ => Reject(ErrorCode.InvalidArgument, $"node {node.Name} cannot serve {request.OpCase}"),
+        };
+    }
+
+    async ValueTask<ApplicationReply> AttachAsync(LinkPeer from, Heartbeat heartbeat)
+    {
+        var attach = heartbeat.Attach;
+        if (attach.ClusterId.Length > 0 && attach.ClusterId != node.State.Members.ClusterId)
+            return Reject(ErrorCode.Refused, $"node {node.Name} belongs to another cluster");
+        if (AttachRules.Check(attach, from.HostableKinds, hosts.Catalog.Builds) is { } invalid) return new ApplicationReply { Failure = invalid };
+        var build = Build.Of(attach.Manifest);
+        if (await builds.RecordAsync(build).ConfigureAwait(false) is { } unrecorded) return new ApplicationReply { Failure = unrecorded };
+        lock (_gate) return CheckRoom(from.Application, heartbeat.Attachment) ?? Open(from.Application, heartbeat, build);
+    }
+
+    ApplicationReply? CheckRoom(string address, ulong number)
+    {
+        if (_isStopped) return Reject(ErrorCode.NodeStopping, $"node {node.Name} is stopping");
+        if (!node.Links.Reaches(address)) return Reject(ErrorCode.StaleEpoch, "the connection for requests has ended");
+        if (_nodes.TryGetValue(address, out var earlier))
+            return earlier.Number >= number ? Reject(ErrorCode.StaleEpoch, "the node has attached again since") : null;
+        return _nodes.Count >= ApplicationLimits.Attachments
+            ? Reject(ErrorCode.Overloaded, $"node {node.Name} has reached the limit of {ApplicationLimits.Attachments} application nodes")
+            : null;
+    }
+
+    ApplicationReply Open(string address, Heartbeat heartbeat, Build build)
+    {
+        if (_nodes.TryGetValue(address, out var earlier)) Close(earlier, "it has attached again");
+        var (attach, uid) = (heartbeat.Attach, ApplicationAddress.UidOf(address));
+        var info = new NodeInfo { Uid = uid.Value, Incarnation = 1, Name = attach.Name, Address = address, Zone = attach.Zone };
+        info.Roles.Add(attach.Roles);
+
+        // The attachment exists before a leader can choose the node.
+        var attachment = attachments.Open(uid, attach.Name, address);
+        var member = ApplicationNode.MemberOf(info, isDraining: heartbeat.Stage != ApplicationStage.Serving);
+        var attached = _nodes[address] = new AttachedNode(heartbeat.Attachment, attachment, hosts.Exchange.Add(member, attach.StartedMs, build));
+        LogAttached(node.Name, attach.Name, build.Manifest.Name, build.Manifest.Version);
+        KeepTicking();
+        return Apply(attached, heartbeat, knownView: null);
+    }
+
+    ApplicationReply Continue(string address, Heartbeat heartbeat)
+    {
+        lock (_gate)
+        {
+            return _nodes.TryGetValue(address, out var attached) && attached.Number == heartbeat.Attachment
+                ? Apply(attached, heartbeat, heartbeat.View)
+                : Reject(ErrorCode.StaleEpoch, $"node {node.Name} has ended the attachment");
+        }
+    }
+
+    ApplicationReply Apply(AttachedNode attached, Heartbeat heartbeat, ulong? knownView)
+    {
+        var wasListed = attached.Stage < ApplicationStage.Closed;
+        attached.Apply(heartbeat);
+        if (wasListed && attached.Stage >= ApplicationStage.Closed) hosts.Exchange.Remove(attached.Listed);
+        var reply = Describe(knownView);
+        reply.MeanActivations = _means.GetValueOrDefault(attached.Listed.Code.Build, attached.Activations);
+        return reply;
+    }
+
+    ApplicationReply Describe(ulong? knownView)
+    {
+        var members = node.State.Members;
+        return new ApplicationReply
+        {
+            View = knownView >= members.View ? null : StorageViews.Of(members, hosts.Catalog.Aliases),
+            NowMs = node.State.EnsureTimeIsSet() ? (ulong)node.Time.GetUtcNow().ToUnixTimeMilliseconds() : 0,
+            EffectsHeld = node.State.Replicas.FirstOrDefault()?.Part<GrainStatePart>().AreEffectsHeld == true,
+            Revivals = observers.Revivals,
+        };
+    }
+
+    ApplicationReply Relay(string address, RelayedNotifications relayed)
+    {
+        Build? build;
+        lock (_gate) build = _nodes.GetValueOrDefault(address)?.Listed.Code.Build;
+        if (build is null) return Reject(ErrorCode.StaleEpoch, $"node {node.Name} has ended the attachment");
+        if (relayed.Notifications.Count is > ObserverLimits.BatchCount and var count)
+            return Reject(ErrorCode.InvalidArgument, $"notifications has {count} items; the limit is {ObserverLimits.BatchCount}");
+
+        // The kind decides which tokens may receive a notification.
+        return relayed.Notifications.All(item => item.Notification is { } notification && build.Find(notification.Kind) is not null)
+            ? observers.Accept(relayed)
+            : Reject(ErrorCode.InvalidArgument, "a notification names a kind that its node does not host");
+    }
+
+    void Disconnected(string address)
+    {
+        lock (_gate)
+        {
+            if (_nodes.TryGetValue(address, out var attached)) Close(attached, "its connection has ended");
+        }
+    }
+
+    void Disconnect(AttachedNode attached, string reason)
+    {
+        Close(attached, reason);
+        node.Links.Reversed.Close(attached.Attachment.Address);
+    }
+
+    void Close(AttachedNode attached, string reason)
+    {
+        var attachment = attached.Attachment;
+        _nodes.Remove(attachment.Address);
+        hosts.Exchange.Remove(attached.Listed);
+        attachments.Close(attachment);
+        if (attachment.IsLeaving)
+        {
+            LogDetached(node.Name, attachment.Name);
+            return;
+        }
+
+        LogLost(node.Name, attachment.Name, reason);
+        observers.ReportGap();
+    }
+
+    bool NeedsTicks() => !_isStopped && (_nodes.Count > 0 || losses.HasRecords || builds.HasCandidatesToRetire);
+
+    void KeepTicking()
+    {
+        lock (_gate)
+        {
+            if (_timer is not null || !NeedsTicks()) return;
+            using (ExecutionContext.SuppressFlow())
+                _timer = node.Time.CreateTimer(_ => Tick(), null, ApplicationLimits.Heartbeat, ApplicationLimits.Heartbeat);
+        }
+    }
+
+    /// <summary>Silence is counted in ticks, so that a storage node that has stalled blames no application node.</summary>
+    void Tick()
+    {
+        lock (_gate)
+        {
+            if (_isStopped) return;
+            foreach (var silent in _nodes.Values.Where(attached => ++attached.SilentTicks > ApplicationLimits.SilentTicks).ToArray())
+                Disconnect(silent, $"it has sent no heartbeat for {ApplicationLimits.SilentTicks} s");
+            _means = _nodes.Values.Where(attached => attached.Stage == ApplicationStage.Serving)
+                .GroupBy(attached => attached.Listed.Code.Build, attached => (double)attached.Activations)
+                .ToDictionary(build => build.Key, build => (uint)Math.Ceiling(build.Average()));
+            losses.Sweep();
+            builds.Tick();
+            if (!NeedsTicks()) Interlocked.Exchange(ref _timer, null)?.Dispose();
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Name}: the application node {Node} has attached, with {Application} {Version}")]
+    partial void LogAttached(string name, string node, string application, string version);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Name}: the application node {Node} has detached")]
+    partial void LogDetached(string name, string node);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Name}: the application node {Node} was lost, because {Reason}")]
+    partial void LogLost(string name, string node, string reason);
+}

@@ -1,0 +1,42 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Deployments;
+using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Membership;
+
+namespace ActorCluster.Grains.Applications;
+
+/// <summary>What a storage node keeps for one attachment of an application node. The lock of <see cref="ApplicationService"/> guards it.</summary>
+sealed class AttachedNode(ulong number, Attachment attachment, ApplicationNode listed)
+{
+    /// <summary>Gets the number that the application node has given to this attachment.</summary>
+    public ulong Number => number;
+
+    public Attachment Attachment => attachment;
+
+    /// <summary>Gets its entry in the catalog, which lists it until it is closed.</summary>
+    public ApplicationNode Listed => listed;
+
+    public ApplicationStage Stage { get; private set; }
+
+    public int SilentTicks { get; set; }
+
+    /// <summary>Gets the number of activations that it has last reported.</summary>
+    public uint Activations => listed.Member.Node.Load?.Actors ?? 0;
+
+    public void Apply(Heartbeat heartbeat)
+    {
+        SilentTicks = 0;
+
+        // Heartbeats can overtake each other. A stage of a later release counts as the last known one.
+        Stage = (ApplicationStage)Math.Clamp((int)heartbeat.Stage, (int)Stage, (int)ApplicationStage.Detached);
+        attachment.IsLeaving = Stage == ApplicationStage.Detached;
+        var info = listed.Member.Node.Clone();
+        info.Load = new NodeLoad
+        {
+            Actors = heartbeat.Load?.Actors ?? 0,
+            CpuPercent = Math.Min(heartbeat.Load?.CpuPercent ?? 0, 100),
+            MemoryPercent = Math.Min(heartbeat.Load?.MemoryPercent ?? 0, 100),
+        };
+        listed.Update(ApplicationNode.MemberOf(info, isDraining: Stage != ApplicationStage.Serving));
+    }
+}

@@ -1,0 +1,128 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Links;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Deployments;
+using ActorCluster.Protocol.Links;
+
+namespace ActorCluster.Grains.Applications;
+
+/// <summary>What a <see cref="StorageLink"/> needs from its application node. Any thread may call it.</summary>
+interface IStorageLinkOwner
+{
+    /// <summary>Returns a heartbeat without its attachment's number.</summary>
+    Heartbeat NewHeartbeat(bool attaches);
+
+    /// <summary>Applies the response to a heartbeat, or to a request for the view.</summary>
+    void Apply(string address, ApplicationReply reply, TimeSpan roundTrip);
+
+    /// <summary>Is called when an attempt to attach has succeeded or failed, and when an attachment has ended.</summary>
+    void Changed(StorageLink link);
+}
+
+/// <summary>Keeps an application node attached to one storage node, and attaches again after each loss. This class is thread-safe.</summary>
+sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLinkOwner owner, NodeUid uid, string name, string address)
+{
+    static readonly TimeSpan FirstRetryPause = TimeSpan.FromMilliseconds(100);
+
+    readonly TaskCompletionSource _stopped = new();
+    volatile Attempt? _attached;
+    volatile string? _problem;
+    volatile bool _areEffectsHeld;
+
+    public string Name => name;
+
+    public string Address => address;
+
+    public bool IsAttached => _attached is not null;
+
+    /// <summary>Gets why the last attempt or attachment has ended, or null while it is attached and during the first attempt.</summary>
+    public string? Problem => _problem;
+
+    public bool AreEffectsHeld => _areEffectsHeld;
+
+    /// <summary>Sends a request of an application node. If there is no response, the reply has a failure that says whether it was sent.</summary>
+    public static async Task<ApplicationReply> AskAsync(NodeLinks links, string address, ApplicationRequest request, TimeSpan timeout)
+    {
+        // Heartbeats must not wait behind commits.
+        var lane = request.Heartbeat is null ? LinkLane.Bulk : LinkLane.Urgent;
+        var message = new LinkMessage { ApplicationRequest = request };
+        var (outcome, response, why) = await links.AskAsync(address, message, timeout, CancellationToken.None, lane).ConfigureAwait(false);
+        if (response is not null) return response.ApplicationReply ?? new ApplicationReply { Failure = response.Failure };
+        return outcome == LinkOutcome.NotSent
+            ? new ApplicationReply { Failure = Failures.NotExecuted(ErrorCode.NotAMember, why) }
+            : new ApplicationReply { Failure = Failures.Unknown(ErrorCode.DeadlineExceeded, why) };
+    }
+
+    public async Task RunAsync()
+    {
+        var pause = FirstRetryPause;
+        for (var number = 1UL; !_stopped.Task.IsCompleted && !node.Links.IsClosed; number++)
+        {
+            var attempt = new Attempt(number);
+            _problem = await AttachAndWaitAsync(attempt).ConfigureAwait(false);
+            owner.Changed(this);
+            pause = attempt.HasAttached ? FirstRetryPause : TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, ApplicationLimits.Heartbeat.Ticks));
+            await _stopped.Task.WaitAsync(pause, node.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Sends a heartbeat if the node is attached, and ends the attachment unless it gets a response. Heartbeats may overlap.</summary>
+    public async Task BeatAsync()
+    {
+        if (_attached is not { } attempt) return;
+        if (await SendAsync(attempt, attaches: false, ApplicationLimits.Silence).ConfigureAwait(false) is { } problem)
+            attempt.Ended.TrySetResult(problem);
+    }
+
+    public void Stop() => _stopped.TrySetResult();
+
+    /// <returns>Why the attempt has failed, or why its attachment has ended.</returns>
+    async Task<string> AttachAndWaitAsync(Attempt attempt)
+    {
+        using var connection = new CancellationTokenSource();
+        var (disconnected, why) = await node.Links.OpenReversedAsync(address, Proto.Log.GetLoggerFactory(), connection.Token).ConfigureAwait(false);
+        if (disconnected is null) return why;
+
+        // The first activations can overtake the response, and belong to this attachment.
+        var attachment = attachments.Open(uid, name, address);
+        try
+        {
+            if (_stopped.Task.IsCompleted) return "this node has stopped using it";
+            if (await SendAsync(attempt, attaches: true, ApplicationLimits.AttachTimeout).ConfigureAwait(false) is { } problem) return problem;
+            attempt.HasAttached = true;
+            (_attached, _problem) = (attempt, null);
+            owner.Changed(this);
+            var first = await Task.WhenAny(attempt.Ended.Task, disconnected, _stopped.Task).ConfigureAwait(false);
+            return first == attempt.Ended.Task ? await attempt.Ended.Task.ConfigureAwait(false) : "the connection has ended";
+        }
+        finally
+        {
+            _attached = null;
+            attachments.Close(attachment);
+#pragma warning disable CA1849 // CancelAsync would continue on the thread pool, which a simulation does not have.
+            connection.Cancel();
+#pragma warning restore CA1849
+        }
+    }
+
+    async Task<string?> SendAsync(Attempt attempt, bool attaches, TimeSpan timeout)
+    {
+        var heartbeat = owner.NewHeartbeat(attaches);
+        heartbeat.Attachment = attempt.Number;
+        var began = node.Time.GetTimestamp();
+        var reply = await AskAsync(node.Links, address, new ApplicationRequest { Heartbeat = heartbeat }, timeout).ConfigureAwait(false);
+        if (reply.Failure is { } failure) return failure.Message;
+        _areEffectsHeld = reply.EffectsHeld;
+        owner.Apply(address, reply, node.Time.GetElapsedTime(began));
+        return null;
+    }
+
+    sealed class Attempt(ulong number)
+    {
+        public ulong Number => number;
+
+        public bool HasAttached { get; set; }
+
+        public TaskCompletionSource<string> Ended { get; } = new();
+    }
+}

@@ -1,0 +1,132 @@
+using System.Reflection;
+using ActorCluster.Calls;
+using ActorCluster.Grains.Effects;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using Proto;
+using Failure = ActorCluster.Protocol.Failure;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>Creates the grain instance of an activation and provides the services that its code may use.</summary>
+sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution, GrainKinds kinds, GrainClient client, ShardEnvironment topics)
+{
+    readonly EffectsScope _effects = new(
+        identity => node.State.Map!.Find(identity).Root,
+        () => node.Capability >= Capabilities.Effects
+            ? null
+            : $"handlers can send messages and set reminders only after all members are upgraded: "
+                + $"the cluster has capability level {node.Capability}, but level {Capabilities.Effects} is required")
+    {
+        Level = () => node.Capability,
+        ClusterId = () => node.State.Members.ClusterId,
+    };
+
+    /// <summary>
+    /// Creates the grain outside the caller's mailbox, because its constructor, the migration and the deserializer are application code, which may
+    /// block.
+    /// </summary>
+    /// <param name="activation">The activation.</param>
+    /// <param name="stored">The grain's committed state.</param>
+    /// <param name="root">The root of the grain's partition, which becomes part of its turn ids.</param>
+    /// <returns>The object that runs the grain's turns, or the failure that prevented its creation.</returns>
+    public async Task<(GrainTurns? Turns, Failure? Failure)> MakeAsync(Activation activation, StoredGrain stored, uint root)
+    {
+        var crashes = execution.Crashes;
+        var construction = RetriedWork.OfActivation(activation, RetriedWork.Construction);
+        var rejection = crashes.Check(construction, [], ErrorCode.ActivationFailed)
+            ?? crashes.Check(RetriedWork.OfActivation(activation, RetriedWork.ActivationHook), [], ErrorCode.ActivationFailed);
+        if (rejection is not null) return (null, rejection);
+
+        var made = new TaskCompletionSource<(GrainTurns? Turns, Failure? Failure)>();
+        var hasStarted = false;
+        var limit = node.Options.ActivationTimeout + node.Options.HandlerGrace;
+        var timeout = node.Deadlines.After(limit).UnsafeRegister(_ => TimedOut(), null);
+        node.Scheduler.Schedule(() =>
+        {
+            if (made.Task.IsCompleted) return;
+            Volatile.Write(ref hasStarted, true);
+            var running = crashes.Begin(construction);
+            var result = Make(activation, stored, root);
+            running.End(hasFinished: true);
+            if (!made.TrySetResult(result)) Discard(result.Turns?.Grain);
+        });
+        var outcome = await made.Task.ConfigureAwait(false);
+        timeout.Unregister();
+        return outcome;
+
+        void TimedOut()
+        {
+            var isStuck = Volatile.Read(ref hasStarted);
+            var name = $"{activation.Kind}/{activation.Identity}";
+            var failure = isStuck
+                ? Failures.NotExecuted(
+                    ErrorCode.ActivationFailed, $"{name} could not be activated: its constructor was stuck for {limit.TotalSeconds:0.#} s")
+                : Failures.NotExecuted(ErrorCode.Overloaded, $"{name} could not be activated: other grains kept all threads of the node busy");
+            if (made.TrySetResult((null, failure)) && isStuck) node.FaultLog.Stuck(activation.Kind, activation.Identity, "its constructor");
+        }
+    }
+
+    /// <summary>Starts the actor of an activation, which reports its end to the actor of the context.</summary>
+    public PID Spawn(IContext context, Activation activation, GrainTurns turns, IGrainLog log) =>
+        context.System.Root.SpawnNamed(ReplicatedGrainActor.PropsOf(activation, turns, log, execution, context.Self), activation.Address.Id);
+
+    /// <summary>Disposes the services of a grain that never gets an activation.</summary>
+    public static void Discard(ReplicatedGrain? grain) => _ = grain?.Lease?.DisposeAsync().AsTask();
+
+    (GrainTurns? Turns, Failure? Failure) Make(Activation activation, StoredGrain stored, uint root)
+    {
+        var (kind, identity) = (activation.Kind, activation.Identity);
+        var options = kinds.OptionsOf(kind);
+        var level = node.State.Members.Capability;
+        if (options.StateVersion > 0 && level < Capabilities.Effects)
+        {
+            return (null, Failures.NotExecuted(
+                ErrorCode.ActivationFailed,
+                $"kind '{kind}' has a state version, which requires all members to be upgraded: the cluster has capability level {level}, "
+                    + $"but level {Capabilities.Effects} is required"));
+        }
+
+        ReplicatedGrain? grain = null;
+        try
+        {
+            grain = kinds.Make(kind);
+            grain.Filters = kinds.FiltersOf(kind);
+            if (grain is HubLogGrain) grain.Filters = [.. grain.Filters.Where(filter => Calls.BackplaneCalls.IsSingledOut(filter.Covers))];
+            if (grain is IIncomingGrainFilter own && own.Covers(kind)) grain.Filters = [.. grain.Filters, own];
+            grain.Client = client;
+            grain.FaultLog = node.FaultLog;
+            grain.Scope = _effects;
+            grain.LiveBudget = execution.LiveStates;
+            topics.Connect(grain, activation);
+            // The identity is not rejected, because an application may use this spelling everywhere, and may have stored grains under it.
+            if (GrainKeys.IntendedIdentity(grain, identity) is { } intended) node.FaultLog.MisspelledKey(kind, identity, intended);
+            activation.HasDeactivationWork = grain.Lease is not null || grain.Methods.Deactivate is not null;
+            var read = options.Read(stored, grain);
+            return (new GrainTurns(grain, kind, identity, activation.Epoch, read)
+            {
+                Partition = root,
+                HasNewStateVersion = read.StateVersion != stored.StateVersion,
+                IsMigrated = !ReferenceEquals(read.State, stored.State),
+            }, null);
+        }
+        catch (Exception e)
+        {
+            // The application's constructor threw, or the stored state does not belong to this grain type.
+            Discard(grain);
+            node.FaultLog.Threw(kind, identity, "its activation", e);
+            var failure = FailureOf(activation, e);
+            failure.AwaitsDeployment |= stored.Version > 0 && stored.StateVersion > options.StateVersion;
+            return (null, failure);
+        }
+    }
+
+    /// <summary>Returns the failure for an activation that application code prevented.</summary>
+    public static Failure FailureOf(Activation activation, Exception reason)
+    {
+        // A constructor that is invoked through a type parameter has its exception wrapped.
+        if (reason is TargetInvocationException { InnerException: { } inner }) reason = inner;
+        var text = $"{activation.Kind}/{activation.Identity} could not be activated: {reason.GetType().Name}: {reason.Message}";
+        return Failures.NotExecuted(ErrorCode.ActivationFailed, text).CausedBy(reason);
+    }
+}

@@ -1,0 +1,247 @@
+using System.Runtime.InteropServices;
+using ActorCluster.Calls;
+using ActorCluster.Grains.InMemory;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using Proto;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>
+/// The stateless workers of one kind on this node. A worker is an ordinary activation of one identity, and gets one call at a time. At the limit, the
+/// worker that has been idle for longest is replaced by one for the identity that needs it.
+/// </summary>
+sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, ExecutionServices execution, GrainInstanceFactory factory) : IActor
+{
+    readonly GrainKindOptions _options = kinds.OptionsOf(kind);
+    readonly List<Worker> _workers = [];
+    readonly LinkedList<Call> _waiting = [];
+    readonly Dictionary<(string Identity, CallKey? Key), Call> _known = [];
+
+    /// <summary>The replies of calls that have written, because a retry can reach another worker. Each partition has its own session IDs.</summary>
+    readonly Dictionary<uint, RecentReplies> _replies = [];
+
+    /// <summary>Makes the turn IDs of this pool's workers distinct from those of every other current or past pool in the cluster.</summary>
+    readonly ulong _id = node.State.Self.Value ^ (ulong)node.Time.GetUtcNow().Ticks;
+
+    ulong _created;
+    ITimer? _sweep;
+
+    /// <summary>One attempt of a call.</summary>
+    public sealed class Call(string identity, GrainCall envelope, CancellationToken cancellation) : IIgnoreDeadLetterLogging
+    {
+        public string Identity => identity;
+
+        public GrainCall Envelope => envelope;
+
+        public CancellationToken Cancellation => cancellation;
+
+        public TaskCompletionSource<GrainReply> Reply { get; } = new();
+
+        public (string, CallKey?) Key => (identity, CallKey.Of(envelope));
+
+        public long ExpiresMs { get; set; }
+
+        public void Fail(ErrorCode code, string message) => Reply.CompleteWithoutContext(new() { Failure = Failures.NotExecuted(code, message) });
+    }
+
+    public Task ReceiveAsync(IContext context)
+    {
+        switch (context.Message)
+        {
+            case Started:
+                StartSweeps(context.System.Root, context.Self);
+                break;
+            case Call call:
+                Accept(context, call);
+                break;
+            case Replied replied:
+                Finish(replied.Worker, replied.Call, replied.Reply);
+                break;
+            case ActivationEnded ended:
+                _workers.RemoveAll(worker => worker.Activation == ended.Activation);
+                break;
+            case Passivate passivate:
+                foreach (var pid in _workers.Select(worker => worker.Activation.Pid).OfType<PID>()) context.Send(pid, passivate);
+                break;
+            case Stopping:
+                return StopAsync(context);
+        }
+
+        Assign(context);
+        return Task.CompletedTask;
+    }
+
+    void StartSweeps(IRootContext root, PID self)
+    {
+        var idle = _options.IdleOr(node.Options.Idle);
+        var period = TimeSpan.FromMilliseconds(Math.Clamp(idle.TotalMilliseconds / 4, 50, 60_000));
+        using var flow = ExecutionContext.SuppressFlow();
+        _sweep = node.Time.CreateTimer(_ => root.Send(self, new Passivate((long)idle.TotalMilliseconds, "idle")), null, period, period);
+    }
+
+    void Accept(IContext context, Call call)
+    {
+        var envelope = call.Envelope;
+        var maxWaiting = _options.MaxWaiting ?? node.Options.MaxWaiting;
+        var original = _known.GetValueOrDefault(call.Key);
+        if (original?.Envelope.OnlyReads != envelope.OnlyReads) original = null;
+        call.ExpiresMs = CallOrigins.Of(envelope).IsBackground()
+            ? long.MaxValue
+            : node.NowMs + (long)node.CallTimeouts.Of(envelope).TotalMilliseconds;
+
+        if (envelope.IsCancellation())
+        {
+            if (original is not null) SetDeadline(context, original, envelope, expiresMs: 0);
+            call.Reply.CompleteWithoutContext(new GrainReply());
+        }
+        else if (original?.Envelope.MessageType == envelope.MessageType && original.Envelope.Message.Equals(envelope.Message))
+        {
+            SetDeadline(context, original, envelope, Math.Max(original.ExpiresMs, call.ExpiresMs));
+            OnReply(original.Reply, reply => call.Reply.CompleteWithoutContext(reply));
+        }
+        else if (envelope is { Repeated: true, Session: { } session } && RepliesOf(call).FindStored(session, HashOf(call)) is { } stored)
+        {
+            call.Reply.CompleteWithoutContext(stored);
+        }
+        else if (_waiting.Count >= maxWaiting)
+        {
+            call.Fail(
+                ErrorCode.Overloaded,
+                $"the queue limit ({maxWaiting} calls) for the {_options.Workers} workers of kind '{kind}' is reached; " +
+                "retry later or raise MaxWaiting");
+        }
+        else
+        {
+            if (envelope.Session is not null) _known.TryAdd(call.Key, call);
+            _waiting.AddLast(call);
+        }
+    }
+
+    /// <summary>Applies a retry or a cancellation to a call that waits or runs.</summary>
+    void SetDeadline(IContext context, Call call, GrainCall cause, long expiresMs)
+    {
+        call.ExpiresMs = expiresMs;
+        if (_workers.Find(worker => worker.Call == call)?.Activation.Pid is { } pid)
+            context.Send(pid, new ForwardedCall(cause) { OnlyAttaches = true });
+    }
+
+    void Assign(IContext context)
+    {
+        while (_waiting.First?.Value is { } call)
+        {
+            var hasExpired = call.ExpiresMs <= node.NowMs || call.Cancellation.IsCancellationRequested;
+            if (!hasExpired && !TryAssign(context, call)) return;
+            _waiting.RemoveFirst();
+            if (!hasExpired) continue;
+            _known.Remove(call.Key);
+            call.Fail(ErrorCode.DeadlineExceeded, $"all {_options.Workers} workers of kind '{kind}' were busy until the deadline");
+        }
+    }
+
+    bool TryAssign(IContext context, Call call)
+    {
+        if (_workers.Find(worker => worker.Call is null && worker.Activation.Identity == call.Identity) is { Activation.Pid: { } pid } idle)
+        {
+            Forward(context, idle, pid, call);
+            return true;
+        }
+
+        if (_workers.Count >= _options.Workers)
+        {
+            var oldest = _workers.Where(worker => worker.Call is null).MinBy(worker => worker.Activation.LastUsedMs);
+            if (oldest?.Activation.Pid is not { } replaced) return false;
+            _workers.Remove(oldest);
+            context.Send(replaced, new Retire(DeactivationReason.Idle, "another identity needs its place"));
+        }
+
+        Create(context, call);
+        return true;
+    }
+
+    void Create(IContext context, Call call)
+    {
+        var root = RootPartitionOf(call);
+        var activation = new Activation(kind, call.Identity, root, new Epoch(0, _id, ++_created), node.NowMs);
+        var worker = new Worker(activation) { Call = call };
+        _workers.Add(worker);
+        context.ReenterAfter(factory.MakeAsync(activation, StoredGrain.New, root), async making =>
+        {
+            var (turns, failure) = await making;
+            if (turns is null)
+            {
+                context.Send(context.Self, new Replied(worker, call, new GrainReply { Failure = failure }));
+                return;
+            }
+
+            activation.Pid = factory.Spawn(context, activation, turns, WorkerLog.Instance);
+            Forward(context, worker, activation.Pid, call);
+        });
+    }
+
+    void Forward(IContext context, Worker worker, PID pid, Call call)
+    {
+        worker.Call = call;
+        var root = context.System.Root;
+        var self = context.Self;
+        var reply = new TaskCompletionSource<GrainReply>();
+        OnReply(reply, result => root.Send(self, new Replied(worker, call, result)));
+        context.Send(pid, new ForwardedCall(call.Envelope, ReplyTarget.ReceiverOf(reply)) { Cancellation = call.Cancellation });
+    }
+
+    void Finish(Worker worker, Call call, GrainReply reply)
+    {
+        worker.Call = null;
+        var hadEnded = reply.Failure is { Code: ErrorCode.StaleEpoch, Outcome: OutcomeKind.NotExecuted };
+        if (hadEnded || worker.Activation.Pid is null) _workers.Remove(worker);
+        if (hadEnded)
+        {
+            _waiting.AddFirst(call);
+            return;
+        }
+
+        _known.Remove(call.Key);
+        if (call.Envelope is { Transaction: null, Session: { } session } && MustNotRunAgain(call, reply))
+            RepliesOf(call).Add(session, HashOf(call), reply);
+        call.Reply.CompleteWithoutContext(reply);
+    }
+
+    /// <summary>A failed message is retried under the same number, and must then run again.</summary>
+    static bool MustNotRunAgain(Call call, GrainReply reply) => reply.Failure is null
+        ? !reply.WroteNothing
+        : reply.Failure is { Code: ErrorCode.GrainFailed, Outcome: OutcomeKind.Unknown } && !call.Envelope.UsesNumber;
+
+    RecentReplies RepliesOf(Call call) => CollectionsMarshal.GetValueRefOrAddDefault(_replies, RootPartitionOf(call), out _) ??= new();
+
+    uint RootPartitionOf(Call call) => node.State.Map?.Find(call.Identity).Root ?? 0;
+
+    ulong HashOf(Call call) => RequestReader.HashOf(kind, call.Identity, call.Envelope);
+
+    async Task StopAsync(IContext context)
+    {
+        const string Reason = "the node is stopping";
+        _sweep?.Dispose();
+        foreach (var call in _waiting) call.Fail(ErrorCode.NodeStopping, Reason);
+        _waiting.Clear();
+        foreach (var worker in _workers)
+        {
+            worker.Activation.Reason = DeactivationReason.NodeStopping;
+            worker.Call?.Reply.CompleteWithoutContext(new GrainReply { Failure = Failures.Unknown(ErrorCode.NodeStopping, Reason) });
+        }
+
+        var stops = _workers.Select(worker => worker.Activation.Pid).OfType<PID>().Select(context.System.Root.StopAsync);
+        await execution.PendingDeactivations.EndedAsync(stops, node.Options.ActivationTimeout, node.Time);
+    }
+
+    static void OnReply(TaskCompletionSource<GrainReply> reply, Action<GrainReply> action) => _ = reply.Task.ContinueWith(
+        done => action(done.Result), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+    sealed class Worker(Activation activation)
+    {
+        public Activation Activation => activation;
+
+        public Call? Call { get; set; }
+    }
+
+    sealed record Replied(Worker Worker, Call Call, GrainReply Reply) : IIgnoreDeadLetterLogging;
+}

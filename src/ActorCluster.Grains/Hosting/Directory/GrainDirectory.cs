@@ -1,0 +1,279 @@
+using ActorCluster.Grains.Deployments;
+using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using Proto;
+using Failure = ActorCluster.Protocol.Failure;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>
+/// Decides which activation each identity has in the partitions that this node leads, on whichever node that activation runs. It forwards other
+/// lookups once to the leader's node. An entry ends when the node loses leadership, when its activation ends or its node is lost, and when the
+/// cluster has removed this node (guarantee G8). This class runs in the host actor.
+/// </summary>
+sealed class GrainDirectory : IActivationOutcomes
+{
+    readonly IContext _context;
+    readonly NodeContext _node;
+    readonly KindHosts _hosts;
+    readonly DirectoryIndex _index;
+    readonly GrainFinder _finder;
+    readonly ActivationHost _host;
+    readonly Guests _guests;
+    readonly ReplicatedActivator _replicated;
+    readonly SurvivorSearches _survivors;
+    readonly PlainActivator _plain;
+
+    /// <summary>The <see cref="ActivationHost"/> has the limits, so this table needs none.</summary>
+    readonly ActivationTable _table = new(int.MaxValue);
+
+    readonly Dictionary<Activation, List<PID>> _waiting = [];
+    readonly Dictionary<string, Activation> _plainByPid = new(StringComparer.Ordinal);
+
+    public GrainDirectory(
+        IContext context, NodeContext node, KindHosts hosts, DirectoryIndex index, GrainFinder finder, ActivationHost host, Guests guests,
+        ReplicatedActivator replicated, SurvivorSearches survivors)
+    {
+        _context = context;
+        _node = node;
+        _hosts = hosts;
+        _index = index;
+        _finder = finder;
+        _host = host;
+        _guests = guests;
+        _replicated = replicated;
+        _survivors = survivors;
+        _plain = new PlainActivator(node, this);
+        Singletons = new Singletons(context, node, hosts, _table);
+    }
+
+    public Singletons Singletons { get; }
+
+    /// <summary>Responds to a lookup, after activating the grain if necessary.</summary>
+    public void Locate(Locate locate, int waits = 0)
+    {
+        if (_context.Sender is not { } sender) return;
+        if (_finder.Check(locate) is { } wrong)
+        {
+            Reject(wrong);
+            return;
+        }
+
+        var partition = _node.State.Map!.Find(locate.Identity);
+        if (_table.LeaderEpoch(partition.Id) is not { } leaderEpoch)
+        {
+            AskLeader(sender, locate, partition);
+        }
+        else if (locate.Kind == WellKnownNames.KvKind)
+        {
+            var id = KeyspaceState.KvGrainId(partition, leaderEpoch.Term);
+            _context.Respond(_finder.Found(partition.Id, id, leaderEpoch with { Generation = partition.Generation }, active: true));
+        }
+        else
+        {
+            Activate(sender, locate, partition, waits);
+        }
+    }
+
+    public void LeadershipChanged(PartitionLeadership change)
+    {
+        var partition = change.Partition.Id;
+        var ended = change.Leads ? _table.Led(partition, change.EpochGeneration, change.Term) : _table.Lost(partition);
+        if (!change.Leads) _survivors.LeadershipEnded(partition);
+        foreach (var activation in ended) Release(activation);
+        if (change.Leads && Singletons.Partition == partition) Singletons.KeepAll();
+    }
+
+    /// <summary>A later leader's survey can arrive before this node has noticed that it no longer leads.</summary>
+    public void ReleaseSurvivors(SurveySurvivors survey)
+    {
+        foreach (var activation in _table.All.Where(activation => Orphans.IsSurveyed(survey, activation, activation.Epoch)).ToArray())
+        {
+            _table.End(activation);
+            Release(activation);
+        }
+    }
+
+    public void Ended(ActivationEnded ended)
+    {
+        _survivors.Ended(ended.Activation, ended.MayLiveOn);
+        End(ended.Activation, ended.What, ended.Reason);
+    }
+
+    /// <summary>Handles the stop of a watched actor.</summary>
+    public void Terminated(PID actor)
+    {
+        if (!_plainByPid.TryGetValue(actor.Id, out var plain)) return;
+
+        // This system message overtakes the activation's own report, which carries the reason, so queue behind that message.
+        _context.Send(_context.Self, _host.IsPassivating(plain)
+            ? new ActivationEnded(plain, GrainEventKind.Passivated, "idle")
+            : new ActivationEnded(plain, GrainEventKind.Deactivated, "it stopped"));
+    }
+
+    public void StartFailed(Activation plain, Exception reason)
+    {
+        _context.System.Root.Stop(_host.PidOf(plain));
+        _node.FaultLog.Threw(plain.Kind, plain.Identity, "its activation", reason);
+        Failed(plain, GrainInstanceFactory.FailureOf(plain, reason));
+    }
+
+    /// <returns>Whether the grain had an activation.</returns>
+    public bool Deactivate(string kind, string identity)
+    {
+        _survivors.Dismiss(kind, identity);
+        if (_table.Find(kind, identity) is not { } activation) return false;
+        _survivors.Ended(activation, mayLiveOn: true);
+        _host.Stop(activation, DeactivationReason.Operator);
+        End(activation, GrainEventKind.Deactivated, "an operator deactivated or repaired it");
+        return true;
+    }
+
+    public string[] FindInactive(string kind, IEnumerable<string> identities) =>
+        [.. identities.Where(identity => _table.Find(kind, identity) is null)];
+
+    public void EndAll(DeactivationReason why, string reason)
+    {
+        foreach (var activation in _table.All.ToArray())
+        {
+            _host.Stop(activation, why);
+            End(activation, GrainEventKind.Deactivated, reason);
+        }
+    }
+
+    public void Activated(Activation activation, PID pid, GrainEventKind what, string reason)
+    {
+        if (!_table.Activated(activation))
+        {
+            _context.System.Root.Stop(pid);
+            return;
+        }
+
+        _host.Activated(activation);
+        if (activation.PlacedOn is not null || _finder.IsReplicated(activation.Kind))
+        {
+            activation.Pid = pid;
+            _index.Add(activation);
+        }
+        else
+        {
+            // Only plain actors are watched. A watch costs memory, and a replicated grain reports its own end.
+            _plainByPid[pid.Id] = activation;
+            _context.Watch(pid);
+        }
+
+        Publish(activation, what, reason);
+        if (!_waiting.Remove(activation, out var waiting)) return;
+        var found = _finder.Found(activation);
+        foreach (var sender in waiting) _context.Send(sender, found);
+    }
+
+    public void Failed(Activation activation, Failure failure)
+    {
+        if (activation.State != ActivationState.Activating || !_table.End(activation)) return;
+        Forget(activation, GrainEventKind.ActivationFailed, failure.Message, failure);
+    }
+
+    /// <summary>Stops an activation whose leadership has ended, or keeps it as a guest if it is an in-memory grain on this node.</summary>
+    void Release(Activation activation)
+    {
+        if (activation is { Survives: true, PlacedOn: null, Pid: not null })
+        {
+            _index.Remove(activation);
+            _guests.TakeOver(activation);
+            return;
+        }
+
+        _host.Stop(activation, DeactivationReason.LeadershipLost);
+        Forget(activation, GrainEventKind.Deactivated, $"this node stopped leading partition {activation.Partition}");
+    }
+
+    void Activate(PID sender, Locate locate, PartitionView partition, int waits)
+    {
+        var activation = _table.Find(locate.Kind, locate.Identity);
+        if (activation is { State: ActivationState.Active })
+        {
+            // Verify a caller's report that the activation is gone, because a broken connection looks the same to the caller.
+            var isAlive = locate.Refused is null || Epoch.From(locate.Refused) < activation.Epoch || HasActor(activation);
+            if (isAlive)
+            {
+                if (!locate.Peek) activation.Used(_node.NowMs);
+                if (activation.Pid is not null) _index.Add(activation);
+                _context.Respond(_finder.Found(activation));
+                return;
+            }
+
+            // The proxy's own report may be behind this lookup, and its node may still have the grain.
+            _survivors.Ended(activation, mayLiveOn: true);
+            End(activation, GrainEventKind.Deactivated, "its actor no longer exists");
+            activation = null;
+        }
+
+        if (locate.Peek) _context.Respond(_finder.Found(partition.Id, activation?.Address.Id ?? "", activation?.Epoch ?? Epoch.None, active: false));
+        else if (activation is null) Begin(sender, locate, partition, waits);
+        else Wait(sender, activation);
+    }
+
+    void Begin(PID sender, Locate locate, PartitionView partition, int waits)
+    {
+        var hasCode = _hosts.HasCode(locate.Kind);
+        var plain = hasCode ? null : _finder.PlainKind(locate.Kind);
+        var runsHere = hasCode || plain is not null;
+        if (!_host.HasRoom(runsHere, waits, () => Locate(locate, waits + 1), Reject)) return;
+
+        var activation = _table.Begin(locate.Kind, locate.Identity, partition.Id, _node.NowMs);
+        _host.Add(activation, runsHere);
+        _waiting[activation] = [sender];
+        if (plain is not null) _plain.Begin(_context, activation, plain, partition);
+        else _replicated.Begin(activation, partition, locate.Caller, this);
+    }
+
+    void Wait(PID sender, Activation activation)
+    {
+        var waiting = _waiting[activation];
+        if (waiting.Count < _node.Options.MaxWaiting)
+        {
+            waiting.Add(sender);
+            return;
+        }
+
+        Reject(Failures.NotExecuted(
+            ErrorCode.Overloaded, $"{waiting.Count} requests are already waiting for {activation.Address} to activate; retry later"));
+    }
+
+    /// <summary>Forwards the lookup to the leader's node.</summary>
+    void AskLeader(PID sender, Locate locate, PartitionView partition)
+    {
+        if (_finder.LeaderOf(locate, partition) is not { } leader) Reject(_node.State.NotLeader(partition));
+        else _context.ReenterAfter(_finder.AskAsync(leader, locate), async located => _context.Send(sender, await located));
+    }
+
+    void Reject(Failure failure) => _context.Respond(new Located { Failure = failure });
+
+    void End(Activation activation, GrainEventKind what, string reason)
+    {
+        if (_table.End(activation)) Forget(activation, what, reason);
+    }
+
+    void Forget(Activation activation, GrainEventKind what, string reason, Failure? failure = null)
+    {
+        _index.Remove(activation);
+        _host.Remove(activation);
+        _survivors.Ended(activation, mayLiveOn: false);
+        if (activation.PlacedOn is not null) _index.Placed.TryRemove(activation.Address.Id, out _);
+        if (_plainByPid.Count > 0) _plainByPid.Remove(activation.Address.Id);
+        Publish(activation, what, reason);
+        if (what == GrainEventKind.Deactivated && _hosts.OptionsOf(activation.Kind).IsSingleton) Singletons.KeepLater(activation.Kind);
+        if (!_waiting.Remove(activation, out var waiting)) return;
+        failure ??= Failures.NotExecuted(ErrorCode.NotLeader, reason);
+        foreach (var sender in waiting) _context.Send(sender, new Located { Failure = failure });
+    }
+
+    void Publish(Activation activation, GrainEventKind what, string reason) =>
+        _context.System.EventStream.Publish(new GrainEvent(what, activation.Kind, activation.Identity, activation.Epoch, reason));
+
+    bool HasActor(Activation activation) =>
+        !ReferenceEquals(_context.System.ProcessRegistry.Get(_host.PidOf(activation)), _context.System.DeadLetter);
+}

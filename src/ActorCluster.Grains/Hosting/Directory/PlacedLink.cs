@@ -1,0 +1,179 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Deployments;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Links;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>
+/// Sends a leader's requests to one activation on another node. The leader confirms a read-only call itself, so that the activation need not ask
+/// it. Calls still leave in the order of their arrival. This class is thread-safe.
+/// </summary>
+/// <param name="placed">The activation, which has its node.</param>
+/// <param name="execution">What this node knows about its planned changes, and its clock.</param>
+/// <param name="kinds">The kinds of this node, whose messages it can read.</param>
+/// <param name="hosts">The nodes that have each kind.</param>
+/// <param name="losses">Counts the calls that were in flight when that node was lost.</param>
+/// <param name="reportEnd">Is called with the reason when that node does not have the activation, or is unavailable.</param>
+sealed class PlacedLink(
+    PlacedActivation placed, ExecutionServices execution, GrainKinds kinds, KindHosts hosts, HostLosses losses, Action<string> reportEnd)
+{
+    /// <summary>How long the first attempt waits if no caller retries. The time doubles, because most handlers are quick and few are slow.</summary>
+    const long FirstAttemptMs = 1000;
+
+    readonly Activation _activation = placed.Activation;
+    readonly Attachment _host = placed.Host ?? throw new ArgumentException("The activation has no node.", nameof(placed));
+    readonly string _id = placed.Activation.Address.Id;
+
+    /// <summary>A version says nothing about the fields of an in-memory grain.</summary>
+    readonly bool _isDurable = !hosts.IsInMemory(placed.Activation.Kind);
+
+    /// <summary>The reads that wait for their confirmation, and the calls behind them. Its lock orders all sends.</summary>
+    readonly Queue<Attempt> _unsent = new();
+
+    public void Forward(GrainCall call, ReplyTarget caller)
+    {
+        _activation.Used(execution.NowMs);
+        var isRead = hosts.Catalog.Find(_activation.Kind)?.Find(call.MessageType) is { IsReadOnly: true };
+
+        // The activation must look up a retry's earlier reply, and a transaction confirms its reads when it commits.
+        var confirmsFirst = isRead && _isDurable && call is { Repeated: false, UsesNumber: false, Transaction: null, Tick: null };
+        var patience = call.TimeLeftMs > 0 ? TimeSpan.FromMilliseconds(call.TimeLeftMs) : execution.Options.RequestTimeout;
+        var attempt = new Attempt(call, caller, execution.NowMs + (long)patience.TotalMilliseconds, isRead) { IsReady = !confirmsFirst };
+        lock (_unsent)
+        {
+            _unsent.Enqueue(attempt);
+            SendReady();
+        }
+
+        if (confirmsFirst) _ = ConfirmAsync(attempt);
+    }
+
+    /// <summary>Forwards the request, because only the hosting node knows whether the grain's turns and timers allow it to be unloaded.</summary>
+    public async Task RequestUnloadAsync(UnloadGrain unload)
+    {
+        if (IsOver(await UnloadAsync(unload))) reportEnd("its actor no longer exists");
+    }
+
+    public async Task<Failure?> UnloadAsync(UnloadGrain unload) =>
+        ReplyOf(await AskAsync(new PlacedGrain { Unload = unload }, execution.Options.ActivationTimeout)).Failure;
+
+    /// <summary>After a failure, the activation confirms the read itself, and ends if it was superseded.</summary>
+    async Task ConfirmAsync(Attempt read)
+    {
+        try
+        {
+            var (confirmed, failure) = await placed.Log.ReadVersionAsync(session: null, hash: 0, execution.Deadlines.After(TimeLeftOf(read)));
+            if (failure is null) read.Request.ConfirmedVersion = confirmed.Version;
+        }
+        finally
+        {
+            lock (_unsent)
+            {
+                read.IsReady = true;
+                SendReady();
+            }
+        }
+    }
+
+    TimeSpan TimeLeftOf(Attempt attempt) => TimeSpan.FromMilliseconds(attempt.EndsMs - execution.NowMs);
+
+    void SendReady()
+    {
+        while (_unsent.TryPeek(out var next) && next.IsReady) _ = SendAsync(_unsent.Dequeue());
+    }
+
+    async Task SendAsync(Attempt attempt)
+    {
+        var call = attempt.Request.Call;
+        var isRetriedHere = call.Tick is not null || call is { Transaction: not null, Session: not null };
+        var patience = TimeLeftOf(attempt);
+        GrainReply reply;
+        if (patience <= TimeSpan.Zero) reply = new GrainReply { Failure = Replies.NotStarted(_activation, "no majority has confirmed its leader") };
+        else if (!attempt.IsRead && !TryBegin(call, attempt)) reply = new GrainReply { Failure = PlannedTransfers.Deferral(_activation) };
+        else if (isRetriedHere) reply = await CallInAttemptsAsync(call, patience);
+        else reply = ReplyOf(await AskAsync(attempt.Request, patience));
+
+        // The transaction may now hold the grain, and its commit does not pass through the activation's log.
+        if (call.Transaction is not null) placed.Collections?.KeepCurrent();
+        if (!attempt.IsRead) execution.State.Handovers.Leave(attempt);
+        if (reply.Failure is not { } failure || !Failures.IsTransient(failure.Code)) losses.Acquit(_activation, call);
+        else if (failure.Outcome == OutcomeKind.Unknown) losses.Count(_host, _activation, call);
+        if (IsOver(reply.Failure)) reportEnd(reply.Failure.Message);
+        var needsMessage = !attempt.Caller.HasEnvelope && reply.Failure is null;
+        attempt.Caller.Answer(new CallResponse(reply, needsMessage ? kinds.ReadMessage(reply.MessageType, reply.Message) : null));
+    }
+
+    /// <summary>Has a planned change of the partition wait for an attempt, and returns false if the call must start after the change.</summary>
+    bool TryBegin(GrainCall call, object attempt)
+    {
+        if (_activation.Survives || call.Transaction is not null || call.IsCancellation() || call is { Session: null, Tick: null }) return true;
+        execution.State.Handovers.Enter(attempt, new DrainedCall(_activation.Partition, _activation.Kind, _activation.Identity, call.MessageType));
+
+        // A retry may belong to a handler that is running.
+        return call is { Repeated: true, UsesNumber: false } || !PlannedTransfers.Defers(call, _activation, placed.Log, execution);
+    }
+
+    /// <summary>The leader sends a tick or the start of a transaction only once and waits for minutes, so a lost reply would stall it.</summary>
+    async ValueTask<GrainReply> CallInAttemptsAsync(GrainCall call, TimeSpan patience)
+    {
+        var longestMs = (long)execution.Options.RequestTimeout.TotalMilliseconds;
+        var attemptMs = Math.Min(FirstAttemptMs, longestMs);
+        var endsMs = execution.NowMs + (long)patience.TotalMilliseconds;
+        for (var attempt = call; ;)
+        {
+            var beganMs = execution.NowMs;
+            var wait = TimeSpan.FromMilliseconds(Math.Clamp(endsMs - beganMs, 1, attemptMs));
+            var reply = ReplyOf(await AskAsync(new PlacedGrain { Call = attempt }, wait));
+            var leftMs = endsMs - execution.NowMs;
+            var hasTimedOut = reply.Failure is { Code: ErrorCode.DeadlineExceeded, Outcome: OutcomeKind.Unknown }
+                && execution.NowMs - beganMs > attemptMs / 2;
+            if (!hasTimedOut || leftMs <= 0 || _activation.State == ActivationState.Ended) return reply;
+            attempt = new GrainCall(call) { Repeated = true, PatienceMs = (uint)Math.Min(call.PatienceMs, leftMs) };
+            attemptMs = Math.Min(2 * attemptMs, longestMs);
+        }
+    }
+
+    ValueTask<LinkAnswer> AskAsync(PlacedGrain request, TimeSpan patience)
+    {
+        request.Id = _id;
+        request.IsAdopted = placed.IsAdopted;
+        return _host.AskAsync(request, patience);
+    }
+
+    GrainReply ReplyOf(LinkAnswer response)
+    {
+        var (outcome, answer, why) = response;
+        return answer?.PlacedReply?.Reply ?? new GrainReply
+        {
+            Failure = outcome switch
+            {
+                LinkOutcome.Answered => answer!.Failure ?? answer.PlacedReply?.Failure,
+                LinkOutcome.NotSent => Failures.NotExecuted(ErrorCode.StaleEpoch, $"{_host.Name}, which hosted {_id}, cannot be reached: {why}"),
+                _ => Failures.Unknown(ErrorCode.DeadlineExceeded, $"{_host.Name}, which hosts {_id}, did not respond: {why}"),
+            },
+        };
+    }
+
+    /// <summary>Returns whether a failure shows that the other node does not have the activation or is unavailable.</summary>
+    static bool IsOver(Failure? failure) => failure is
+    {
+        Outcome: OutcomeKind.NotExecuted, Code: ErrorCode.StaleEpoch or ErrorCode.NodeStopping
+        or ErrorCode.NotAMember or ErrorCode.NotLeader
+    };
+
+    sealed class Attempt(GrainCall call, ReplyTarget caller, long endsMs, bool isRead)
+    {
+        public PlacedGrain Request { get; } = new() { Call = call };
+
+        public ReplyTarget Caller => caller;
+
+        public long EndsMs => endsMs;
+
+        public bool IsRead => isRead;
+
+        public bool IsReady { get; set; }
+    }
+}

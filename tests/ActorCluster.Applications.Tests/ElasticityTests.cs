@@ -1,0 +1,89 @@
+using ActorCluster.Client;
+using ActorCluster.Protocol;
+
+namespace ActorCluster.Applications.Tests;
+
+public sealed class ElasticityTests
+{
+    [Fact]
+    public async Task WithoutNodes_CallsWaitAndDeliveriesStayStored_AndBothAreCounted()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var (node, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
+        await client.Tally("reminded").AddAfter(1500);
+        await node.StopAsync();
+        await UntilAsync(() => cluster.Catalog.Nodes.Count == 0);
+
+        var call = client.Tally("called").Add();
+        var impatient = await cluster.ConnectAsync(timeout: TimeSpan.FromMilliseconds(500));
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => impatient.Tally("called").Add());
+        Assert.Contains("tally", failure.Message, StringComparison.Ordinal);
+        await UntilAsync(() => client.Admin.DeploymentAsync(), report => report.Applications.Any(a => a is { Name: "shop", Waiting: 2 }));
+        Assert.False(call.IsCompleted);
+
+        await cluster.AddAsync();
+        Assert.Equal(1, await call);
+        await UntilAsync(async () => await client.Tally("reminded").Count() == 1);
+    }
+
+    [Fact]
+    public async Task ReplacingNodesUnderLoadFailsNoCall_AndRepeatsNone()
+    {
+        await using var cluster = await SplitCluster.StartAsync(3);
+        var (node, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
+        using var stop = new CancellationTokenSource();
+        var callers = Enumerable.Range(0, 16).Select(async number =>
+        {
+            var count = 0;
+            while (!stop.IsCancellationRequested) Assert.Equal(++count, await client.Tally($"t{number}").Add());
+        }).ToArray();
+
+        for (var i = 0; i < 4; i++)
+        {
+            await UntilAsync(() => node.Runtime.Activations == 16 || callers.Any(caller => caller.IsCompleted));
+            var next = await cluster.AddAsync();
+            await node.PrepareStopAsync();
+            await node.StopAsync();
+            node = next;
+        }
+
+        await stop.CancelAsync();
+        await Task.WhenAll(callers);
+    }
+
+    [Fact]
+    public async Task ANewNodeTakesOverLoad()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var (busy, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
+        await CallAllAsync();
+        Assert.Equal(20, busy.Runtime.Activations);
+
+        var added = await cluster.AddAsync();
+        await UntilAsync(async () => await CallAllAsync() && added.Runtime.Activations >= 3);
+
+        async Task<bool> CallAllAsync() => (await Task.WhenAll(Enumerable.Range(0, 20).Select(n => client.Tally($"t{n}").Add()))).Length > 0;
+    }
+
+    [Fact]
+    public async Task TheKindsOfAnApplicationOutlastARestartOfTheStorage_UntilAnOperatorRemovesIt()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var (node, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
+        await client.Tally("t").Add();
+        var conflict = await Assert.ThrowsAnyAsync<ClusterRequestException>(() => client.Admin.RemoveApplicationAsync("shop"));
+        Assert.Equal(ErrorCode.Conflict, conflict.Code);
+        await node.StopAsync();
+        await cluster.Storage.Nodes[0].StopAsync();
+        cluster.Storage.Nodes[0] = await cluster.Storage.StartNodeAsync(0);
+        await UntilAsync(() => cluster.Catalog.Recorded.Count == 1);
+
+        Assert.Equal(1u, (await client.Admin.RemoveApplicationAsync("shop")).Builds);
+        await UntilAsync(() => cluster.Catalog.Recorded.Count == 0);
+        var unknown = await Assert.ThrowsAnyAsync<ClusterRequestException>(() => client.Tally("t").Add());
+        Assert.Equal(ErrorCode.UnknownKind, unknown.Code);
+
+        await cluster.AddAsync();
+        Assert.Equal(2, await client.Tally("t").Add());
+    }
+}

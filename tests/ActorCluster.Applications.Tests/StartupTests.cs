@@ -1,0 +1,62 @@
+using ActorCluster.Grains;
+using Proto;
+using Proto.Cluster;
+
+namespace ActorCluster.Applications.Tests;
+
+public sealed class StartupTests
+{
+    [Fact]
+    public void AnApplicationNodeNeedsOnlySeeds()
+    {
+        var options = new ActorClusterOptions { Storage = false };
+        Assert.Equal(["Seeds"], ActorClusterOptionsValidator.Check(options).Select(problem => problem.Field));
+        options.Seeds = ["storage:4050"];
+        Assert.Empty(ActorClusterOptionsValidator.Check(options));
+    }
+
+    [Fact]
+    public void PlainVirtualActorsAreRejectedAtStartup()
+    {
+        var setup = new ClusterNodeSetup { PlainKinds = [new ClusterKind("greeter", Props.Empty)] };
+        var rejection = Assert.Throws<ActorClusterOptionsException>(() => new ClusterNode(new() { Storage = false, Seeds = ["a:1"] }, setup));
+        Assert.Contains("greeter", rejection.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task WhatNeedsAMemberSaysSo()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var node = await cluster.AddAsync();
+        Func<object>[] uses = [() => node.Cluster, () => node.Membership, () => node.Groups, node.Members, node.Partitions, node.GroupReport];
+        Assert.All(uses, use => Assert.Contains("Storage = false", Assert.Throws<InvalidOperationException>(use).Message, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task ANodeThatStartsBeforeItsStorageIsNotReady_AndAttachesLater()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        await cluster.Storage.Nodes[0].StopAsync();
+        var node = await cluster.BeginAsync();
+        var seed = cluster.Storage.Addresses[0];
+        await UntilAsync(() => node.ApplicationHealth!.Reasons.Any(reason => reason.Contains(seed, StringComparison.Ordinal)));
+
+        cluster.Storage.Nodes[0] = await cluster.Storage.StartNodeAsync(0);
+        await UntilAsync(() => node.ApplicationHealth!.IsWhole);
+        Assert.Equal(1, await node.Grains.Tally("t").Add());
+    }
+
+    [Fact]
+    public async Task ANodeFailsIfItsSeedsBecomeAnotherCluster()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var node = await cluster.AddAsync();
+        await cluster.Storage.Nodes[0].StopAsync();
+        cluster.Storage.Wipe(0);
+        cluster.Storage.Nodes[0] = await cluster.Storage.StartNodeAsync(0);
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => node.Failed.WaitAsync(WaitTimeout));
+        Assert.Contains("restart it", failure.Message, StringComparison.Ordinal);
+        Assert.Empty(cluster.Catalog.Builds);
+    }
+}
