@@ -237,7 +237,7 @@ sealed class GrainFeatures
         {
             Hosting.Execution.AreEffectsHeldByStorage = reply.EffectsHeld || storage.AreEffectsHeld;
             relay.Apply(address, reply);
-            role.Balance(reply.MeanActivations);
+            if (reply.IsOverloaded) role.Shed();
         };
         return role;
     }

@@ -127,9 +127,9 @@ public sealed partial class GrainRuntime
     /// <inheritdoc cref="GrainFeatures.Applications"/>
     internal ApplicationService? Applications => Features.Applications;
 
-    /// <summary>Gets the application versions that the members run, in order.</summary>
-    internal IEnumerable<string> ApplicationVersions =>
-        Features.Hosts.Catalog.Builds.Select(build => build.Manifest.Version).Where(name => name.Length > 0).Distinct().Order(StringComparer.Ordinal);
+    /// <summary>Gets the application versions that the members and the attached application nodes run, in order.</summary>
+    internal IEnumerable<string> ApplicationVersions => Hosts.Catalog.RunningBuilds
+        .Select(build => build.Manifest.Version).Where(name => name.Length > 0).Distinct().Order(StringComparer.Ordinal);
 
     /// <inheritdoc cref="GrainFeatures.Conditions"/>
     internal NodeCondition[] Conditions => Features.Conditions;

@@ -117,9 +117,7 @@ sealed class ApplicationHost
     public async Task DetachAsync(TimeSpan patience)
     {
         Volatile.Write(ref _isPreparing, 1);
-        if (_role is null) return;
-        await _role.DetachAsync(patience).ConfigureAwait(false);
-        await Runtime.State.Handovers.ShutAsync(_setup.Time).ConfigureAwait(false);
+        if (_role is not null) await _role.DetachAsync(patience).ConfigureAwait(false);
     }
 
     /// <summary>Returns the health of a node that has started. It is ready while it can run and call grains.</summary>

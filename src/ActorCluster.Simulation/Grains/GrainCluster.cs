@@ -37,7 +37,7 @@ public sealed class GrainCluster
     public IReadOnlyList<DeadLetter> DeadLetters => _run.DeadLetters;
 
     /// <summary>Gets the number of nodes.</summary>
-    public int NodeCount => _run.Nodes.Count;
+    public int NodeCount => _run.Applications.Slots > 0 ? _run.Applications.Slots : _run.Nodes.Count;
 
     /// <summary>Returns the client with which an operator lists, retries and discards dead letters. Faults affect its connections too.</summary>
     /// <param name="number">The number of the client, from 0.</param>

@@ -2,6 +2,7 @@ using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Applications;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
@@ -49,6 +50,7 @@ sealed class GrainNode : IDisposable
     /// <param name="deliveries">The call options for outbox deliveries.</param>
     /// <param name="memory">The budget of the node.</param>
     /// <param name="crashes">The node's crash record, or null.</param>
+    /// <param name="role">What the node is in a cluster with application nodes, or null.</param>
     public GrainNode(
         NodeUid self,
         GrainKinds kinds,
@@ -61,16 +63,19 @@ sealed class GrainNode : IDisposable
         Func<string, LinkMessage, TimeSpan, CancellationToken, ValueTask<LinkAnswer>> carrier,
         CallOptions deliveries,
         MemoryBudget memory,
-        SimCrashRecord? crashes = null)
+        SimCrashRecord? crashes = null,
+        NodeRole? role = null)
     {
         _options = new() { Memory = memory };
         _time = new ClusterTime(time);
-        var name = members.Find(self)!.Name;
+        var application = role as NodeRole.Application;
+        var name = application?.Name ?? members.Find(self)!.Name;
         _system = SimActors.Make(name, soon, waits);
-        _state = new KeyspaceState(self) { Address = _system.Address };
+        _state = new KeyspaceState(self) { Address = application is null ? _system.Address : ApplicationAddress.Of(self) };
         _state.Update(members);
         _links = new NodeLinks(new LinkOptions(), time) { Carrier = carrier };
-        _links.IntroduceAs(_system.Address, name);
+        if (application is null) _links.IntroduceAs(_system.Address, name);
+        else _links.IntroduceAsApplication(application.Secret, name);
 
         _lookup = new ReplicatedIdentityLookup(_state, options, time);
         _lookup.Use(_system);
@@ -81,17 +86,20 @@ sealed class GrainNode : IDisposable
         var environment = new GrainEnvironment(_options, SimCaller.Make(_links, _state, deliveries, time, random), caller, observers)
         {
             Crashes = crashes,
+            Builds = (role as NodeRole.Storage)?.Builds,
+            CountsLosses = role is NodeRole.Storage { CountsLosses: true },
+            Attaches = application is null ? null : new ApplicationSettings(() => Task.FromResult(application.Seeds)),
         };
         _features = new GrainFeatures(_system, node, kinds, Grains, _lookup, environment);
         Execution = _features.Hosting.Execution;
         Execution.ReadRemoteRows = (leader, request) =>
-            Peers.FirstOrDefault(peer => peer.Address == leader)?._features.Hosting.Placed.ReadRows(request)
+            Peers.FirstOrDefault(peer => peer.Address == leader && Reaches(peer))?._features.Hosting.Placed.ReadRows(request)
                 ?? new PlacedReply { Failure = Failures.NotExecuted(ErrorCode.NotLeader, $"{leader} is not listening") };
         Execution.ReadFromAnyReplica = (activation, read) => Peers.SelectMany(peer => peer._state.Replicas)
             .Select(replica => replica.Part<GrainStatePart>().Open(activation.Kind, activation.Identity).Collections?.Source.Rows)
             .Select(rows => rows is null ? null : new LentCollections(rows, activation, node).Read(read))
             .FirstOrDefault(reply => reply is { Failure: null });
-        _features.Update(members);
+        if (application is null) _features.Update(members);
 
         new KvService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
         new TableService(_state, _options, _links.Deadlines).Serve(_links.Handlers);
@@ -103,7 +111,8 @@ sealed class GrainNode : IDisposable
         {
             Grains = _features.LockKeeper,
         };
-        _transactions.Start();
+        if (application is null) _transactions.Start();
+        _features.Role?.Storage.Start();
         _system.EventStream.Subscribe<HostActorFailed>(
             failed => throw new InvariantViolationException($"the actor '{failed.Actor}' of {name} failed: {failed.Error}"));
     }
@@ -125,7 +134,22 @@ sealed class GrainNode : IDisposable
     /// <summary>The running nodes. Collection rows are read from them directly, because a turn cannot block.</summary>
     public IEnumerable<GrainNode> Peers { get; set; } = [];
 
-    public string Address => _system.Address;
+    /// <summary>Gets or sets the function that decides whether a read of rows gets through to a node and back.</summary>
+    public Func<GrainNode, bool> Reaches { get; set; } = static _ => true;
+
+    public string Address => _state.Address;
+
+    /// <summary>Gets the number of application nodes that this storage node can give activations to.</summary>
+    public int AttachedNodes => _features.Hosts.Catalog.Applications.Nodes.Count;
+
+    /// <summary>Gets the number of builds that this storage node knows the coordinator to store.</summary>
+    public int RecordedBuilds => _features.Hosts.Catalog.Applications.Recorded.Count;
+
+    /// <summary>Gets whether this application node is attached to all storage nodes.</summary>
+    public bool IsAttachedToAll => _state.Map is not null && _state.Members.Members.Values.All(member => member.IsActive);
+
+    /// <summary>Gets the number of activations that run here for other leaders.</summary>
+    public int Guests => _features.Hosting.Guests.Count;
 
     /// <summary>The active warnings about load and clocks, each after the name of its condition.</summary>
     public IEnumerable<string> Warnings =>
@@ -155,8 +179,22 @@ sealed class GrainNode : IDisposable
         _time.CreateTimer(_ => clock.RefreshAsync(), null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
     }
 
-    /// <summary>Applies a membership snapshot with a newer partition map.</summary>
-    public void Hear(MembershipSnapshot members) => _state.Update(members);
+    /// <summary>Applies a membership snapshot with a newer partition map or other builds.</summary>
+    public void Hear(MembershipSnapshot members)
+    {
+        _state.Update(members);
+        _features.Update(members);
+    }
+
+    /// <summary>Reports to a storage node that the connection of an application node has ended.</summary>
+    public void Disconnected(string address) => _features.Applications!.Disconnected(address);
+
+    /// <summary>Ends the activations of an application node gracefully, and detaches it.</summary>
+    public async Task DetachAsync(TimeSpan patience)
+    {
+        await _features.Role!.DrainAsync().ConfigureAwait(false);
+        await _features.Role.DetachAsync(patience).ConfigureAwait(false);
+    }
 
     /// <summary>Puts a replica into service.</summary>
     public void Add(PartitionView partition, IReplicaGroup group, PartitionStateMachine machine) => _state.Add(
@@ -241,7 +279,8 @@ sealed class GrainNode : IDisposable
 
     /// <summary>Serves a request that arrived over the network.</summary>
     public ValueTask<LinkMessage> AnswerAsync(string from, LinkMessage question) =>
-        _links.Handlers.AnswerAsync(new LinkPeer(from, from, null, null), question);
+        _links.Handlers.AnswerAsync(
+            ApplicationAddress.Is(from) ? new LinkPeer("", from, null, null) { Application = from } : new LinkPeer(from, from, null, null), question);
 
     /// <summary>Sends a plain actor message to the PID of a grain on this node, and returns the response.</summary>
     public async Task<object> RequestAsync(string kind, string identity, object message)

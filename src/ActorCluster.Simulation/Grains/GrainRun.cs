@@ -12,6 +12,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
+using ActorCluster.Simulation.Applications;
 using ActorCluster.Simulation.Groups;
 using ActorCluster.Simulation.Indexes;
 using ActorCluster.Tables.Typed;
@@ -24,7 +25,7 @@ namespace ActorCluster.Simulation.Grains;
 /// One run of a scenario on a cluster whose nodes host grains. It builds on the groups, disks and faults of <see cref="GroupSimulation"/> and adds
 /// clients, all on one thread.
 /// </summary>
-sealed class GrainRun : GroupSimulation
+sealed partial class GrainRun : GroupSimulation
 {
     const long HealMicros = 120_000_000;
 
@@ -59,7 +60,8 @@ sealed class GrainRun : GroupSimulation
         Random = World.RandomFor("scenario");
         _crashRecords = new SimCrashRecord?[swarm.Nodes];
         ClockErrors = new TimeSpan[swarm.Nodes];
-        _versions = new Deployments(kinds, swarm.Nodes, Time);
+        Applications = new SimApplications(this, options.ApplicationNodes, swarm.Nodes + options.Clients, StartApplication);
+        _versions = new Deployments(kinds, HasApplications ? options.ApplicationNodes : swarm.Nodes, Time);
         _indexes = new IndexOracle(_versions, Coverage);
         _story = new GrainEventLog(World);
         _oracle = new GrainOracle(Coverage, group => _coordinator!.PartitionOf(group).Root, turn =>
@@ -115,7 +117,7 @@ sealed class GrainRun : GroupSimulation
         }
         finally
         {
-            foreach (var node in _running.Values) node.Dispose();
+            foreach (var node in _running.Values.Concat(Applications.Running.Select(process => process.Node))) node.Dispose();
         }
     }
 
@@ -134,7 +136,8 @@ sealed class GrainRun : GroupSimulation
     public Task DeployAsync(int node, Func<TimeProvider, TableClient, GrainKinds> kinds)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(node);
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(node, Options.Nodes);
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(node, HasApplications ? Applications.Slots : Options.Nodes);
+        if (HasApplications) return DeployApplicationAsync(node, kinds);
         return RestartAsync(Nodes[node], () =>
         {
             _versions.Set(node, kinds);
@@ -216,6 +219,7 @@ sealed class GrainRun : GroupSimulation
     public Task HealAsync()
     {
         Nemesis.Heal();
+        Applications.Heal();
         Array.Clear(ClockErrors);
         var healed = new TaskCompletionSource();
         var until = World.NowMicros + HealMicros;
@@ -224,8 +228,9 @@ sealed class GrainRun : GroupSimulation
 
         void Look()
         {
-            if (IsSettled() && _partitions.IsIdle && _oracle.Transactions.Locks == 0 && Sent.Count == 0) healed.SetResult();
+            if (IsSettled() && _partitions.IsIdle && Applications.IsSettled && _oracle.Transactions.Locks == 0 && Sent.Count == 0) healed.SetResult();
             else if (World.NowMicros < until) World.After(50_000, Look);
+            else if (!Applications.IsSettled) _violation = "the application nodes are not attached long after all faults ended";
             else if (_oracle.Transactions.Locks > 0) _violation = $"{_oracle.Transactions.Locks} grains are still locked long after all faults ended";
             else
                 _violation = $"{HealMicros / 1_000_000} s after all faults ended, {Sent.Count} messages are still undelivered: "
@@ -251,11 +256,11 @@ sealed class GrainRun : GroupSimulation
     /// <summary>Creates a partition that the coordinator has decided on.</summary>
     public void Begin(PartitionView partition) => AddGroup(partition.Group);
 
-    /// <summary>Delivers a partition map to a node or a client.</summary>
-    public void Hear(int member, PartitionMap map)
+    /// <summary>Delivers the coordinator's decisions to a node or a client.</summary>
+    public void Hear(int member, ulong view, PartitionMap map, ApplicationBuilds? builds)
     {
-        if (_known[member].Partitions!.Version >= map.Version) return;
-        var known = _known[member] = _known[member] with { Partitions = map };
+        if (_known[member].View >= view) return;
+        var known = _known[member] = _known[member] with { View = view, Partitions = map, Applications = builds };
         if (member >= Options.Nodes)
         {
             if (_clients.TryGetValue(member - Options.Nodes, out var client)) client.State.Update(known);
@@ -297,13 +302,15 @@ sealed class GrainRun : GroupSimulation
         var life = node.Life;
         GrainNode running = null!;
         running = new GrainNode(
-            node.Uid, _versions[node.Index](time, new TableClient(_ => ValueTask.FromResult(running.Tables), time)),
+            node.Uid,
+            HasApplications ? new GrainKinds() : _versions[node.Index](time, new TableClient(_ => ValueTask.FromResult(running.Tables), time)),
             _options.Grains,
             _known[node.Index] with { Self = node.Uid }, time, node.RandomFor("calls"), Soon, Waits,
             (to, question, timeout, ct) => Ask(node.Index, AddressOf(node.Index), Within, to, question, timeout, time, ct),
             new CallOptions(),
             _options.Memory(),
-            _options.RecordsCrashes ? _crashRecords[node.Index] ??= new() : null);
+            _options.RecordsCrashes ? _crashRecords[node.Index] ??= new() : null,
+            HasApplications ? new NodeRole.Storage(new SimBuildRegistry(node, _coordinator), _options.RecordsCrashes) : null);
         running.Peers = _running.Values;
         _versions.Advertise(running, _running.Values);
         _running.Add(node.Index, running);
@@ -343,6 +350,8 @@ sealed class GrainRun : GroupSimulation
     private protected override void Run()
     {
         foreach (var node in Nodes) node.Start();
+        if (HasApplications) Await(AttachFirstAsync());
+        new ApplicationNemesis(this, Applications, _options.ApplicationFaults, _options.FaultEvery).Begin();
         Nemesis.Begin();
         if (_options.ClockFaults) DisturbClocks(World.RandomFor("clocks"));
         _coordinator.Begin(_options);
@@ -406,27 +415,32 @@ sealed class GrainRun : GroupSimulation
     {
         var answer = new TaskCompletionSource<LinkMessage>();
         var tamper = _options.Tamper;
-        var target = Nodes.First(n => AddressOf(n.Index) == to);
+        var member = Nodes.FirstOrDefault(n => AddressOf(n.Index) == to);
+        var application = Applications.Find(to);
         var (sent, arrived, answered) = (question.Clone(), false, false);
+
+        // Nothing responds for an application node that has ended.
+        if ((member?.Index ?? application?.Endpoint) is not { } target) return SimCaller.WaitAsync(answer.Task, time, timeout, ct);
         if (sent.GrainRequest is { } call) _oracle.Deliveries.Requested(call);
-        Trace($"question {sent.ContentCase} from", target, default, (ulong)from);
-        Carry(from, target.Index, () =>
+        if (member is not null) Trace($"question {sent.ContentCase} from", member, default, (ulong)from);
+        Carry(from, target, () =>
         {
             // Connections never deliver a message twice.
             if (arrived) return;
             arrived = true;
-            if (target.IsUp) target.After(0, () => _ = AnswerAsync());
+            if (member is null) application!.After(0, () => _ = AnswerAsync(application.Node));
+            else if (member.IsUp) member.After(0, () => _ = AnswerAsync(_running[target]));
             else Reply(new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.NotLeader, $"{to} is not listening") });
         });
         return SimCaller.WaitAsync(answer.Task, time, timeout, ct);
 
-        async Task AnswerAsync()
+        async Task AnswerAsync(GrainNode node)
         {
             try
             {
-                var reply = (await _running[target.Index].AnswerAsync(sender, sent).ConfigureAwait(false)).Clone();
+                var reply = (await node.AnswerAsync(sender, sent).ConfigureAwait(false)).Clone();
                 tamper?.Invoke(sent, reply);
-                if (_options.LosesResponse?.Invoke(sent) != true) Reply(reply);
+                if (application?.IsUp != false && _options.LosesResponse?.Invoke(sent) != true) Reply(reply);
             }
             catch (Exception e)
             {
@@ -435,11 +449,11 @@ sealed class GrainRun : GroupSimulation
             }
         }
 
-        void Reply(LinkMessage reply) => Carry(target.Index, from, () =>
+        void Reply(LinkMessage reply) => Carry(target, from, () =>
         {
             if (answered) return;
             answered = true;
-            Trace($"answer {reply.ContentCase} to", target, default, (ulong)from);
+            if (member is not null) Trace($"answer {reply.ContentCase} to", member, default, (ulong)from);
             atSender(0, () => answer.TrySetResult(reply));
         });
     }
@@ -452,21 +466,23 @@ sealed class GrainRun : GroupSimulation
 
     void Later(long delay, Action action) => Later(delay, action, null);
 
-    /// <summary>
-    /// Schedules an action. Grain code that has left the simulation's thread calls this too; that case is reported and must not touch the simulation.
-    /// </summary>
     void Later(long delay, Action action, SimNode? node)
     {
-        if (!World.IsHere)
-        {
-            Volatile.Write(
-                ref _violation,
-                "code of a grain or of the scenario continued on another thread: in a simulation, it may await only grains and virtual time, "
-                    + "not Task.Run, I/O or real time");
-            _leftThread.Set();
-        }
-        else if (node is null) World.After(delay, action);
+        if (!IsOnThread()) return;
+        if (node is null) World.After(delay, action);
         else node.After(delay, action);
+    }
+
+    /// <summary>Grain code that has left the simulation's thread schedules actions too. It is reported, and must touch nothing.</summary>
+    bool IsOnThread()
+    {
+        if (World.IsHere) return true;
+        Volatile.Write(
+            ref _violation,
+            "code of a grain or of the scenario continued on another thread: in a simulation, it may await only grains and virtual time, "
+                + "not Task.Run, I/O or real time");
+        _leftThread.Set();
+        return false;
     }
 
     void Waits(Task task)

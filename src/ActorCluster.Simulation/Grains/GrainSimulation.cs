@@ -108,7 +108,8 @@ public static class GrainSimulation
             Nodes = nodes,
             Voters = options.Moves > 0 ? Replicas : nodes,
             Groups = options.Partitions,
-            Clients = options.Clients,
+            // The network has an endpoint for each client, which an application node needs too.
+            Clients = options.Clients + options.ApplicationNodes,
             TickMicros = 20_000,
             ClockSkew = 0,
             LeaseReads = random.Chance(0.3),

@@ -2,6 +2,7 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Links;
+using ActorCluster.Simulation.Applications;
 using ActorCluster.Simulation.Groups;
 
 namespace ActorCluster.Simulation.Grains;
@@ -44,6 +45,12 @@ public sealed record GrainSimulationOptions
         NemesisMove.OneWayCut,
         NemesisMove.SlowLink, NemesisMove.StallLeader, NemesisMove.StrikeNewLeader, NemesisMove.TransferLeadership,
     ];
+
+    /// <summary>Gets the number of application nodes. If it is above 0, only they have the grains' code, and deployments replace them.</summary>
+    internal int ApplicationNodes { get; init; }
+
+    /// <summary>Gets the faults of the application nodes. Each is injected about as often as one of <see cref="Faults"/>.</summary>
+    internal IReadOnlyList<ApplicationFault> ApplicationFaults { get; init; } = [];
 
     /// <summary>Gets whether the wall clocks of a minority of the nodes jump by up to a year in either direction, until the faults end.</summary>
     public bool ClockFaults { get; init; }

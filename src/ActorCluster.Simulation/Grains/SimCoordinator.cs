@@ -1,8 +1,11 @@
+using ActorCluster.Grains.Applications;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
+using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Grains;
 
@@ -15,6 +18,8 @@ sealed class SimCoordinator
     readonly GrainRun _run;
     readonly Xoshiro256 _random;
     readonly PartitionMapPart _part = new();
+    readonly ApplicationBuildsPart _builds = new();
+    ulong _view = 1;
 
     /// <summary>All partitions that have ever existed.</summary>
     readonly Dictionary<GroupId, PartitionView> _partitions;
@@ -48,6 +53,14 @@ sealed class SimCoordinator
     {
         if (TryChange(new PartitionMapCommand { Settled = settled })) _run.Coverage.Count(what);
     });
+
+    /// <summary>Changes the builds of application nodes, and returns why that is rejected, or null.</summary>
+    public Failure? Change(ChangeBuilds change)
+    {
+        var result = _builds.Apply(change.ToByteString(), new CommittedView());
+        if (result.Changed) Broadcast();
+        return ((ApplicationReply)result.Reply!).Failure;
+    }
 
     void ScheduleAttempts(int left, int after, int pause, Func<bool> tryOne)
     {
@@ -86,17 +99,17 @@ sealed class SimCoordinator
         if (Map.Version == before) return false;
         foreach (var partition in Map.Partitions.Concat(Map.Merges.Select(m => m.Result)))
             if (_partitions.TryAdd(partition.Group, partition)) _run.Begin(partition);
-        BroadcastMap();
+        Broadcast();
         return true;
     }
 
-    void BroadcastMap()
+    void Broadcast()
     {
-        var map = Map.Map;
+        var (view, map, builds) = (++_view, Map.Map, _builds.Applications);
         for (var member = 0; member < _run.Nodes.Count + _run.ClientCount; member++)
         {
             var to = member;
-            _run.World.After(Draw(_random.Chance(0.2) ? 1_500_000 : 50_000), () => _run.Hear(to, map));
+            _run.World.After(Draw(_random.Chance(0.2) ? 1_500_000 : 50_000), () => _run.Hear(to, view, map, builds));
         }
     }
 

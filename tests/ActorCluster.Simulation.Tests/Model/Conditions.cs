@@ -42,8 +42,29 @@ sealed class LeaderWithoutCode : Conditions
     }
 }
 
+/// <summary>No member has the kinds. They run on two application nodes.</summary>
+sealed class OnApplicationNodes : Conditions
+{
+    public override GrainSimulationOptions Apply(GrainSimulationOptions options) => options with { ApplicationNodes = 2 };
+}
+
+/// <summary>Application nodes and their leaders are killed while the handlers are between their calls.</summary>
+sealed class LostApplicationNodes(PlantedFault? fault = null) : Failovers(fault)
+{
+    public override GrainSimulationOptions Apply(GrainSimulationOptions options) => base.Apply(options) with { ApplicationNodes = 2 };
+
+    protected override Task KillAsync(GrainCluster cluster, string identity)
+    {
+        if (cluster.Random.Chance(0.25)) return base.KillAsync(cluster, identity);
+        var slot = cluster.Random.Next(cluster.NodeCount);
+        cluster.Run.Applications.Kill(slot);
+        cluster.Run.Applications.Start(slot);
+        return Task.CompletedTask;
+    }
+}
+
 /// <summary>Leaders are killed while the handlers are between their calls. The programs use only what guarantee G12 covers.</summary>
-sealed class Failovers(PlantedFault? fault = null) : Conditions
+class Failovers(PlantedFault? fault = null) : Conditions
 {
     const int Kills = 4;
     const int LongestCalmMs = 120;
@@ -67,13 +88,15 @@ sealed class Failovers(PlantedFault? fault = null) : Conditions
         {
             while (identities.Any(identity => cluster.Run.LeaderOf(identity) is null)) await DelayAsync(10);
             await DelayAsync(1 + cluster.Random.Next(LongestCalmMs));
-            await cluster.FailLeaderAsync(identities[cluster.Random.Next(identities.Length)]);
+            await KillAsync(cluster, identities[cluster.Random.Next(identities.Length)]);
         }
 
         await programs;
 
         Task DelayAsync(int ms) => Task.Delay(TimeSpan.FromMilliseconds(ms), cluster.Time);
     }
+
+    protected virtual Task KillAsync(GrainCluster cluster, string identity) => cluster.FailLeaderAsync(identity);
 
     /// <param name="parent">The step whose body is searched.</param>
     /// <param name="waiting">The grains that wait for it.</param>

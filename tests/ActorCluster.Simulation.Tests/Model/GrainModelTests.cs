@@ -25,6 +25,16 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     [Fact]
     public void They_follow_the_rules_under_a_leader_that_lacks_their_code() => AssertFollowRules(new LeaderWithoutCode(), QuickProgramsWithFaults);
 
+    [Fact]
+    public void They_follow_the_rules_on_application_nodes() => AssertFollowRules(new OnApplicationNodes(), QuickProgramsWithFaults);
+
+    [Fact]
+    public void They_follow_the_rules_while_application_nodes_are_killed() => AssertFollowRules(new LostApplicationNodes(), QuickDataPrograms);
+
+    [Fact]
+    public void A_planted_fault_is_found_on_application_nodes() => Assert.NotNull(
+        FindFailures(new LostApplicationNodes(PlantedFault.NoRecord), Seeds(1, 1_000)).FirstOrDefault(failure => failure.Symptom == "at the end"));
+
     [Theory]
     [InlineData(PlantedFault.NoRecord)]
     [InlineData(PlantedFault.IdDependsOnRun)]

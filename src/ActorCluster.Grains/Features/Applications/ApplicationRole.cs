@@ -19,20 +19,16 @@ sealed class ApplicationRole(IRootContext root, PID host, NodeContext node, Stor
 
     public StorageNodes Storage => storage;
 
-    /// <summary>Retires 1% of the activations per second while this node exceeds the mean by a quarter.</summary>
-    public void Balance(uint mean)
+    /// <summary>Retires 1% of the activations, at most once per heartbeat, because every storage node responds to it.</summary>
+    public void Shed()
     {
-        // Without the added one, a single activation would move back and forth between two nodes.
-        var count = guests.Count;
         var dueMs = Volatile.Read(ref _nextShedMs);
-        if (count <= (mean * 1.25) + 1 || node.NowMs < dueMs) return;
-
-        // Every storage node responds to each heartbeat, and only the first response counts.
         var nextMs = node.NowMs + (long)(0.9 * ApplicationLimits.Heartbeat.TotalMilliseconds);
-        if (Interlocked.CompareExchange(ref _nextShedMs, nextMs, dueMs) == dueMs) root.Send(host, new Guests.Shed(Math.Max(1, count / 100)));
+        if (node.NowMs < dueMs || Interlocked.CompareExchange(ref _nextShedMs, nextMs, dueMs) != dueMs) return;
+        root.Send(host, new Guests.Shed(Math.Max(1, guests.Count / 100)));
     }
 
-    /// <summary>Moves the activations to other nodes. This node still runs grains for which there is no other.</summary>
+    /// <summary>Moves the activations to other nodes. This node still runs the grains whose code no other node has.</summary>
     public async Task DrainAsync()
     {
         await storage.AnnounceAsync(ApplicationStage.Draining).ConfigureAwait(false);
@@ -54,6 +50,9 @@ sealed class ApplicationRole(IRootContext root, PID host, NodeContext node, Stor
 
             await Task.Delay(DrainPause, node.Time).ConfigureAwait(false);
         }
+
+        // The calls of stateless workers have no activations.
+        await node.State.Handovers.ShutAsync(node.Time).ConfigureAwait(false);
 
         // Otherwise the storage nodes treat the end as a loss, and report a gap to the observers.
         if (guests.Count == 0 && relay.IsEmpty) await storage.AnnounceAsync(ApplicationStage.Detached).ConfigureAwait(false);

@@ -22,9 +22,6 @@ sealed partial class ApplicationService(
     readonly Lock _gate = new();
     readonly ILogger _logger = Proto.Log.CreateLogger("ActorCluster.Applications");
     readonly Dictionary<string, AttachedNode> _nodes = new(StringComparer.Ordinal);
-
-    /// <summary>The mean number of activations on the serving nodes of each build, as of the last tick.</summary>
-    Dictionary<Build, uint> _means = [];
     ITimer? _timer;
     bool _isStopped;
 
@@ -37,6 +34,14 @@ sealed partial class ApplicationService(
         hosts.Changed += KeepTicking;
         node.Links.Handlers.Answer(LinkMessage.ContentOneofCase.ApplicationRequest, async (from, message) =>
             new LinkMessage { ApplicationReply = await ExecuteAsync(from, message.ApplicationRequest).ConfigureAwait(false) });
+    }
+
+    public void Disconnected(string address)
+    {
+        lock (_gate)
+        {
+            if (_nodes.TryGetValue(address, out var attached)) Close(attached, "its connection has ended");
+        }
     }
 
     public void Dispose()
@@ -125,7 +130,7 @@ sealed partial class ApplicationService(
         attached.Apply(heartbeat);
         if (wasListed && attached.Stage >= ApplicationStage.Closed) hosts.Exchange.Remove(attached.Listed);
         var reply = Describe(knownView);
-        reply.MeanActivations = _means.GetValueOrDefault(attached.Listed.Code.Build, attached.Activations);
+        reply.IsOverloaded = attached.IsOverloaded;
         return reply;
     }
 
@@ -153,14 +158,6 @@ sealed partial class ApplicationService(
         return relayed.Notifications.All(item => item.Notification is { } notification && build.Find(notification.Kind) is not null)
             ? observers.Accept(relayed)
             : Reject(ErrorCode.InvalidArgument, "a notification names a kind that its node does not host");
-    }
-
-    void Disconnected(string address)
-    {
-        lock (_gate)
-        {
-            if (_nodes.TryGetValue(address, out var attached)) Close(attached, "its connection has ended");
-        }
     }
 
     void Disconnect(AttachedNode attached, string reason)
@@ -205,12 +202,20 @@ sealed partial class ApplicationService(
             if (_isStopped) return;
             foreach (var silent in _nodes.Values.Where(attached => ++attached.SilentTicks > ApplicationLimits.SilentTicks).ToArray())
                 Disconnect(silent, $"it has sent no heartbeat for {ApplicationLimits.SilentTicks} s");
-            _means = _nodes.Values.Where(attached => attached.Stage == ApplicationStage.Serving)
-                .GroupBy(attached => attached.Listed.Code.Build, attached => (double)attached.Activations)
-                .ToDictionary(build => build.Key, build => (uint)Math.Ceiling(build.Average()));
+            CompareLoads();
             losses.Sweep();
             builds.Tick();
             if (!NeedsTicks()) Interlocked.Exchange(ref _timer, null)?.Dispose();
+        }
+    }
+
+    void CompareLoads()
+    {
+        var serving = _nodes.Values.Where(attached => attached.Stage == ApplicationStage.Serving);
+        foreach (var build in serving.GroupBy(attached => attached.Listed.Code.Build))
+        {
+            var mean = build.Average(attached => (double)attached.Activations);
+            foreach (var attached in build) attached.CompareWith(mean);
         }
     }
 

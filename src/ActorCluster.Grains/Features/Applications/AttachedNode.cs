@@ -8,6 +8,11 @@ namespace ActorCluster.Grains.Applications;
 /// <summary>What a storage node keeps for one attachment of an application node. The lock of <see cref="ApplicationService"/> guards it.</summary>
 sealed class AttachedNode(ulong number, Attachment attachment, ApplicationNode listed)
 {
+    /// <summary>The nodes report at different moments, so a burst of activations makes one of them seem overloaded for a tick or two.</summary>
+    const int TicksUntilOverloaded = 3;
+
+    int _ticksAboveMean;
+
     /// <summary>Gets the number that the application node has given to this attachment.</summary>
     public ulong Number => number;
 
@@ -22,6 +27,12 @@ sealed class AttachedNode(ulong number, Attachment attachment, ApplicationNode l
 
     /// <summary>Gets the number of activations that it has last reported.</summary>
     public uint Activations => listed.Member.Node.Load?.Actors ?? 0;
+
+    public bool IsOverloaded => _ticksAboveMean >= TicksUntilOverloaded;
+
+    /// <summary>Counts the ticks at which it exceeds the mean by a quarter. The added one keeps a single activation from moving forever.</summary>
+    public void CompareWith(double mean) =>
+        _ticksAboveMean = Activations > (1.25 * mean) + 1 ? Math.Min(_ticksAboveMean + 1, TicksUntilOverloaded) : 0;
 
     public void Apply(Heartbeat heartbeat)
     {

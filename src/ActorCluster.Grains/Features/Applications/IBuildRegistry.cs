@@ -9,6 +9,6 @@ interface IBuildRegistry
     /// <summary>Gets whether this node is the coordinator's leader, which retires builds.</summary>
     bool IsLeader { get; }
 
-    /// <summary>Commits a change, and returns why it may not have been applied, or null. A change can safely be repeated.</summary>
+    /// <summary>Commits a change, and returns why it may not have been applied, or null. A change can safely be retried.</summary>
     Task<Failure?> ChangeAsync(ChangeBuilds change, CancellationToken ct);
 }

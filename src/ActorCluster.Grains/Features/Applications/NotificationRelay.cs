@@ -12,7 +12,7 @@ namespace ActorCluster.Grains.Applications;
 
 /// <summary>
 /// Passes the notifications of an application node to one storage node, which the receiving processes poll. It sends one batch at a time, so that
-/// their order holds. It never repeats a batch that may have arrived, and reports a gap instead. This class is thread-safe.
+/// their order holds. It never resends a batch that may have arrived, and reports a gap instead. This class is thread-safe.
 /// </summary>
 sealed class NotificationRelay(NodeContext node, ObserverLog log) : INotificationRelay
 {

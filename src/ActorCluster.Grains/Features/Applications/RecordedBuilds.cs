@@ -31,7 +31,7 @@ sealed class RecordedBuilds(NodeContext node, KindHosts hosts, IBuildRegistry re
         return (builds.Count, await ChangeAsync(new ChangeBuilds { Remove = { builds.Select(build => build.Id) } }).ConfigureAwait(false));
     }
 
-    /// <summary>Starts at most one change. A later tick repeats one that has failed. Calls must not overlap.</summary>
+    /// <summary>Starts at most one change. A later tick retries one that has failed. Calls must not overlap.</summary>
     public void Tick()
     {
         var catalog = hosts.Catalog;

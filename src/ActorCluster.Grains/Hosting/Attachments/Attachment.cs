@@ -26,7 +26,7 @@ sealed class Attachment(NodeLinks links, NodeUid uid, string name, string addres
     /// <summary>Gets a token that is canceled when the attachment ends. Callbacks that are registered on it must not block.</summary>
     public CancellationToken Lost => _lost.Token;
 
-    /// <summary>Gets or sets whether the other end has announced that it stops, so that its loss is no failure.</summary>
+    /// <summary>Gets or sets whether the other end has announced that it stops, so that its loss is expected.</summary>
     public bool IsLeaving { get => _isLeaving; set => _isLeaving = value; }
 
     /// <summary>Gets whether it has ended without an announcement.</summary>

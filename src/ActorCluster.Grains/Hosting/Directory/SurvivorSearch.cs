@@ -171,7 +171,7 @@ sealed class SurvivorSearch(NodeContext node, KindHosts hosts, Attachments attac
         }
     }
 
-    /// <summary>After this time, a lost node has given up the grains that no leader has adopted.</summary>
+    /// <summary>After this time, a lost node has ended the grains that no leader has adopted.</summary>
     void ExpireLater(Member host)
     {
         if (_expiring.Add(host.Uid)) node.After(2 * node.Options.ActivationTimeout, () => Expire(host));

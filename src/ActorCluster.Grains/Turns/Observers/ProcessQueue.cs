@@ -19,7 +19,7 @@ sealed class ProcessQueue(ulong id, NotificationBudget budget, Action<Action> sc
     /// <summary>Gets or sets the number of ticks since the last poll.</summary>
     public int SilentTicks { get; set; }
 
-    /// <summary>Gets or sets the number of ticks after which the process is told of a gap, or 0.</summary>
+    /// <summary>Gets or sets the number of ticks after which the process is notified of a gap, or 0.</summary>
     public int TicksUntilGap { get; set; }
 
     /// <summary>Has the process learn of a gap, and returns the number of notifications that were dropped to make room.</summary>

@@ -50,6 +50,9 @@ sealed class BuildCatalog
     /// <summary>Gets the builds that an available member or an attached application node runs.</summary>
     public IEnumerable<Build> AvailableBuilds => Available.Select(member => Of(member)!.Build).Union(Applications.Attached);
 
+    /// <summary>Gets the builds of all members, including those that are down, and of the attached application nodes.</summary>
+    public IEnumerable<Build> RunningBuilds => _nodes.Values.Select(node => node.Build).Union(Applications.Attached);
+
     /// <summary>Gets the application nodes as of their last heartbeats.</summary>
     public IEnumerable<Member> ApplicationNodes => Applications.Nodes.Values.Select(node => node.Member);
 

@@ -1,0 +1,43 @@
+using ActorCluster.Simulation.Grains;
+
+namespace ActorCluster.Simulation.Applications;
+
+/// <summary>One process of a simulated application node. Unlike a member, it never starts again.</summary>
+/// <param name="world">The simulation.</param>
+/// <param name="endpoint">Its number in the network.</param>
+sealed class SimApplication(SimWorld world, int endpoint)
+{
+    readonly Queue<Action> _deferred = new();
+    bool _isPaused;
+
+    public int Endpoint => endpoint;
+
+    public bool IsUp { get; private set; } = true;
+
+    /// <summary>Gets or sets whether it has begun to stop gracefully.</summary>
+    public bool IsStopping { get; set; }
+
+    public GrainNode Node { get; set; } = null!;
+
+    /// <summary>Schedules an action that runs only if the process is still alive. A paused process runs it when it resumes.</summary>
+    public void After(long micros, Action action) => world.After(micros, () =>
+    {
+        if (!IsUp) return;
+        if (_isPaused) _deferred.Enqueue(action);
+        else action();
+    });
+
+    public void Pause() => _isPaused = true;
+
+    public void Resume()
+    {
+        _isPaused = false;
+        while (_deferred.TryDequeue(out var action)) After(0, action);
+    }
+
+    public void End()
+    {
+        IsUp = false;
+        Node.Dispose();
+    }
+}

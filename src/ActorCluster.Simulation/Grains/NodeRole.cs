@@ -1,0 +1,16 @@
+using ActorCluster.Grains.Applications;
+using Google.Protobuf;
+
+namespace ActorCluster.Simulation.Grains;
+
+/// <summary>How a simulated process takes part in a cluster with application nodes.</summary>
+abstract record NodeRole
+{
+    /// <summary>A member that accepts application nodes.</summary>
+    /// <param name="Builds">Records their builds.</param>
+    /// <param name="CountsLosses">Whether it blames their losses on the work in flight.</param>
+    public sealed record Storage(IBuildRegistry Builds, bool CountsLosses) : NodeRole;
+
+    /// <summary>An application node.</summary>
+    public sealed record Application(string Name, ByteString Secret, IReadOnlyList<string> Seeds) : NodeRole;
+}
