@@ -51,7 +51,7 @@ public sealed class AdminClient
         AskAsync<DeploymentReport>(new GetDeployment(), ct, address);
 
     /// <summary>
-    /// Removes an application whose application nodes are gone for good. Calls of its kinds then fail at once instead of waiting for a node. Its
+    /// Removes an application whose application nodes will not return. Calls of its kinds then fail immediately instead of waiting for a node. Its
     /// grains stay stored, and a node that attaches later restores the kinds.
     /// </summary>
     /// <param name="name">The name of the application.</param>
@@ -181,7 +181,7 @@ public sealed class AdminClient
     static Effect EffectOf(object request) => request switch
     {
         ChangePartition { HasLeadOn: false } => Effect.Once,
-        ChangePartition or ResetPartitionTime or Remove or Drain or LiftQuarantine => Effect.Harmless,
+        ChangePartition or ResetPartitionTime or Remove or RemoveApplication or Drain or LiftQuarantine => Effect.Harmless,
         _ => Effect.None,
     };
 }

@@ -45,13 +45,16 @@ public sealed class LostAdminResponseTests : IAsyncLifetime
         Assert.Equal(first, await admin.ChangePartitionAsync(sent[0], Soon));
     }
 
-    [Fact]
-    public async Task A_rejection_that_follows_a_lost_response_has_an_unknown_outcome()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rejection_that_follows_a_lost_response_has_an_unknown_outcome(bool isOfApplication)
     {
         var sent = 0;
         var admin = AdminThatLoses(_ => ++sent == 1);
 
-        var error = await Assert.ThrowsAnyAsync<ClusterRequestException>(() => admin.RemoveAsync("n9", "test", Soon));
+        var error = await Assert.ThrowsAnyAsync<ClusterRequestException>(
+            () => isOfApplication ? admin.RemoveApplicationAsync("shop", Soon) : admin.RemoveAsync("n9", "test", Soon));
 
         Assert.Equal((OutcomeKind.Unknown, 2), (error.Outcome, sent));
     }
