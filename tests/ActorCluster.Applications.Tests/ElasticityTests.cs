@@ -78,6 +78,7 @@ public sealed class ElasticityTests
         cluster.Storage.Nodes[0] = await cluster.Storage.StartNodeAsync(0);
         await UntilAsync(() => cluster.Catalog.Recorded.Count == 1);
 
+        client = await cluster.ConnectAsync();
         Assert.Equal(1u, (await client.Admin.RemoveApplicationAsync("shop")).Builds);
         await UntilAsync(() => cluster.Catalog.Recorded.Count == 0);
         var unknown = await Assert.ThrowsAnyAsync<ClusterRequestException>(() => client.Tally("t").Add());

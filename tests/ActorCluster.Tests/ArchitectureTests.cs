@@ -97,6 +97,35 @@ public partial class ArchitectureTests
         Assert.DoesNotContain(Lines("src/ActorCluster.Grains"), line => line.Text.Contains("workflow", StringComparison.OrdinalIgnoreCase));
     }
 
+    [Fact]
+    public void Each_folder_of_the_hosting_layer_uses_only_earlier_ones()
+    {
+        const string Hosting = "src/ActorCluster.Grains/Hosting/";
+        string[] order = ["Kinds", "Attachments", "Builds", "Activations", "Directory", "Routing", ""];
+        var lines = Lines(Hosting).Where(line => line.IsCode).ToLookup(line => Array.IndexOf(order, FolderOf(line)));
+        var wrong =
+            from later in lines
+            from type in later.Select(line => TopLevelType().Match(line.Text)).Where(match => match.Success).Select(match => match.Groups[1].Value)
+            from line in lines.Where(earlier => earlier.Key < later.Key).SelectMany(earlier => earlier)
+            where Regex.IsMatch(line.Text, $@"(?<![\w.""]){type}\b")
+            select $"{line} uses {type}";
+
+        Assert.Equal(order.Index().Select(folder => folder.Index), lines.Select(folder => folder.Key).Order());
+        Assert.Empty(wrong);
+
+        static string FolderOf(SourceLine line) => line.File[Hosting.Length..].Split('/') is [var folder, _, ..] ? folder : "";
+    }
+
+    /// <summary>A part that could reach all others would hide its dependencies. The first type remains only because it was released.</summary>
+    [Fact]
+    public void No_part_of_the_grain_engine_receives_a_locator()
+    {
+        string[] roots = ["GrainHost.Released.cs", "GrainHost.cs", "GrainHosting.cs", "GrainFeatures.cs"];
+        var wrong = Lines("src").Where(line => line.IsCode && !roots.Contains(Path.GetFileName(line.File)) && Locator().IsMatch(line.Text));
+
+        Assert.Empty(wrong);
+    }
+
     /// <summary>The banned-API analyzer guards the Core folders; this test guards their actor shells, which also run in simulations.</summary>
     [Fact]
     public void Shells_take_time_and_randomness_as_dependencies()
@@ -142,6 +171,12 @@ public partial class ArchitectureTests
     [GeneratedRegex(@"\b(DateTime(Offset)?\.(Utc)?Now|Thread\.Sleep|Random\.Shared|new Random\(|Guid\.NewGuid|Stopwatch\.|Environment\.TickCount"
         + @"|HashCode\.Combine)|\bTask\.Delay\([^,()]+\)")]
     private static partial Regex HiddenTimeOrChance();
+
+    [GeneratedRegex(@"^(?:[a-z]+ )*(?:class|struct|record|interface|enum) ([A-Z]\w+)")]
+    private static partial Regex TopLevelType();
+
+    [GeneratedRegex(@"\b(GrainHost\.Shared|GrainHosting)\b")]
+    private static partial Regex Locator();
 
     static string FindRoot([CallerFilePath] string here = "")
     {
