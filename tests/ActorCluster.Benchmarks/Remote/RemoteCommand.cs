@@ -7,11 +7,13 @@ using static System.FormattableString;
 
 namespace ActorCluster.Benchmarks.Remote;
 
-/// <summary>The <c>remote</c> command. Two equal clusters run the same grains, one on their partitions' leaders and one on other nodes.</summary>
+/// <summary>The <c>remote</c> command. Three clusters run the same grains: on their leaders, on other members, and on application nodes.</summary>
 static class RemoteCommand
 {
     const string Local = "local";
     const string Remote = "remote";
+    const string Applications = "applications";
+    const int ApplicationNodes = 2;
     const int Inventories = 64;
     const int RowsPerInventory = 1_000;
     const int RowsPerRead = 20;
@@ -32,7 +34,11 @@ static class RemoteCommand
             var schedule = timing.Read(parsed);
             var conditions = Conditions.Of(place.Root);
             var results = await MeasureAsync(directory, parsed.GetValue(rows)!.Split(','), schedule, progress, ct);
-            string[] columns = ["row", "local, calls/s", "remote, calls/s", "local CPU, µs", "remote CPU, µs", "CPU ratio"];
+            string[] columns =
+            [
+                "row", "local, calls/s", "local CPU, µs", "remote, calls/s", "remote CPU, µs", "CPU ratio",
+                "application nodes, calls/s", "their cluster's CPU, µs", "CPU ratio",
+            ];
             return [new Report([conditions.Text, schedule.Text], columns, [.. results.Select(CellsOf)])];
         }, ct));
         return command;
@@ -45,16 +51,27 @@ static class RemoteCommand
         await local.StartAsync(ct);
         await using var remote = Cluster(Remote);
         await remote.StartAsync(ct);
+        await using var split = Cluster(Applications);
+        await split.StartAsync(ct);
         using var localCustomers = new CustomerLoad(local, settings, ct);
         using var remoteCustomers = new CustomerLoad(remote, settings, ct);
+        using var splitCustomers = new CustomerLoad(split, settings, ct);
         var results = await AlternatingRuns.MeasureAsync(
-            [await PrepareAsync(local, localCustomers), await PrepareAsync(remote, remoteCustomers)], schedule.Runs, ct);
+            [await PrepareAsync(local, localCustomers), await PrepareAsync(remote, remoteCustomers), await PrepareAsync(split, splitCustomers)],
+            schedule.Runs,
+            ct);
         await localCustomers.VerifyAsync(progress, ct);
         await remoteCustomers.VerifyAsync(progress, ct);
+        await splitCustomers.VerifyAsync(progress, ct);
         return results;
 
-        ActorClusterShapes Cluster(string name) =>
-            new(Path.Combine(directory, name), host: new() { Name = name, Customers = settings, IsRemote = name == Remote });
+        ActorClusterShapes Cluster(string name) => new(Path.Combine(directory, name), host: new()
+        {
+            Name = name,
+            Customers = settings,
+            IsRemote = name == Remote,
+            ApplicationNodes = name == Applications ? ApplicationNodes : 0,
+        });
 
         async Task<(CallMeter, IReadOnlyList<CallLoad>)> PrepareAsync(ActorClusterShapes system, CustomerLoad customers)
         {
@@ -79,15 +96,20 @@ static class RemoteCommand
     static string[] CellsOf(RowRuns row)
     {
         var local = row.Median(Local);
-        var remote = row.Median(Remote);
         return
         [
             row.Name,
             Invariant($"{local?.PerSecond:N0}"),
-            Invariant($"{remote?.PerSecond:N0}"),
             Invariant($"{local?.Servers.CpuMicros:N0}"),
-            Invariant($"{remote?.Servers.CpuMicros:N0}"),
-            Invariant($"{remote?.Servers.CpuMicros / local?.Servers.CpuMicros:N2}"),
+            .. CellsOf(Remote),
+            .. CellsOf(Applications),
         ];
+
+        string[] CellsOf(string system)
+        {
+            var run = row.Median(system);
+            var cpu = run?.Servers.CpuMicros;
+            return [Invariant($"{run?.PerSecond:N0}"), Invariant($"{cpu:N0}"), Invariant($"{cpu / local?.Servers.CpuMicros:N2}")];
+        }
     }
 }

@@ -17,12 +17,14 @@ sealed class ActorClusterShapes : IShapeSystem
     {
         host ??= new GrainHostSettings();
         Name = host.Name;
+        var members = nodes;
+        nodes += host.ApplicationNodes;
         var free = ServerProcess.FreeEndpoints(4 * nodes);
         _usage = free[(2 * nodes)..(3 * nodes)];
         WebEndpoints = free[(3 * nodes)..];
         _system = new ActorClusterSystem(
-            node => host.Arguments(_usage[node], WebEndpoints[node]),
-            free[..(2 * nodes)], directory, partitions)
+            node => host.Arguments(_usage[node], WebEndpoints[node], isMember: node < members),
+            free[..(2 * nodes)], directory, partitions, host.ApplicationNodes)
         {
             AcceptsWarnings = true,
         };

@@ -30,7 +30,12 @@ static class GrainHost
         var onDisk = new Option<bool>("--grains-on-disk");
         var workflows = new Option<bool>("--workflows");
         var remote = new Option<bool>("--remote");
-        var command = new Command(Verb) { name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows, remote };
+        var onlyStorage = new Option<bool>("--only-storage");
+        var noStorage = new Option<bool>("--no-storage");
+        var command = new Command(Verb)
+        {
+            name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows, remote, onlyStorage, noStorage,
+        };
         var customers = new CustomerHostOptions();
         customers.AddTo(command);
         command.Hidden = true;
@@ -47,6 +52,7 @@ static class GrainHost
                 .AddActorCluster(node =>
                 {
                     node.Name = parsed.GetValue(name)!;
+                    node.Storage = !parsed.GetValue(noStorage);
                     node.Listen = parsed.GetValue(listen)!;
                     node.Http = parsed.GetValue(http);
                     node.Seeds = parsed.GetValue(seeds)!.Split(',');
@@ -55,23 +61,29 @@ static class GrainHost
                     node.Partitions = parsed.GetValue(partitions);
                     if (parsed.GetValue(leaseReads)) node.LeaseReads = true;
                     if (parsed.GetValue(onDisk)) node.GrainsOn = StatePlace.Disk;
-                })
-                .AddGrain<VisitsGrain>()
-                .AddGrain<UncheckedVisitsGrain>()
-                .AddGrain<RankedGrain>()
-                .AddGrain<IndexedRankedGrain>()
-                .AddGrain<TallyGrain>(options: options)
-                .AddGrain<Transactions.PayerGrain>()
-                .AddGrain<Reentrancy.GatewayGrain>()
-                .AddGrain<Topics.TotalGrain>()
-                .AddGrain<Topics.StalledGrain>(Topics.StalledGrain.KindName)
-                .AddGrain<CatalogGrain>()
-                .AddGrain<InventoryGrain>(options: options);
-            if (customers.IsEnabled(parsed)) ActorClusterCustomers.AddGrains(builder.Services, options);
+                });
+            if (!parsed.GetValue(onlyStorage)) AddGrains(builder.Services, options, customers.IsEnabled(parsed));
             if (parsed.GetValue(workflows)) builder.Services.AddWorkflows();
             await builder.Build().RunAsync(ct);
             return 0;
         });
         return command;
+    }
+
+    static void AddGrains(IServiceCollection services, Grains.GrainKindOptions? options, bool hasCustomers)
+    {
+        services
+            .AddGrain<VisitsGrain>()
+            .AddGrain<UncheckedVisitsGrain>()
+            .AddGrain<RankedGrain>()
+            .AddGrain<IndexedRankedGrain>()
+            .AddGrain<TallyGrain>(options: options)
+            .AddGrain<Transactions.PayerGrain>()
+            .AddGrain<Reentrancy.GatewayGrain>()
+            .AddGrain<Topics.TotalGrain>()
+            .AddGrain<Topics.StalledGrain>(Topics.StalledGrain.KindName)
+            .AddGrain<CatalogGrain>()
+            .AddGrain<InventoryGrain>(options: options);
+        if (hasCustomers) ActorClusterCustomers.AddGrains(services, options);
     }
 }

@@ -20,15 +20,19 @@ sealed record GrainHostSettings
     /// <summary>Gets whether the customers, counters and inventories run away from their partitions' leaders.</summary>
     public bool IsRemote { get; init; }
 
+    /// <summary>Gets the number of additional application nodes. If there are any, the members have no grain code.</summary>
+    public int ApplicationNodes { get; init; }
+
     public CustomerSettings? Customers { get; init; }
 
     /// <summary>Returns a node's first arguments. Defaults add no flag, because an older build would reject it.</summary>
-    public string[] Arguments(IPEndPoint usage, IPEndPoint web)
+    public string[] Arguments(IPEndPoint usage, IPEndPoint web, bool isMember = true)
     {
         List<string> arguments = [Program, GrainHost.Verb, "--usage", usage.ToString()];
         if (LeaseReads) arguments.Add("--lease-reads");
         if (GrainsOnDisk) arguments.Add("--grains-on-disk");
         if (IsRemote) arguments.Add("--remote");
+        if (ApplicationNodes > 0) arguments.Add(isMember ? "--only-storage" : "--no-storage");
         if (HasWorkflows) arguments.Add("--workflows");
         if (Customers is { } customers) arguments.AddRange(CustomerHostOptions.Arguments(customers, web));
         return [.. arguments];

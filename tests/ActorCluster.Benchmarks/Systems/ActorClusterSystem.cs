@@ -19,10 +19,11 @@ sealed class ActorClusterSystem : KvSystem
     /// <param name="ports">The cluster port of each node, followed by the HTTP port of each node.</param>
     /// <param name="directory">The parent of the data directories.</param>
     /// <param name="partitions">The number of partitions.</param>
-    public ActorClusterSystem(Func<int, string[]> program, IPEndPoint[] ports, string directory, int partitions)
+    /// <param name="applicationNodes">How many of the nodes, at the end, are not members.</param>
+    public ActorClusterSystem(Func<int, string[]> program, IPEndPoint[] ports, string directory, int partitions, int applicationNodes = 0)
     {
         var nodes = ports.Length / 2;
-        Addresses = [.. ports.Take(nodes).Select(p => p.ToString())];
+        Addresses = [.. ports.Take(nodes - applicationNodes).Select(p => p.ToString())];
         var seeds = string.Join(',', Addresses);
         Servers =
         [
@@ -32,7 +33,7 @@ sealed class ActorClusterSystem : KvSystem
                 return new ServerProcess(name, ports[nodes + i], Path.Combine(directory, name + ".log"), "dotnet",
                 [
                     .. program(i), "--name", name, "--listen", ports[i].ToString(), "--http", ports[nodes + i].ToString(), "--seeds", seeds,
-                    "--expect", nodes.ToString(CultureInfo.InvariantCulture), "--data", Path.Combine(directory, name),
+                    "--expect", Addresses.Count.ToString(CultureInfo.InvariantCulture), "--data", Path.Combine(directory, name),
                     "--partitions", partitions.ToString(CultureInfo.InvariantCulture),
                 ]);
             }),
