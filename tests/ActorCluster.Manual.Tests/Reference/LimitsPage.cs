@@ -28,7 +28,7 @@ static class LimitsPage
         + "[timeouts](../guides/grain-failures.md#deadlines-and-cancellation), "
         + "[grain transactions](../guides/transactions.md#limits), [reentrancy](../guides/grain-failures.md#with-other-features), "
         + "[one-way calls](../guides/messages.md#one-way-calls), [streams](../guides/interfaces.md#streams), "
-        + "[observers](../guides/push.md#dead-and-slow-observers) and "
+        + "[observers](../guides/push.md#dead-and-slow-observers), [application nodes](../internals/application-nodes.md#attachments) and "
         + "[SignalR](../guides/push.md#options-and-limits).\n\n"
         + Markdown.Table(["area", "quantity", "limit"],
         [
