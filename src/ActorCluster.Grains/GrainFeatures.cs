@@ -227,6 +227,7 @@ sealed class GrainFeatures
         var relay = new NotificationRelay(_node, hub.Local.Log);
         var role = new ApplicationRole(_system.Root, Host, _node, storage, relay, Hosting.Guests);
         hub.Relay = relay;
+        _node.FaultLog.OnOutOfMemory = settings.OnOutOfMemory;
         storage.MembersChanged += members =>
         {
             _node.State.Update(members);

@@ -25,9 +25,14 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     /// <summary>Gets the latest faults, including those that the log left out.</summary>
     public RecentFaults Recent { get; } = new(node, time);
 
+    /// <summary>Gets or sets what is called when a grain's code has run out of memory, before its caller learns that.</summary>
+    public Action? OnOutOfMemory { get; set; }
+
     /// <summary>Logs an exception of a grain's code and records it on the turn's span.</summary>
     public void Threw(string kind, string identity, string method, Exception error, Activity? span = null, ExceptionDetail? described = null)
     {
+        if (error.GetBaseException() is OutOfMemoryException) OnOutOfMemory?.Invoke();
+
         // A constructor that is invoked through a type parameter has its exception wrapped.
         described ??= ExceptionDetails.Of(error is TargetInvocationException { InnerException: { } inner } ? inner : error);
         Recent.Add(kind, identity, method, described, span?.TraceId.ToString());

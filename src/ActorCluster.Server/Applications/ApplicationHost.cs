@@ -86,6 +86,7 @@ sealed class ApplicationHost
             Zone = _options.Zone,
             Roles = [.. _options.Roles.Distinct().Order(StringComparer.Ordinal)],
             MeasureLoad = new LoadMeter(System, static () => [], _setup.Time).Measure,
+            OnOutOfMemory = FullHeap.EndProcessIfFull,
         });
         Storage.Responded += (_, _) => seeds.Answered();
         Warnings = new NodeWarnings(_options.Name, _setup.Time, _logger);

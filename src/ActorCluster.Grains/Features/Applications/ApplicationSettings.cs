@@ -12,4 +12,7 @@ sealed record ApplicationSettings(Func<Task<IReadOnlyList<string>>> FindSeeds)
 
     /// <summary>Gets the function that measures the usage of processors and memory since its last call.</summary>
     public Func<NodeLoad> MeasureLoad { get; init; } = static () => new NodeLoad();
+
+    /// <inheritdoc cref="Actors.HandlerLog.OnOutOfMemory"/>
+    public Action? OnOutOfMemory { get; init; }
 }
