@@ -126,6 +126,7 @@ public sealed class ActorCtl
                 Command("list", "lists quarantined addresses with the reason and the remaining time", QuarantineAsync),
                 Command("lift", "ends a quarantine early", LiftAsync, _address),
             },
+            new ApplicationCommands(this).Root,
             new KvCommands(this).Root,
             new GrainCommands(this).Root,
             new DeadLetterCommands(this).Root,

@@ -18,11 +18,19 @@ sealed class TokenCommands
     readonly IAnsiConsole _console;
     readonly Option<bool> _json;
     readonly Argument<string> _name = new("name") { Description = "name of the token" };
-    readonly Option<AccessRole> _role =
-        new("--role") { Description = "reader, writer (can also read) or operator (full access)", HelpName = "ROLE", Required = true };
+    readonly Option<AccessRole> _role = new("--role")
+    {
+        Description = "reader, writer (can also read), application (a writer that can host grains) or operator (full access)",
+        HelpName = "ROLE",
+        Required = true,
+    };
     readonly Option<string[]> _keys = new("--keys") { Description = "allow only keys with this prefix; can be repeated", HelpName = "PREFIX" };
     readonly Option<string[]> _tables = new("--table") { Description = "allow only this table; can be repeated", HelpName = "NAME" };
-    readonly Option<string[]> _kinds = new("--kind") { Description = "allow only grains of this kind; can be repeated", HelpName = "KIND" };
+    readonly Option<string[]> _kinds = new("--kind")
+    {
+        Description = "allow only grains of this kind, or for an application, only the hosting of this kind; can be repeated",
+        HelpName = "KIND",
+    };
     readonly Option<string?> _rate = new("--rate") { Description = "rate limit on each node, e.g. 100/s", HelpName = "N/s|m|h" };
     readonly Option<TimeSpan?> _expires = KvCommands.Time("--expires", "lifetime of the token, e.g. 720h (default: no expiration)");
     readonly Option<TimeSpan?> _keepOld = KvCommands.Time(
@@ -38,8 +46,10 @@ sealed class TokenCommands
         {
             // The parser would combine a list of roles, and reader plus writer has the value of operator.
             if (role.Tokens is [{ Value: var text }] && text.Contains(',', StringComparison.Ordinal))
-                role.AddError($"--role is \"{text}\"; expected one of reader, writer and operator");
+                role.AddError($"--role is \"{text}\"; expected one of reader, writer, application and operator");
         });
+        _role.CompletionSources.Clear();
+        _role.CompletionSources.Add("reader", "writer", "application", "operator");
         Root = new Command("token", "manages the tokens that callers authenticate with")
         {
             command("create", "creates a token; its secret is shown only once", CreateAsync, _name, _role, _keys, _tables, _kinds, _rate, _expires),

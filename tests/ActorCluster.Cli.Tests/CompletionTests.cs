@@ -18,6 +18,8 @@ public class CompletionTests
     [InlineData("kv put a b --if", "--if-absent,--if-version")]
     [InlineData("members --see", "--seeds")]
     [InlineData("completion f", "fish")]
+    [InlineData("token create shop --role ", "application,operator,reader,writer")]
+    [InlineData("applications ", "remove")]
     [InlineData("comple", "completion")]
     public void A_line_completes_to_existing_commands_and_options(string line, string words) =>
         Assert.Equal(words.Split(','), Completions.Of(Ctl.Root, line).Select(c => c.Word).Order(StringComparer.Ordinal));

@@ -32,6 +32,19 @@ public class DevPlanTests
     }
 
     [Fact]
+    public void An_application_node_gets_valid_settings_and_its_own_web_port()
+    {
+        var plan = DevPlan.Of(2, 4050, 8080, null).WithApplicationNodes(2, 8082);
+        var variables = plan.VariablesOf(plan.ApplicationNodes[1]).ToDictionary(StringComparer.Ordinal);
+        Assert.True(variables.Remove("ASPNETCORE_URLS", out var urls));
+        var options = new ActorClusterOptions();
+        Assert.All(variables, variable => Assert.True(ActorClusterSettings.Find(variable.Key.Split("__")[1])!.Set(options, variable.Value)));
+        Assert.Empty(ActorClusterOptionsValidator.Check(options));
+        Assert.Equal((false, "app2", "127.0.0.1:8083", "http://127.0.0.1:8083"), (options.Storage, options.Name, options.Http, urls));
+        Assert.Equal(["127.0.0.1:4050", "127.0.0.1:4051"], options.Seeds);
+    }
+
+    [Fact]
     public void Every_flag_that_the_plan_does_not_set_becomes_a_variable_of_the_application()
     {
         var plan = DevPlan.Of(1, 4050, 8080, null);

@@ -9,6 +9,11 @@ namespace ActorCluster.Cli.Dev;
 /// <param name="Data">Its data directory, or <c>memory:</c>.</param>
 sealed record PlannedNode(string Name, string Address, string Http, string Data);
 
+/// <summary>An application node on this machine.</summary>
+/// <param name="Name">The name of the node.</param>
+/// <param name="Http">The address of its health probes, and of the application's web server if it has one.</param>
+sealed record PlannedApplicationNode(string Name, string Http);
+
 /// <summary>The layout of a cluster that runs entirely on this machine. It performs no I/O.</summary>
 sealed record DevPlan(IReadOnlyList<PlannedNode> Nodes)
 {
@@ -25,12 +30,26 @@ sealed record DevPlan(IReadOnlyList<PlannedNode> Nodes)
     /// <summary>The <c>--data</c> value of a node without a disk.</summary>
     const string InMemory = "memory:";
 
+    public IReadOnlyList<PlannedApplicationNode> ApplicationNodes { get; private init; } = [];
+
+    string Seeds => string.Join(',', Nodes.Select(node => node.Address));
+
     /// <param name="count">The number of nodes.</param>
     /// <param name="port">The first node's cluster port.</param>
     /// <param name="http">The first node's HTTP port.</param>
     /// <param name="directory">The directory that contains a folder for each node, or null to keep all data in memory.</param>
     public static DevPlan Of(int count, int port, int http, string? directory) => new([.. Enumerable.Range(0, count).Select(i => new PlannedNode(
         NameOf(i), At(port + i), At(http + i), directory is null ? InMemory : Path.Combine(directory, NameOf(i))))]);
+
+    /// <summary>Returns this plan with application nodes, whose HTTP ports start at <paramref name="http"/>.</summary>
+    public DevPlan WithApplicationNodes(int count, int http) => this with
+    {
+        ApplicationNodes =
+        [
+            .. from i in Enumerable.Range(0, count)
+            select new PlannedApplicationNode(string.Create(CultureInfo.InvariantCulture, $"app{i + 1}"), At(http + i)),
+        ],
+    };
 
     /// <summary>Returns the first port of a range of consecutive free ports.</summary>
     /// <param name="first">The preferred first port.</param>
@@ -61,7 +80,7 @@ sealed record DevPlan(IReadOnlyList<PlannedNode> Nodes)
     /// <param name="more">Additional settings for all nodes.</param>
     public IEnumerable<string> ArgumentsOf(PlannedNode node, IEnumerable<string> more) =>
     [
-        "--name", node.Name, "--listen", node.Address, "--http", node.Http, "--seeds", string.Join(',', Nodes.Select(n => n.Address)),
+        "--name", node.Name, "--listen", node.Address, "--http", node.Http, "--seeds", Seeds,
         "--expect", Nodes.Count.ToString(CultureInfo.InvariantCulture), "--data", node.Data, .. more,
     ];
 
@@ -71,8 +90,22 @@ sealed record DevPlan(IReadOnlyList<PlannedNode> Nodes)
         ("ActorCluster__Name", node.Name),
         ("ActorCluster__Listen", node.Address),
         ("ActorCluster__Http", node.Http),
-        ("ActorCluster__Seeds", string.Join(',', Nodes.Select(n => n.Address))),
+        ("ActorCluster__Seeds", Seeds),
         ("ActorCluster__Expect", Nodes.Count.ToString(CultureInfo.InvariantCulture)), ("ActorCluster__DataDirectory", node.Data),
+    ];
+
+    /// <summary>Returns the command-line arguments of an application node.</summary>
+    public IEnumerable<string> ArgumentsOf(PlannedApplicationNode node, IEnumerable<string> more) =>
+        ["--storage", "false", "--name", node.Name, "--http", node.Http, "--seeds", Seeds, .. more];
+
+    /// <summary>Returns the same settings as variables. A web application gets the node's port, because its processes cannot share one.</summary>
+    public IEnumerable<(string Name, string Value)> VariablesOf(PlannedApplicationNode node) =>
+    [
+        ("ActorCluster__Storage", "false"),
+        ("ActorCluster__Name", node.Name),
+        ("ActorCluster__Http", node.Http),
+        ("ActorCluster__Seeds", Seeds),
+        ("ASPNETCORE_URLS", $"http://{node.Http}"),
     ];
 
     static string NameOf(int index) => string.Create(CultureInfo.InvariantCulture, $"n{index + 1}");

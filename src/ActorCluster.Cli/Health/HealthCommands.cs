@@ -34,7 +34,10 @@ sealed class HealthCommands
     {
         var (members, partitions, nodes) = await LookAsync(client, ct);
         if (!_ctl.IsJson(parsed)) _ctl.Console.Write(Reports.Short(members));
-        return Tell(parsed, members, await FindAsync(client, members, partitions, nodes, await ReadDeploymentAsync(client, nodes, ct), ct));
+        var deployment = await ReadDeploymentAsync(client, nodes, ct);
+        if (!_ctl.IsJson(parsed) && deployment.Nodes.Where(node => node.IsApplicationNode).ToList() is [_, ..] applicationNodes)
+            _ctl.Console.Write(ApplicationNodeTable.Of(applicationNodes));
+        return Tell(parsed, members, deployment, await FindAsync(client, members, partitions, nodes, deployment, ct));
     }
 
     async Task<int> DoctorAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
@@ -47,7 +50,7 @@ sealed class HealthCommands
         var findings = await FindAsync(client, members, partitions, nodes, deployment, ct);
         var checks = DoctorChecks.Of(nodes, OwnCertificate(parsed), _time.GetUtcNow());
         Finding[] risks = members.Formed ? [.. ZoneFindings.Of(members, partitions), BackupFinding.Of(members)] : [];
-        return Tell(parsed, members, [.. findings, .. DeploymentFindings.Details(deployment), .. checks, .. risks]);
+        return Tell(parsed, members, deployment, [.. findings, .. DeploymentFindings.Details(deployment), .. checks, .. risks]);
     }
 
     /// <summary>Returns an empty report if no node provides one or the token has limits. The nodes' warnings then show unserved work.</summary>
@@ -97,13 +100,13 @@ sealed class HealthCommands
         return (members, await client.Admin.PartitionsAsync(ct), await NodeReport.AskAsync(client, members, _time, ct));
     }
 
-    int Tell(ParseResult parsed, Members members, IReadOnlyList<Finding> findings)
+    int Tell(ParseResult parsed, Members members, DeploymentReport deployment, IReadOnlyList<Finding> findings)
     {
         var problems = findings.Count(f => f.IsProblem);
         if (_ctl.IsJson(parsed))
         {
-            _ctl.Output.WriteLine(
-                JsonText.Of(new { status = problems == 0 ? "Well" : "NotWell", cluster = members.ClusterId, toldBy = members.AnsweredBy, findings }));
+            var (status, applications) = (problems == 0 ? "Well" : "NotWell", ApplicationJson.Of(deployment));
+            _ctl.Output.WriteLine(JsonText.Of(new { status, cluster = members.ClusterId, toldBy = members.AnsweredBy, findings, applications }));
         }
         else
         {
