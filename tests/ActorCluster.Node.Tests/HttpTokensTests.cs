@@ -45,6 +45,17 @@ public sealed class HttpTokensTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_application_token_writes_but_does_not_operate()
+    {
+        var token = (await SendAsync(HttpMethod.Put, "/v1/tokens/shop?role=application&kinds=cart", "root")).Answer.GetProperty("token").GetString();
+        var tokens = (await SendAsync(HttpMethod.Get, "/v1/tokens", "root")).Answer.GetProperty("tokens").EnumerateArray();
+        Assert.Equal(["Operator", "Application"], tokens.Select(listed => listed.GetProperty("role").GetString()));
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(HttpMethod.Put, "/v1/kv/a", token)).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(HttpMethod.Get, "/v1/tokens", token)).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await SendAsync(HttpMethod.Put, "/v1/tokens/other?role=application&rate=1/s", "root")).Status);
+    }
+
+    [Fact]
     public async Task Tokens_are_created_listed_rotated_and_revoked_and_secrets_are_shown_once()
     {
         var (status, made) = await SendAsync(HttpMethod.Put, "/v1/tokens/shop?role=writer&keys=orders/&keys=carts/&rate=100/s&expires=720h", "root");

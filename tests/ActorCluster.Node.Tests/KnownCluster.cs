@@ -1,5 +1,6 @@
 using ActorCluster.Web.Admin;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 using Member = ActorCluster.Protocol.Admin.Member;
 
@@ -25,6 +26,10 @@ sealed class KnownCluster : IAdminQueries
     };
 
     public Members Members() => Known;
+
+    public List<DeployedNode> Attached { get; } = [];
+
+    public IEnumerable<DeployedNode> ApplicationNodes() => Attached;
 
     public bool IsStopping => Known.Stopping.Length > 0;
 

@@ -43,6 +43,8 @@ sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
     public async ValueTask<DeploymentReport?> DeploymentAsync(CancellationToken ct) =>
         node.Starting.Length == 0 ? await node.Deployment.ReportAsync(ct).ConfigureAwait(false) : null;
 
+    public IEnumerable<DeployedNode> ApplicationNodes() => node.Starting.Length == 0 && !node.IsApplication ? node.Deployment.ApplicationNodes() : [];
+
     public bool IsApplicationNode => node.IsApplication;
 
     public HealthReport? ApplicationHealth => node.ApplicationHealth;

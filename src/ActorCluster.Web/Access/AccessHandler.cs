@@ -106,7 +106,7 @@ sealed class AccessHandler(IAdminQueries node, Deadlines deadlines)
     {
         foreach (var role in Enum.GetValues<AccessRole>())
             if (role != AccessRole.Nobody && role.ToString().Equals(text, StringComparison.OrdinalIgnoreCase)) return role;
-        throw new FormatException($"role is \"{text}\"; expected reader, writer or operator");
+        throw new FormatException($"role is \"{text}\"; expected reader, writer, application or operator");
     }
 
     static ByteString HashOf(string token) => ByteString.CopyFrom(Credential.Of(token).ToHash());

@@ -24,13 +24,18 @@ sealed class AdminHandler(string self, IAdminQueries admin, HttpGate? gate)
     public ValueTask WriteClusterHealthAsync(HttpContext http) =>
         admin.Starting is { Length: > 0 } ? WriteAsync(http, ReportFor(http), isGood: false) : WriteClusterAsync(http, ReportFor(http));
 
-    /// <summary>Any warning can name kinds, methods and grains, so a caller that lacks a required token gets only their number.</summary>
+    /// <summary>
+    /// Any warning can name kinds, methods and grains, so a caller that lacks a required token gets only their number, and no application nodes.
+    /// </summary>
     HealthReport ReportFor(HttpContext http)
     {
-        var report = _health.Report();
-        return report.Warnings.Count == 0 || gate is null || gate.IsAuthenticated(http)
-            ? report
-            : report with { Warnings = [$"{report.Warnings.Count} warning(s); send a token or run actorctl status to read them"] };
+        var report = _health.Report() with { ApplicationNodes = [.. admin.ApplicationNodes()] };
+        if (report is { Warnings.Count: 0, ApplicationNodes.Count: 0 } || gate is null || gate.IsAuthenticated(http)) return report;
+        return report with
+        {
+            Warnings = report.Warnings.Count == 0 ? [] : [$"{report.Warnings.Count} warning(s); send a token or run actorctl status to read them"],
+            ApplicationNodes = [],
+        };
     }
 
     ValueTask WriteReadyAsync(HttpContext http, HealthReport report) =>
@@ -56,6 +61,7 @@ sealed class AdminHandler(string self, IAdminQueries admin, HttpGate? gate)
         Write(json, "waitingFor", report.WaitingFor);
         Write(json, "reasons", report.Reasons);
         Write(json, "warnings", report.Warnings);
+        ApplicationNodesJson.Write(json, report.ApplicationNodes);
         json.WriteEndObject();
     }
 

@@ -1,5 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 using Member = ActorCluster.Protocol.Admin.Member;
 
@@ -24,6 +25,9 @@ public sealed record HealthReport(
     public bool IsReady => Reasons.Count == 0;
 
     public bool IsWhole => IsReady && Broken.Count == 0;
+
+    /// <summary>Gets the attached application nodes, if the caller may see them.</summary>
+    internal IReadOnlyList<DeployedNode> ApplicationNodes { get; init; } = [];
 
     /// <summary>Creates the report of a starting node, which does not know yet whether it is a member.</summary>
     public static HealthReport OfStarting(string self, string reason) =>

@@ -22,6 +22,9 @@ public interface IAdminQueries
     /// <summary>Returns which node runs what, or null while the node is starting.</summary>
     ValueTask<DeploymentReport?> DeploymentAsync(CancellationToken ct) => ValueTask.FromResult<DeploymentReport?>(null);
 
+    /// <summary>Returns the application nodes that are attached to this node, as of their last heartbeats.</summary>
+    IEnumerable<DeployedNode> ApplicationNodes() => [];
+
     /// <summary>Gets a value that indicates whether this is an application node, which reports only its health and its metrics.</summary>
     bool IsApplicationNode => false;
 

@@ -23,10 +23,10 @@ static class AccessRoutes
         new HttpResource(Tokens, HttpRights.Operator, AccessHandler.Tokens + "/{*name}")
             .Put("CreateToken", Run(Operation.Create), signature => signature((
                     string name,
-                    [Description("`reader`, `writer` or `operator`.")] string role,
+                    [Description("`reader`, `writer`, `application` (a writer that can host grains) or `operator`.")] string role,
                     [FromQuery, Description("Limits the token to keys with these prefixes.")] string[]? keys,
                     [FromQuery, Description("Limits the token to these tables.")] string[]? tables,
-                    [FromQuery, Description("Limits the token to grains of these kinds.")] string[]? kinds,
+                    [FromQuery, Description("Limits the token to grains of these kinds, or an application to hosting them.")] string[]? kinds,
                     [Description("How long the token is valid, such as `720h`. By default, it never expires.")] string? expires,
                     [Description("The rate limit on each node, such as `100/s`.")] string? rate,
                     [AsParameters] Timed timed) => Returns<TokenMade>())

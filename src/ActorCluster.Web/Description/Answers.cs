@@ -91,7 +91,15 @@ sealed record Health(
     bool Formed,
     [property: Description("The nodes that are still missing while the cluster forms.")] IReadOnlyList<string> WaitingFor,
     IReadOnlyList<string> Reasons,
-    IReadOnlyList<string> Warnings);
+    IReadOnlyList<string> Warnings,
+    [property: Description("Absent if no application node is attached, or if the caller lacks a required token.")]
+    AttachedApplicationNodes? ApplicationNodes = null);
+
+sealed record AttachedApplicationNodes(
+    int Count,
+    [property: Description("Up to 20 nodes, those with the highest CPU or memory usage first.")] IReadOnlyList<ApplicationNodeLoad> Busiest);
+
+sealed record ApplicationNodeLoad(string Name, string Application, string Version, int Activations, int CpuPercent, int MemoryPercent, bool Draining);
 
 sealed record TokenList(IReadOnlyList<TokenShown> Tokens);
 
