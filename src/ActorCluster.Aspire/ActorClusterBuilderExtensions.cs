@@ -110,7 +110,8 @@ public static class ActorClusterBuilderExtensions
     /// <summary>Marks the cluster as running once all its nodes are running and healthy. <c>WaitFor</c> waits for this state.</summary>
     static async Task StartAsync(ActorClusterResource cluster, InitializeResourceEvent start, CancellationToken ct)
     {
-        foreach (var node in cluster.Nodes) await start.Notifications.WaitForResourceHealthyAsync(node.Resource.Name, ct).ConfigureAwait(false);
+        foreach (var node in cluster.Nodes.Select(endpoint => endpoint.Resource).Concat(cluster.ApplicationNodes))
+            await start.Notifications.WaitForResourceHealthyAsync(node.Name, ct).ConfigureAwait(false);
         await start.Eventing.PublishAsync(new ConnectionStringAvailableEvent(cluster, start.Services), ct).ConfigureAwait(false);
         await start.Notifications.PublishUpdateAsync(cluster, state => state with { State = KnownResourceStates.Running }).ConfigureAwait(false);
     }

@@ -8,6 +8,8 @@ public sealed class ActorClusterResource(string name, IReadOnlyList<EndpointRefe
     /// <summary>Gets the cluster endpoint of each node.</summary>
     public IReadOnlyList<EndpointReference> Nodes { get; } = nodes;
 
+    internal List<IResource> ApplicationNodes { get; } = [];
+
     /// <summary>Gets the connection string that clients use to connect to the cluster.</summary>
     public ReferenceExpression ConnectionStringExpression
     {

@@ -61,6 +61,26 @@ public sealed class AspireTests
         Assert.All(nodes, node => Assert.Single(node.Annotations.OfType<HealthCheckAnnotation>()));
     }
 
+    [Fact]
+    public async Task Application_nodes_get_the_seeds_and_no_storage()
+    {
+        var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true });
+        builder.AddActorCluster("store", nodes: 1).WithApplicationNodes<Shop>("shop", configure: node => node.WithEnvironment("Mine", "yes"));
+        Assert.Throws<InvalidOperationException>(() => builder.AddActorCluster<Shop>("embedded").WithApplicationNodes<Shop>("other"));
+        await using var app = builder.Build();
+        Allocate(builder.Resources.Single(node => node.Name == "store-1"), "cluster", 4050);
+        var second = builder.Resources.Single(node => node.Name == "shop-2");
+        Allocate(second, "http", 9000);
+
+        var variables = await VariablesAsync(app, second);
+        Assert.Equal(
+            ["ActorCluster__Name=shop-2", "ActorCluster__Seeds=localhost:4050", "ActorCluster__Storage=false"],
+            variables.Where(v => v.Key.StartsWith("ActorCluster__", StringComparison.Ordinal)).Select(v => $"{v.Key}={v.Value}")
+                .Order(StringComparer.Ordinal));
+        Assert.Equal("yes", variables["Mine"]);
+        Assert.Single(second.Annotations.OfType<HealthCheckAnnotation>());
+    }
+
     static void Allocate(IResource node, string endpoint, int port)
     {
         var annotation = node.Annotations.OfType<EndpointAnnotation>().Single(e => e.Name == endpoint);

@@ -13,6 +13,10 @@ public sealed class AppHostTests : IDisposable
 {
     readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(4));
 
+    /// <summary>Gets a folder with a nuget.config whose only feed has the tool of this build.</summary>
+    static string ToolFolder =>
+        Environment.GetEnvironmentVariable("TOOL_FOLDER") ?? throw new InvalidOperationException("TOOL_FOLDER is not set; run .ci/aspire");
+
     CancellationToken Soon => _patience.Token;
 
     public void Dispose() => _patience.Dispose();
@@ -37,12 +41,27 @@ public sealed class AppHostTests : IDisposable
         Assert.Matches("book.*pen", await cart.Content.ReadAsStringAsync(Soon));
     }
 
-    /// <summary><c>TOOL_FOLDER</c> has a nuget.config whose only feed has the tool of this build.</summary>
+    [Fact]
+    public async Task The_cluster_runs_once_its_application_nodes_have_attached()
+    {
+        await using var builder = await ExampleAsync("--ApplicationNodes=2");
+        foreach (var node in builder.Resources.OfType<ExecutableResource>().Where(node => node.Name is "shop-1" or "shop-2" or "shop-3").ToList())
+            builder.CreateResourceBuilder(node).WithWorkingDirectory(ToolFolder).WithEnvironment("NUGET_PACKAGES", Path.Combine(ToolFolder, "split"));
+        await using var app = await builder.BuildAsync(Soon);
+        await app.StartAsync(Soon);
+
+        await app.ResourceNotifications.WaitForResourceAsync("shop", KnownResourceStates.Running, Soon);
+        using var storage = app.CreateHttpClient("shop-3", "http");
+        Assert.Contains("\"applicationNodes\":{\"count\":2,", await storage.GetStringAsync("/health", Soon), StringComparison.Ordinal);
+        using var web = await WritesAndReadsAsync(app, "web", "shop");
+        using var cart = await web.PostAsync("/carts/alice/book", null, Soon);
+        Assert.Contains("book", await cart.EnsureSuccessStatusCode().Content.ReadAsStringAsync(Soon), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Nodes_without_a_project_are_fetched_as_a_tool_and_form_a_cluster()
     {
-        var folder = Environment.GetEnvironmentVariable("TOOL_FOLDER")
-            ?? throw new InvalidOperationException("TOOL_FOLDER is not set; run .ci/aspire");
+        var folder = ToolFolder;
         await using var builder = await ExampleAsync();
         builder.Resources.Clear();
         var store = builder.AddActorCluster(
@@ -62,9 +81,9 @@ public sealed class AppHostTests : IDisposable
         Assert.True(Assert.Single(wasFetched), "nodes that fetch the tool side by side fail at times");
     }
 
-    async Task<IDistributedApplicationTestingBuilder> ExampleAsync()
+    async Task<IDistributedApplicationTestingBuilder> ExampleAsync(params string[] arguments)
     {
-        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(Soon);
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(arguments, Soon);
         builder.Services.AddLogging(logs => logs.AddSimpleConsole(console => console.SingleLine = true));
         return builder;
     }
