@@ -67,3 +67,46 @@ podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
+
+# A Deployment of application nodes, which run your grains and have no volume. The values above then describe the storage nodes.
+applicationNodes:
+  enabled: false
+  replicas: 2   # without autoscaling
+
+  # The image of your application. It is pulled with image.pullPolicy and image.pullSecrets.
+  image:
+    repository: ""
+    tag: ""   # also the nodes' ApplicationVersion, unless settings has one
+  http:
+    port: 8080       # the port of the probes and of the Service RELEASE-app; the application's web server must listen on it
+    pathPrefix: ""   # /cluster for app.MapGroup("/cluster").MapActorCluster()
+
+  memoryMiB: 1024
+  cpuRequest: 250m
+  # The nodes' ShutdownTimeout. A running turn gets half of it when its pod stops. The pod's grace period follows from it.
+  shutdownSeconds: 10
+
+  # Required with tls.secretName: a Secret with tls.crt, tls.key and ca.crt. Its client certificate must not have the members' name.
+  tlsSecretName: ""
+  # Required with tokens.required: a Secret whose key "token" has a token of the role application.
+  tokenSecretName: ""
+
+  autoscaling:
+    enabled: false
+    minReplicas: 2   # 0 needs keda.prometheusUrl
+    maxReplicas: 10
+    cpuPercent: 70   # the target, as a share of cpuRequest
+    keda:
+      # A Prometheus server that scrapes the storage nodes. The chart then creates a ScaledObject of KEDA instead of a HorizontalPodAutoscaler.
+      prometheusUrl: ""
+      # The labels that select this cluster's metrics there. One must be application, with the nodes' setting Application.
+      labels: {}
+
+  serviceAccountName: ""   # an existing account; by default, the namespace's. The storage nodes' account may have access to the backup.
+  # These apply only to the application nodes, which inherit none of those above.
+  settings: {}
+  env: []
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []

@@ -2,6 +2,7 @@
 import base64
 import os
 import re
+import threading
 from pathlib import Path
 
 TOKEN_MOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -10,10 +11,14 @@ ENTRY_POINTS = {
     "actorcluster": Path("src/ActorCluster.Node/bin/Release/net10.0/ActorCluster.Node.dll").resolve(),
     "shop": Path("examples/Shop/bin/Release/net10.0/Shop.dll").resolve(),
 }
+APPLICATION_PODS, APPLICATION_PODS_LOCK = {}, threading.Lock()
 
 
 def address_of(name):
-    """Each pod of a StatefulSet has its own loopback address, so the ports stay as they are rendered."""
+    """Each pod has its own loopback address, so the ports stay as they are rendered. The pods of a Deployment have random names."""
+    if "-app-" in name:
+        with APPLICATION_PODS_LOCK:
+            return APPLICATION_PODS.setdefault(name, f"127.41.0.{len(APPLICATION_PODS) + 1}")
     return f"127.40.0.{int(name.rpartition('-')[2]) + 1}"
 
 
@@ -81,6 +86,8 @@ class Container:
             return field(self.pod, source["fieldRef"]["fieldPath"])
         if key := source.get("configMapKeyRef"):
             return self.plane.get(self.namespace, "configmaps", key["name"])["data"][key["key"]]
+        if key := source.get("secretKeyRef"):
+            return self.secret(key["name"])[key["key"]]
         return re.sub(r"\$\((\w+)\)", lambda name: earlier[name[1]], variable.get("value", ""))
 
     def localize(self, text):
@@ -99,7 +106,9 @@ class Container:
         return address_of(pod)
 
     def resolve_all(self, service, port):
-        self.resolve(self.pod["metadata"]["name"], service)
-        name = self.pod["metadata"]["ownerReferences"][0]["name"]
+        [owner] = self.pod["metadata"]["ownerReferences"]
+        if owner["kind"] == "StatefulSet":
+            self.resolve(self.pod["metadata"]["name"], service)
+        name = self.plane.get(self.namespace, "services", service)["spec"]["selector"]["app"]
         replicas = self.plane.call("GET", f"/apis/apps/v1/namespaces/{self.namespace}/statefulsets/{name}")["spec"]["replicas"]
         return ",".join(f"{address_of(f'{name}-{ordinal}')}:{port}" for ordinal in range(replicas))

@@ -11,7 +11,8 @@ import urllib.request
 from commands import run, wait_for
 
 ZONE = "topology.kubernetes.io/zone"
-CONTROLLERS = "statefulset,job,disruption,garbagecollector,serviceaccount,persistentvolume-binder,pvc-protection"
+CONTROLLERS = ("statefulset,deployment,replicaset,horizontalpodautoscaling,job,disruption,garbagecollector,serviceaccount,"
+               "persistentvolume-binder,pvc-protection")
 
 
 def free_port():

@@ -16,6 +16,7 @@ from release import Release
 
 VALUES = ["tls.secretName=tls", "tls.http=true", "tokens.secretName=secret", "tokens.required=true", "settings.Partitions=4",
           "settings.BackupInterval=2s"]
+NEW_CERTIFICATE = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "365"]
 
 
 class Keys:
@@ -55,16 +56,15 @@ class Keys:
 
 
 def create_secrets(release, folder):
-    new = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "365"]
-    run(*new, "-subj", "/CN=ca", "-keyout", folder / "ca.key", "-out", folder / "ca.crt", "-addext", "keyUsage=keyCertSign")
-    run(*new, "-subj", "/CN=node", "-keyout", folder / "tls.key", "-out", folder / "tls.crt", "-CA", folder / "ca.crt", "-CAkey", folder / "ca.key",
-        "-addext", "basicConstraints=critical,CA:FALSE", "-addext", "subjectAltName=DNS:store-nodes",
-        "-addext", "extendedKeyUsage=serverAuth,clientAuth")
+    run(*NEW_CERTIFICATE, "-subj", "/CN=ca", "-keyout", folder / "ca.key", "-out", folder / "ca.crt", "-addext", "keyUsage=keyCertSign")
+    run(*NEW_CERTIFICATE, "-subj", "/CN=node", "-keyout", folder / "tls.key", "-out", folder / "tls.crt",
+        "-CA", folder / "ca.crt", "-CAkey", folder / "ca.key", "-addext", "basicConstraints=critical,CA:FALSE",
+        "-addext", f"subjectAltName=DNS:{release.name}-nodes", "-addext", "extendedKeyUsage=serverAuth,clientAuth")
     (folder / "secret").write_text(secrets.token_hex(32))
     release.kubectl("create", "secret", "generic", "tls", *[f"--from-file={folder / name}" for name in ("tls.crt", "tls.key", "ca.crt")])
     release.kubectl("create", "secret", "generic", "secret", f"--from-file={folder / 'secret'}")
     release.credentials = ["--tls-certificate", folder / "tls.crt", "--tls-key", folder / "tls.key", "--tls-authority", folder / "ca.crt",
-                           "--tls-member-name", "store-nodes", "--token-file", folder / "secret"]
+                           "--tls-member-name", f"{release.name}-nodes", "--token-file", folder / "secret"]
 
 
 def create_claim(release, name, access):

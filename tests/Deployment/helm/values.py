@@ -5,6 +5,9 @@ from pathlib import Path
 
 from commands import CHART, passed, rejected, run
 
+NODES = "applicationNodes.enabled=true,applicationNodes.image.repository=shop,applicationNodes.image.tag=1.0.0"
+SCALED = f"{NODES},applicationNodes.autoscaling.enabled=true"
+KEDA = f"{SCALED},applicationNodes.autoscaling.minReplicas=0,applicationNodes.autoscaling.keda.prometheusUrl=http://prometheus:9090"
 ACCEPTED = {
     "replicas=3": "image: \"actorcluster:{version}\"",
     "replicas=7,replicationFactor=5,settings.MaxActivations=2000000": 'ActorCluster__MaxActivations, value: "2000000"',
@@ -15,6 +18,9 @@ ACCEPTED = {
     "backup.url=s3://bucket/shop,backup.credentialsSecretName=aws": 'secretRef: { name: "aws" }',
     "backup.url=s3://bucket/shop,serviceAccount.annotations.role=backups": '{"role":"backups"}',
     "serviceAccount.name=mine,zones.kubectlImage=kubectl:1.34.3": 'serviceAccountName: "mine"',
+    f"{NODES},applicationNodes.shutdownSeconds=60": "terminationGracePeriodSeconds: 130",
+    f"{NODES},tokens.required=true,tokens.secretName=secret,applicationNodes.tokenSecretName=token": 'secretKeyRef: { name: "token", key: token }',
+    f"{SCALED},applicationNodes.autoscaling.cpuPercent=50,image.pullSecrets={{registry}}": "averageUtilization: 50",
 }
 REJECTED = {
     "replicas=2": "/replicas",
@@ -38,6 +44,21 @@ REJECTED = {
     "serviceAccount.name=mine,serviceAccount.annotations.role=backups": "Annotate the existing account",
     "settings.onStop=leave": "managed by the chart",
     "env[0].name=ACTORCLUSTER_EXPECT": "Put node settings under settings",
+    "settings.Storage=false": "managed by the chart",
+    "applicationNodes.replcas=5": "replcas",
+    "applicationNodes.enabled=true": "Set applicationNodes.image.repository",
+    f"{NODES},applicationNodes.image.tag=latest": "a fixed applicationNodes.image.tag",
+    f"{NODES},applicationNodes.podLabels.app=other": "Use another label",
+    f"{NODES},tls.secretName=tls": "Set both tls.secretName and applicationNodes.tlsSecretName",
+    f"{NODES},tls.secretName=tls,applicationNodes.tlsSecretName=tls": "has the members' credentials",
+    f"{NODES},tokens.secretName=secret,applicationNodes.tokenSecretName=secret": "has the members' credentials",
+    f"{NODES},tokens.secretName=secret,tokens.required=true": "Put a token of the role application",
+    f"{NODES},applicationNodes.settings.applicationToken=actk": "managed by the chart",
+    f"{NODES},applicationNodes.env[0].name=ActorCluster__Storage": "Use applicationNodes.settings",
+    f"{NODES},applicationNodes.autoscaling.keda.prometheusUrl=http://prometheus": "Set applicationNodes.autoscaling.enabled",
+    f"{SCALED},applicationNodes.autoscaling.minReplicas=11": "above maxReplicas",
+    f"{SCALED},applicationNodes.autoscaling.minReplicas=0": "cannot start the first pod",
+    KEDA: "keda.labels.application",
 }
 TEMPLATE = ["helm", "template", "actorcluster", CHART, "--kube-version=1.35.0", "--set"]
 

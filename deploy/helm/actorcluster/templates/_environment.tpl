@@ -11,17 +11,7 @@
 - { name: ActorCluster__DataDirectory, value: /data }
 - { name: ActorCluster__StopDelay, value: 5s }
 - { name: ActorCluster__ExitAfterLeave, value: "false" }
-{{- if ne .Values.zones.source "none" }}
-- { name: ActorCluster__Zone, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
-{{- /* The node reads the list form of a setting only if its text is empty, as it is on a pod without the label. */}}
-- { name: ActorCluster__Zone__0, value: default }
-{{- end }}
-{{- if .Values.tls.secretName }}
-- { name: ActorCluster__TlsCertificate, value: /tls/tls.crt }
-- { name: ActorCluster__TlsKey, value: /tls/tls.key }
-- { name: ActorCluster__TlsAuthority, value: /tls/ca.crt }
-- { name: ActorCluster__TlsMemberName, value: {{ include "actorcluster.memberName" . | quote }} }
-{{- end }}
+{{- include "actorcluster.zoneAndTlsVariables" . }}
 {{- if .Values.tls.http }}
 - { name: ActorCluster__HttpTls, value: "on" }
 {{- end }}
@@ -36,15 +26,34 @@
 {{- else if .Values.backup.url }}
 - { name: ActorCluster__BackupTo, value: {{ quote .Values.backup.url }} }
 {{- end }}
-{{- $settings := keys .Values.settings | join " " | lower | splitList " " }}
-{{- if and .Values.image.tag (not (has "applicationversion" $settings)) }}
-- { name: ActorCluster__ApplicationVersion, value: {{ splitList "@" .Values.image.tag | first | quote }} }
+{{- include "actorcluster.userVariables" .Values }}
 {{- end }}
-{{- range $name, $value := .Values.settings }}
+
+{{- define "actorcluster.zoneAndTlsVariables" }}
+{{- if ne .Values.zones.source "none" }}
+- { name: ActorCluster__Zone, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
+{{- /* The node reads the list form of a setting only if its text is empty, as it is on a pod without the label. */}}
+- { name: ActorCluster__Zone__0, value: default }
+{{- end }}
+{{- if .Values.tls.secretName }}
+- { name: ActorCluster__TlsCertificate, value: /tls/tls.crt }
+- { name: ActorCluster__TlsKey, value: /tls/tls.key }
+- { name: ActorCluster__TlsAuthority, value: /tls/ca.crt }
+- { name: ActorCluster__TlsMemberName, value: {{ include "actorcluster.memberName" . | quote }} }
+{{- end }}
+{{- end }}
+
+{{/* Takes the values of the storage nodes or of the application nodes. */}}
+{{- define "actorcluster.userVariables" }}
+{{- $settings := keys .settings | join " " | lower | splitList " " }}
+{{- if and .image.tag (not (has "applicationversion" $settings)) }}
+- { name: ActorCluster__ApplicationVersion, value: {{ splitList "@" .image.tag | first | quote }} }
+{{- end }}
+{{- range $name, $value := .settings }}
 {{- /* toJson keeps a large number from being printed with an exponent. */}}
 - { name: ActorCluster__{{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
 {{- end }}
-{{- range .Values.env }}
+{{- range .env }}
 - {{ toJson . }}
 {{- end }}
 {{- end }}

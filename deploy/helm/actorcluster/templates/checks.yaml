@@ -54,7 +54,7 @@
 
 {{- $owned := list "name" "listen" "advertise" "http" "seeds" "expect" "replicationfactor" "datadirectory" "zone" "backupto" }}
 {{- $owned = concat $owned (list "tlscertificate" "tlskey" "tlsauthority" "tlsmembername" "httptls" "clustersecret" "tokens") }}
-{{- $owned = concat $owned (list "onstop" "stopdelay" "shutdowntimeout" "exitafterleave") }}
+{{- $owned = concat $owned (list "onstop" "stopdelay" "shutdowntimeout" "exitafterleave" "storage" "applicationtoken") }}
 {{- range $name, $_ := $values.settings }}
   {{- if has (lower $name) $owned }}
     {{- fail (printf "settings.%s is managed by the chart. Remove it, and see values.yaml for the values that you can set." $name) }}

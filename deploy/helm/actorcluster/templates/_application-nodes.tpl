@@ -1,0 +1,38 @@
+{{/* Returns "true" if the release has application nodes. With --reuse-values, a release of an earlier chart lacks their default values. */}}
+{{- define "actorcluster.hasApplicationNodes" -}}
+{{- with .Values.applicationNodes }}
+  {{- if .enabled }}
+    {{- if not (and .shutdownSeconds .memoryMiB .cpuRequest (dig "http" "port" 0 .) (dig "autoscaling" "keda" nil .)) }}
+      {{- fail "applicationNodes lacks its default values. Upgrade with --reset-then-reuse-values instead of --reuse-values." }}
+    {{- end }}
+    {{- print "true" }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "actorcluster.applicationEnvironment" -}}
+{{- $nodes := .Values.applicationNodes -}}
+- { name: ActorCluster__Storage, value: "false" }
+- { name: ActorCluster__Name, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+- { name: ActorCluster__Http, value: "0.0.0.0:{{ $nodes.http.port }}" }
+- { name: ActorCluster__Seeds, value: "dns:{{ .Release.Name }}-nodes:4050" }
+{{- /* An image that also runs as an embedded node may set these, and the node would warn that it ignores them. */}}
+- { name: ActorCluster__Listen, value: "" }
+- { name: ActorCluster__DataDirectory, value: "" }
+- { name: ActorCluster__StopDelay, value: 5s }
+- { name: ActorCluster__ShutdownTimeout, value: {{ $nodes.shutdownSeconds }}s }
+- { name: DOTNET_SHUTDOWNTIMEOUTSECONDS, value: "{{ include "actorcluster.applicationStopSeconds" . }}" }
+{{- include "actorcluster.zoneAndTlsVariables" . }}
+{{- with $nodes.tokenSecretName }}
+- { name: ActorCluster__ApplicationToken, valueFrom: { secretKeyRef: { name: {{ quote . }}, key: token } } }
+{{- end }}
+{{- if and .Values.tokens.required (not (keys $nodes.settings | join " " | lower | splitList " " | has "tokens")) }}
+- { name: ActorCluster__Tokens, value: "true" }
+{{- end }}
+{{- include "actorcluster.userVariables" $nodes }}
+{{- end }}
+
+{{/* The longest shutdown of a node: StopDelay, and twice its ShutdownTimeout. */}}
+{{- define "actorcluster.applicationStopSeconds" -}}
+{{ add 5 (mul 2 .Values.applicationNodes.shutdownSeconds) }}
+{{- end }}

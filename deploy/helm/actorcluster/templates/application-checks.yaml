@@ -1,0 +1,52 @@
+{{- /* Rejects unsafe values of the application nodes. This file renders nothing. */}}
+{{- if include "actorcluster.hasApplicationNodes" . }}
+{{- $values := .Values }}
+{{- $nodes := $values.applicationNodes }}
+
+{{- if or (not $nodes.image.repository) (not $nodes.image.tag) (eq $nodes.image.tag "latest") }}
+  {{- fail "Application nodes run your application. Set applicationNodes.image.repository, and a fixed applicationNodes.image.tag." }}
+{{- end }}
+{{- if hasKey $nodes.podLabels "app" }}
+  {{- fail "applicationNodes.podLabels.app would replace the label that selects the pods. Use another label." }}
+{{- end }}
+
+{{- if ne (empty $values.tls.secretName) (empty $nodes.tlsSecretName) }}
+  {{- fail "Either all nodes use TLS or none does. Set both tls.secretName and applicationNodes.tlsSecretName, or neither." }}
+{{- end }}
+{{- if and $values.tokens.required (not $nodes.tokenSecretName) }}
+  {{- fail "tokens.required would reject the application nodes. Put a token of the role application into applicationNodes.tokenSecretName." }}
+{{- end }}
+{{- range list $nodes.tlsSecretName $nodes.tokenSecretName | compact }}
+  {{- if has . (list $values.tls.secretName $values.tokens.secretName) }}
+    {{- fail (printf "The Secret %s has the members' credentials, which allow everything. Give the application nodes their own." .) }}
+  {{- end }}
+{{- end }}
+
+{{- with $nodes.autoscaling }}
+  {{- if and .keda.prometheusUrl (not .enabled) }}
+    {{- fail "applicationNodes.autoscaling.keda has no effect. Set applicationNodes.autoscaling.enabled." }}
+  {{- end }}
+  {{- if and .enabled (gt (int .minReplicas) (int .maxReplicas)) }}
+    {{- fail (printf "applicationNodes.autoscaling.minReplicas is %v, which is above maxReplicas. Lower it." .minReplicas) }}
+  {{- end }}
+  {{- if and .enabled (eq (int .minReplicas) 0) (not .keda.prometheusUrl) }}
+    {{- fail "CPU usage cannot start the first pod. Raise minReplicas, or set applicationNodes.autoscaling.keda.prometheusUrl." }}
+  {{- end }}
+  {{- if and .keda.prometheusUrl (not .keda.labels.application) }}
+    {{- fail "Set applicationNodes.autoscaling.keda.labels.application to the name of the application, as actorctl status shows it." }}
+  {{- end }}
+{{- end }}
+
+{{- $owned := list "storage" "applicationtoken" "name" "listen" "advertise" "http" "seeds" "datadirectory" "zone" "clustersecret" }}
+{{- $owned = concat $owned (list "tlscertificate" "tlskey" "tlsauthority" "tlsmembername" "httptls" "stopdelay" "shutdowntimeout") }}
+{{- range $name, $_ := $nodes.settings }}
+  {{- if has (lower $name) $owned }}
+    {{- fail (printf "applicationNodes.settings.%s is managed by the chart. Remove it, and see values.yaml for the values that you can set." $name) }}
+  {{- end }}
+{{- end }}
+{{- range $nodes.env }}
+  {{- if hasPrefix "actorcluster_" (lower .name) }}
+    {{- fail (printf "applicationNodes.env has %s, which would bypass the chart's checks. Use applicationNodes.settings." .name) }}
+  {{- end }}
+{{- end }}
+{{- end }}
