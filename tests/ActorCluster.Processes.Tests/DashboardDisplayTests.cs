@@ -107,6 +107,31 @@ public sealed class DashboardDisplayTests(DashboardDisplayTests.OpenNode node, L
         Assert.Matches("^0 with [^,]*$", await window.Page.TextContentAsync("#sum-stored"));
     }
 
+    [BrowserFact]
+    public async Task Hundreds_of_application_nodes_are_summarized_and_their_versions_stay_text()
+    {
+        const string Hostile = "<img src=x onerror=alert(1)>";
+        var nodes = Enumerable.Range(100, 300).Select(i => $$"""
+            {"name":"app{{i}}","application":"shop","version":"{{Hostile}}","zone":"a","isApplicationNode":true,"guests":2,
+             "cpuPercent":{{(i == 399 ? 95 : 5)}},"memoryPercent":7,"isDraining":{{(i == 100 ? "true" : "false")}} }
+            """);
+        await using var window = await browser.OpenAsync(node.Http.BaseAddress!);
+        await window.Page.RouteAsync("**/v1/deployment", route => route.FulfillAsync(new()
+        {
+            Body = $$"""
+                {"applications":[{"name":"depot","nodes":0,"summary":"1 on 0 nodes","waiting":7,"versions":[{"version":"1","nodes":[]}]}],
+                 "nodes":[{{string.Join(',', nodes)}}],"kinds":[],"unserved":[],"silent":[]}
+                """,
+        }));
+        await window.Page.ClickAsync("nav a[data-view=deployment]");
+        await window.ShowsAsync("#application-nodes-said", "600 activations on 300 nodes");
+        await window.ShowsAsync("#application-node-rows", $"app100Drainingshop{Hostile}");
+        await window.ShowsAsync("#application-node-rows", $"app399Upshop{Hostile}a295 %7 %");
+        await window.ShowsAsync("#applications", "7 grains found no node");
+        Assert.Equal(50, await window.Page.Locator("#application-node-rows tbody tr").CountAsync());
+        await window.ExamineAsync("application-nodes");
+    }
+
     async Task PutAsync(string path, string body)
     {
         using var response = await node.Http.PutAsync(path, new StringContent(body, Encoding.UTF8));
