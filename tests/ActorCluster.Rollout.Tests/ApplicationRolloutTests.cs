@@ -64,6 +64,33 @@ public sealed class ApplicationRolloutTests(ITestOutputHelper output) : IDisposa
         Assert.Contains(attempts.GroupBy(attempt => Operations.AccountOf(attempt.Operation)), IsWrittenByVersion1AfterVersion2);
     }
 
+    [LongFact("ROLLOUTS")]
+    public async Task A_canary_among_application_nodes_serves_its_new_methods_and_a_kill_of_either_version_fails_no_call()
+    {
+        var version1 = await Checkout.Current.BuildAsync(1, _directory);
+        var version2 = await Checkout.Current.BuildAsync(2, _directory);
+        await using var cluster = new ApplicationCluster(Path.Combine(_directory, "data"), output) { OperationsPerStep = 100 };
+        await cluster.StartAsync(Checkout.Current.StandaloneNode);
+        await cluster.StartApplicationNodeAsync("a1", version1);
+        await cluster.StartApplicationNodeAsync("a2", version1);
+        var oldClient = await cluster.StartLoadAsync(version1);
+        await cluster.StartApplicationNodeAsync("canary", version2);
+        var newClient = await cluster.StartLoadAsync(version2);
+        await cluster.WaitForGuestsAsync("a1", "a2", "canary");
+
+        cluster.KillApplicationNode("a1");
+        await cluster.WaitForProgressAsync();
+        cluster.KillApplicationNode("canary");
+        await cluster.StartApplicationNodeAsync("canary", version2);
+
+        var result = await Reconciliation.VerifyAsync(cluster, newClient, [.. await oldClient.StopLoadAsync(), .. await newClient.StopLoadAsync()]);
+        output.WriteLine(result.Summary);
+        Reconciliation.AssertNone(result.Failures.Select(attempt => ($"{attempt.Method} failed", (object)attempt)));
+        Assert.Empty(result.DeadLetters);
+        Assert.Superset(IncompatibleCalls.ToHashSet(), result.Attempts.Select(attempt => attempt.Method).ToHashSet());
+        Assert.Equal([1, 2], result.Attempts.Select(attempt => attempt.Receipt!.Version).Except([0]).Order());
+    }
+
     static bool IsWrittenByVersion1AfterVersion2(IEnumerable<Attempt> account) =>
         account.Select(attempt => attempt.Receipt).OfType<Receipt>().OrderBy(r => r.Position).SkipWhile(r => r.Version != 2).Any(r => r.Version == 1);
 }

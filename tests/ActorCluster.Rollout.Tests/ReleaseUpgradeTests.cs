@@ -11,6 +11,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     const uint CurrentCapability = 8;
 
     static readonly string[] BranchMethods = ["Block", "Callback", "Deposit", "Key", "Reentrant", "Stream", "Topic", "Transaction"];
+    static readonly string[] LoanMethods = [.. BranchMethods, "InMemory", "KeyedTopic", "Placed", "Workflow"];
 
     readonly string _directory = Directory.CreateTempSubdirectory("actorcluster-upgrade-").FullName;
 
@@ -34,7 +35,42 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     public async Task An_a9154996_cluster_upgrades_node_by_node_also_under_workflows_keyed_topics_and_placed_and_in_memory_grains()
     {
         var result = await UpgradeAsync("a9154996", capability: 7, version: 4, operationsPerStep: 100);
-        AssertServed(result, [.. BranchMethods, "InMemory", "KeyedTopic", "Placed", "Workflow"]);
+        AssertServed(result, LoanMethods);
+    }
+
+    [LongFact("ROLLOUTS")]
+    public async Task An_a9154996_cluster_upgrades_and_migrates_to_application_nodes_and_back_under_load()
+    {
+        var release = await Checkout.BuildReleaseAsync("a9154996", Folder("release"));
+        var released = release.Install(await release.CompileAsync(version: 4, Folder("compiled-by-release")), Folder("released"));
+        var upgraded = await Checkout.Current.BuildAsync(version: 4, _directory);
+        await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = 100 };
+        await cluster.StartAsync(released);
+        var client = await cluster.StartLoadAsync(released);
+        await DeployToAllAsync(upgraded);
+        await AwaitCurrentCapabilityAsync(cluster);
+
+        await cluster.StartApplicationNodeAsync("a1", upgraded);
+        await cluster.StartApplicationNodeAsync("a2", upgraded);
+        await DeployToAllAsync(Checkout.Current.StandaloneNode);
+        await cluster.WaitForGuestsAsync("a1", "a2");
+        var accounts = (await cluster.Admin.DeploymentAsync()).Kinds.Single(kind => kind.Kind == "account");
+        Assert.Equal(["a1", "a2"], accounts.Nodes.Order());
+
+        await DeployToAllAsync(upgraded);
+        await cluster.StopApplicationNodeAsync("a1");
+        await cluster.StopApplicationNodeAsync("a2");
+        await cluster.WaitForGuestsAsync();
+
+        var result = await Reconciliation.VerifyAsync(cluster, client, await client.StopLoadAsync());
+        output.WriteLine(result.Summary);
+        Assert.Empty(result.DeadLetters);
+        AssertServed(result, LoanMethods);
+
+        async Task DeployToAllAsync(string assembly)
+        {
+            for (var node = 0; node < ApplicationCluster.Size; node++) await cluster.DeployAsync(node, assembly);
+        }
     }
 
     [LongFact("ROLLOUTS")]

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace ActorCluster.Rollout.Tests.Fixture;
 
-/// <summary>Three node processes whose program can be replaced, and the client processes that put load on them.</summary>
+/// <summary>Three members whose program can be replaced, their application nodes, and the client processes that put load on them.</summary>
 /// <param name="directory">Holds the data directories.</param>
 /// <param name="output">Receives the steps of the test and the logs of the nodes.</param>
 /// <param name="settings">Additional arguments for every node.</param>
@@ -18,6 +18,7 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     readonly string[] _addresses = Ports.TakeAddresses(Size);
     readonly string[] _httpAddresses = Ports.TakeAddresses(Size);
     readonly List<ApplicationProcess> _nodes = [];
+    readonly Dictionary<string, ApplicationProcess> _applicationNodes = [];
     readonly List<LoadClient> _clients = [];
     ActorClusterClient? _operator;
 
@@ -27,6 +28,8 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     public ActorClusterClient Client => _operator!;
 
     public AdminClient Admin => _operator!.Admin;
+
+    string Seeds => string.Join(',', _addresses);
 
     public async Task StartAsync(string assembly)
     {
@@ -47,7 +50,7 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     /// <summary>Restarts a node with another program, and waits until it leads a partition again and every client has made progress since.</summary>
     public async Task DeployAsync(int node, string assembly, params string[] moreSettings)
     {
-        output.WriteLine($"{DateTime.UtcNow:T} deploying {Path.GetFileName(Path.GetDirectoryName(assembly))} to {NameOf(node)}");
+        output.WriteLine($"{DateTime.UtcNow:T} deploying {LabelOf(assembly)} to {NameOf(node)}");
         await _nodes[node].StopAsync();
         output.WriteLine(_nodes[node].Log);
         _nodes[node].Dispose();
@@ -58,8 +61,49 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
             async () => (await Admin.PartitionsAsync()).Partitions_.Any(p => p.LeaderName == NameOf(node))
                 ? null
                 : $"{NameOf(node)} leads no partition");
-        await Task.WhenAll(_clients.Where(client => !client.IsStopped).Select(client => client.WaitForOperationsAsync(OperationsPerStep)));
+        await WaitForProgressAsync();
     }
+
+    /// <summary>Starts an application node, and waits until it is ready and every client has made progress since.</summary>
+    public async Task StartApplicationNodeAsync(string name, string assembly)
+    {
+        output.WriteLine($"{DateTime.UtcNow:T} starting {LabelOf(assembly)} as {name}");
+        var http = Ports.TakeAddress();
+        _applicationNodes.Add(name, new(name, assembly, http, settings, ("Storage", "false"), ("Name", name), ("Http", http), ("Seeds", Seeds)));
+        await _applicationNodes[name].WaitUntilServingAsync("health");
+        await WaitForProgressAsync();
+    }
+
+    /// <summary>Stops an application node as a scale-in does, and waits until every client has made progress since.</summary>
+    public async Task StopApplicationNodeAsync(string name)
+    {
+        await _applicationNodes[name].StopAsync();
+        KillApplicationNode(name);
+        await WaitForProgressAsync();
+    }
+
+    public void KillApplicationNode(string name)
+    {
+        output.WriteLine($"{DateTime.UtcNow:T} {name} ends\n{_applicationNodes[name].Log}");
+        _applicationNodes[name].Dispose();
+        _applicationNodes.Remove(name);
+    }
+
+    /// <summary>Waits until every member reports that exactly these application nodes are attached, and that they run grains for it.</summary>
+    public Task WaitForGuestsAsync(params string[] names) => Eventually.HoldsAsync(Timeout, async () =>
+    {
+        foreach (var address in _addresses)
+        {
+            var nodes = (await Admin.DeploymentAsync(address)).Nodes.Where(node => node.IsApplicationNode).ToList();
+            if (!nodes.Select(node => node.Name).SequenceEqual(names) || nodes.Exists(node => node.Guests == 0))
+                return $"{address} reports the application nodes [{string.Join(", ", nodes)}]";
+        }
+
+        return null;
+    });
+
+    public Task WaitForProgressAsync() =>
+        Task.WhenAll(_clients.Where(client => !client.IsStopped).Select(client => client.WaitForOperationsAsync(OperationsPerStep)));
 
     /// <summary>Kills a node without warning, starts it again, and waits until it serves requests.</summary>
     public Task KillAndRestartAsync(int node, string assembly, params string[] moreSettings)
@@ -90,21 +134,23 @@ sealed class ApplicationCluster(string directory, ITestOutputHelper output, para
     public async ValueTask DisposeAsync()
     {
         foreach (var client in _clients) client.Dispose();
-        foreach (var node in _nodes) node.Dispose();
-        foreach (var node in _nodes) output.WriteLine(node.Log);
+        foreach (var node in _nodes.Concat(_applicationNodes.Values)) node.Dispose();
+        foreach (var node in _nodes.Concat(_applicationNodes.Values)) output.WriteLine(node.Log);
         if (_operator is not null) await _operator.DisposeAsync();
     }
 
     static string NameOf(int node) => $"n{node + 1}";
 
+    static string? LabelOf(string assembly) =>
+        assembly == Checkout.Current.StandaloneNode ? "the standalone node" : Path.GetFileName(Path.GetDirectoryName(assembly));
+
     ApplicationProcess StartNode(int node, string assembly, params string[] moreSettings) => new(
         NameOf(node),
         assembly,
         _httpAddresses[node],
+        [.. settings, .. moreSettings],
         [
-            $"--ActorCluster:Name={NameOf(node)}", $"--ActorCluster:Listen={_addresses[node]}", $"--ActorCluster:Http={_httpAddresses[node]}",
-            $"--ActorCluster:Seeds={string.Join(',', _addresses)}", $"--ActorCluster:Expect={Size}", "--ActorCluster:Partitions=6",
-            $"--ActorCluster:DataDirectory={Path.Combine(directory, NameOf(node))}", "--ActorCluster:SnapshotEntries=500",
-            "--ActorCluster:LeaderBalanceAfter=1s", .. settings, .. moreSettings,
+            ("Name", NameOf(node)), ("Listen", _addresses[node]), ("Http", _httpAddresses[node]), ("Seeds", Seeds), ("Expect", $"{Size}"),
+            ("Partitions", "6"), ("DataDirectory", Path.Combine(directory, NameOf(node))), ("SnapshotEntries", "500"), ("LeaderBalanceAfter", "1s"),
         ]);
 }

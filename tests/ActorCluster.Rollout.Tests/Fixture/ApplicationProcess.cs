@@ -11,17 +11,19 @@ sealed class ApplicationProcess : IDisposable
     readonly Process _process;
     readonly Queue<string> _output = new();
 
-    public ApplicationProcess(string name, string assembly, string httpAddress, IEnumerable<string> arguments)
+    /// <remarks>The node's settings go into the environment, where an application and the standalone node both read them.</remarks>
+    public ApplicationProcess(string name, string assembly, string httpAddress, IEnumerable<string> arguments, params (string, string)[] settings)
     {
         _name = name;
         Http = new HttpClient { BaseAddress = new Uri($"http://{httpAddress}"), Timeout = ApplicationCluster.Timeout };
-        string[] logging = ["--Logging:LogLevel:Default=Warning", "--Logging:Console:FormatterName=systemd"];
-        var start = new ProcessStartInfo("dotnet", [assembly, .. logging, .. arguments])
+        var start = new ProcessStartInfo("dotnet", [assembly, .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = Path.GetDirectoryName(assembly),
+            Environment = { ["Logging__LogLevel__Default"] = "Warning", ["Logging__Console__FormatterName"] = "systemd" },
         };
+        foreach (var (setting, value) in settings) start.Environment[$"ActorCluster__{setting}"] = value;
         _process = new Process { StartInfo = start };
         _process.OutputDataReceived += (_, line) => Keep(line.Data);
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);

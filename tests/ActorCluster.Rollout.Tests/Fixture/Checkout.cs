@@ -9,6 +9,9 @@ sealed record Checkout(string Root, string Configuration)
     /// <summary>The checkout that these tests were built in.</summary>
     public static Checkout Current { get; } = new(Metadata("RepositoryRoot"), Metadata("Configuration"));
 
+    /// <summary>The assembly of the standalone node, which has no grains of any application.</summary>
+    public string StandaloneNode => Path.Combine(OutputOf("Node"), "ActorCluster.Node.dll");
+
     /// <summary>Builds a release from the repository's history, unless <c>RELEASE_BUILD</c> names a built checkout of it.</summary>
     public static async Task<Checkout> BuildReleaseAsync(string commit, string folder)
     {
