@@ -9,12 +9,23 @@ namespace ActorCluster.Processes.Tests;
 
 public sealed class SignalRFailoverTests
 {
+    static readonly ActorClusterClientOptions Patient = new() { RequestTimeout = TimeSpan.FromMinutes(1) };
+
     [Fact]
-    public async Task Clients_receive_every_message_once_and_in_order_when_the_node_of_the_hub_is_killed()
+    public Task Clients_receive_every_message_once_and_in_order_when_the_node_of_the_hub_is_killed() =>
+        KillNodeOfHubAsync((services, seeds) => services.AddActorClusterClient(seeds, Patient));
+
+    [LongFact(ApplicationNodeTests.Variable)]
+    public Task Clients_of_application_nodes_receive_every_message_once_and_in_order_when_the_node_of_the_hub_is_killed() =>
+        KillNodeOfHubAsync((services, seeds) => services.AddActorCluster(
+            node => (node.Storage, node.Seeds, node.RequestTimeout) = (false, [.. seeds], Patient.RequestTimeout)));
+
+    static async Task KillNodeOfHubAsync(Action<IServiceCollection, IEnumerable<string>> addCluster)
     {
         using var cluster = await ProcessCluster.StartAsync(partitions: 2, nodes: 3);
-        await using var sender = await HubServer.StartAsync(AddClient, options => options.ServerTimeout = TimeSpan.FromMinutes(1));
-        await using var other = await HubServer.StartAsync(AddClient);
+        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, Patient);
+        await using var sender = await HubServer.StartAsync(AddCluster, options => options.ServerTimeout = TimeSpan.FromMinutes(1));
+        await using var other = await HubServer.StartAsync(AddCluster);
         await using var near = await ChatClient.ConnectAsync(sender);
         await using var far = await ChatClient.ConnectAsync(other, messagePack: true);
         var result = new TaskCompletionSource<int>();
@@ -28,7 +39,7 @@ public sealed class SignalRFailoverTests
                 await Task.WhenAll(Enumerable.Range(sent, 10).Select(i => sender.Clients.Group("lobby").SendAsync("say", $"{i}")));
         });
         await UntilAsync(() => sent >= 200 || sending.IsCompleted);
-        var log = await sender.Services.GetRequiredService<ActorClusterClient>().Admin.WhereAsync("signalr", typeof(ChatHub).FullName!);
+        var log = await client.Admin.WhereAsync("signalr", typeof(ChatHub).FullName!);
         cluster.Kill(cluster.Nodes.Single(node => node.Name == log.Located.Node));
         Volatile.Write(ref last, sent + 200);
         await sending;
@@ -40,7 +51,6 @@ public sealed class SignalRFailoverTests
         Assert.Equal(expected, await far.ReadUntilAsync());
         Assert.Equal(42, await request);
 
-        void AddClient(IServiceCollection services) =>
-            services.AddActorClusterClient(cluster.Addresses, new() { RequestTimeout = TimeSpan.FromMinutes(1) });
+        void AddCluster(IServiceCollection services) => addCluster(services, cluster.Addresses);
     }
 }

@@ -2,12 +2,17 @@ using ActorCluster.Grains;
 
 namespace ActorCluster.Testing.Alarms;
 
-/// <summary>The workload of StackOverflowTests: a reminder that recurses to a depth that its caller chooses.</summary>
+/// <summary>The workload of the crash tests: handlers that recurse to a depth that their caller chooses, or that exhaust the memory.</summary>
 public interface IAlarm : IGrain
 {
     Task Arm(int seconds, long depth);
 
     Task Ring(long depth);
+
+    Task ArmHoard(int seconds, bool leaks);
+
+    /// <summary>Allocates until the heap is full. Leaked memory stays in use after the handler has failed.</summary>
+    Task Hoard(bool leaks);
 
     [ReadOnly]
     Task<long> Rings();
@@ -20,6 +25,8 @@ public sealed class Alarm
 
 public sealed class AlarmGrain : Grain<Alarm>, IAlarm
 {
+    static readonly LinkedList<byte[]> Leaked = [];
+
     public Task Arm(int seconds, long depth)
     {
         Remind("ring", TimeSpan.FromSeconds(seconds), me => me.Alarm(Identity).Ring(depth));
@@ -30,6 +37,20 @@ public sealed class AlarmGrain : Grain<Alarm>, IAlarm
     {
         await Task.Delay(500);
         State.Rings += Descend(depth);
+    }
+
+    public Task ArmHoard(int seconds, bool leaks)
+    {
+        Remind("hoard", TimeSpan.FromSeconds(seconds), me => me.Alarm(Identity).Hoard(leaks));
+        return Task.CompletedTask;
+    }
+
+    public Task Hoard(bool leaks)
+    {
+        if (Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit") is null)
+            throw new InvalidOperationException("This process has no heap limit; set DOTNET_GCHeapHardLimit.");
+        var hoard = leaks ? Leaked : [];
+        while (true) hoard.AddLast(new byte[16 * 1024]);
     }
 
     public Task<long> Rings() => Task.FromResult(State.Rings);

@@ -19,13 +19,14 @@ sealed class HttpNode : IDisposable
 
     readonly HttpClient _http;
 
-    public HttpNode(string host, int port) => _http = new HttpClient(new SocketsHttpHandler
+    public HttpNode(string host, int port, string? token = null) => _http = new HttpClient(new SocketsHttpHandler
     {
         ConnectTimeout = TimeSpan.FromSeconds(5),
         UseProxy = false,
     })
     {
         BaseAddress = new Uri($"http://{host}:{port}"),
+        DefaultRequestHeaders = { Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token) },
         Timeout = Timeout.InfiniteTimeSpan,
     };
 
@@ -45,6 +46,20 @@ sealed class HttpNode : IDisposable
         SendAsync(HttpMethod.Delete, KeyPath(key), new ByteArrayContent([]), deadlineMs);
 
     public Task<Answer> HealthAsync() => SendAsync(HttpMethod.Get, "/health", null, DefaultDeadlineMs);
+
+    /// <summary>Checks a path as a readiness probe does, which accepts any body. Returns the problem, or null for a success status.</summary>
+    public async Task<string?> ProbeAsync(string path)
+    {
+        try
+        {
+            using var response = await _http.GetAsync(path, Soon);
+            return response.IsSuccessStatusCode ? null : $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
+        }
+        catch (HttpRequestException e)
+        {
+            return e.Message;
+        }
+    }
 
     public async Task<MembersView?> MembersAsync() => MembersView.From(await SendAsync(HttpMethod.Get, "/v1/members", null, DefaultDeadlineMs));
 

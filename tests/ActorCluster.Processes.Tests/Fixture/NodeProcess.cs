@@ -35,6 +35,12 @@ sealed record NodeSettings(
     /// <summary>Whether the node also serves the legacy APIs, on the three ports after the HTTP port: keys, Raft and tables.</summary>
     public bool ServesOlder { get; init; }
 
+    /// <summary>The token that the test sends to the node's HTTP API, or null if the node requires none.</summary>
+    public string? Token { get; init; }
+
+    /// <summary>The settings of an application node by name, which replace the options of a member, or null for a member.</summary>
+    public Dictionary<string, string>? Application { get; init; }
+
     /// <summary>Additional command-line options.</summary>
     public IReadOnlyList<string> More { get; init; } = [];
 }
@@ -53,7 +59,7 @@ sealed class NodeProcess : IDisposable
     public NodeProcess(NodeSettings settings)
     {
         Settings = settings;
-        Http = new HttpNode(settings.Host, settings.HttpPort);
+        Http = new HttpNode(settings.Host, settings.HttpPort, settings.Token);
         AppDomain.CurrentDomain.ProcessExit += Exiting;
     }
 
@@ -76,22 +82,7 @@ sealed class NodeProcess : IDisposable
         string[] command =
         [
             .. s.Within, "dotnet", .. s.Program is { } program ? [program, "node"] : (string[])[s.NodeDll ?? Dll],
-            "--name", s.Name, "--listen", s.Address, "--http", $"{s.Host}:{s.HttpPort}", "--seeds", s.Seeds,
-            "--expect", $"{s.Expect}", "--data", s.DataDirectory, "--partitions", $"{s.Partitions}", "--replication-factor", "3",
-            "--snapshot-entries", $"{s.SnapshotEntries}", "--placement-interval", s.PlacementInterval, "--lease-reads",
-            s.LeaseReads ? "true" : "false",
-            .. s.ServesOlder
-                ?
-                [
-                    "--older-keys",
-                    $"{s.Host}:{s.HttpPort + 1}",
-                    "--older-raft",
-                    $"{s.Host}:{s.HttpPort + 2}",
-                    "--older-tables",
-                    $"{s.Host}:{s.HttpPort + 3}",
-                ]
-                : (string[])[],
-            .. s.More,
+            .. s.Application is null ? OptionsOfMember(s) : [], .. s.More,
         ];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
@@ -104,6 +95,7 @@ sealed class NodeProcess : IDisposable
         if (s.HeapBytes == 0) start.Environment["DOTNET_TC_CallCountingDelayMs"] = "2710"; // hexadecimal: 10 s without new methods
         start.Environment.Remove("DOTNET_GCgen0size"); // drop the test host's setting, so that the node's memory use is as in production
         if (s.HeapBytes > 0) start.Environment["DOTNET_GCHeapHardLimit"] = s.HeapBytes.ToString("X", CultureInfo.InvariantCulture);
+        foreach (var (setting, value) in s.Application ?? []) start.Environment[$"ActorCluster__{setting}"] = value;
         Keep($"--- {s.Name} starts");
         var process = _process = new Process { StartInfo = start, EnableRaisingEvents = true };
         process.Exited += (_, _) =>
@@ -173,7 +165,7 @@ sealed class NodeProcess : IDisposable
     {
         Http.Dispose();
         Settings = settings;
-        Http = new HttpNode(settings.Host, settings.HttpPort);
+        Http = new HttpNode(settings.Host, settings.HttpPort, settings.Token);
     }
 
     /// <summary>Deletes the node's data directory. The node must be down.</summary>
@@ -192,6 +184,25 @@ sealed class NodeProcess : IDisposable
         _process?.Dispose();
         Http.Dispose();
     }
+
+    static string[] OptionsOfMember(NodeSettings s) =>
+    [
+        "--name", s.Name, "--listen", s.Address, "--http", $"{s.Host}:{s.HttpPort}", "--seeds", s.Seeds,
+        "--expect", $"{s.Expect}", "--data", s.DataDirectory, "--partitions", $"{s.Partitions}", "--replication-factor", "3",
+        "--snapshot-entries", $"{s.SnapshotEntries}", "--placement-interval", s.PlacementInterval, "--lease-reads",
+        s.LeaseReads ? "true" : "false",
+        .. s.ServesOlder
+            ?
+            [
+                "--older-keys",
+                $"{s.Host}:{s.HttpPort + 1}",
+                "--older-raft",
+                $"{s.Host}:{s.HttpPort + 2}",
+                "--older-tables",
+                $"{s.Host}:{s.HttpPort + 3}",
+            ]
+            : (string[])[],
+    ];
 
     void Exiting(object? sender, EventArgs e) => Kill();
 

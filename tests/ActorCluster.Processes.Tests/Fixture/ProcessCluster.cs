@@ -39,7 +39,8 @@ sealed class ProcessCluster : IDisposable
         long heapBytes = 0,
         Func<IReadOnlyList<NodeProcess>, Task>? start = null,
         bool older = false,
-        string? program = null)
+        string? program = null,
+        string? token = null)
     {
         var directory = on?.Directory ?? NewDirectory();
         var ports = Enumerable.Range(0, nodes).Select(_ => (Cluster: Ports.Take(), Http: Ports.Take(older ? 4 : 1))).ToList();
@@ -53,6 +54,7 @@ sealed class ProcessCluster : IDisposable
             HeapBytes = heapBytes,
             ServesOlder = older,
             Program = program,
+            Token = token,
         })).ToList();
         return await StartAsync(new ProcessCluster(directory, processes), start);
     }
@@ -61,7 +63,13 @@ sealed class ProcessCluster : IDisposable
     /// Starts a node on every host of a test network and waits until they serve. <paramref name="more"/> returns extra options by host.
     /// </summary>
     public static Task<ProcessCluster> StartAsync(
-        TestNetwork network, int nodes, int partitions, Func<int, string[]> more, string? program = null, string? nodeDll = null)
+        TestNetwork network,
+        int nodes,
+        int partitions,
+        Func<int, string[]> more,
+        string? program = null,
+        string? nodeDll = null,
+        string? token = null)
     {
         const int Port = 4050;
         const int Http = 8080;
@@ -75,6 +83,7 @@ sealed class ProcessCluster : IDisposable
                 More = more(i),
                 Program = program,
                 NodeDll = nodeDll,
+                Token = token,
             }))]));
     }
 

@@ -39,7 +39,7 @@ sealed class TestNetwork : IDisposable
                 null,
                 $"link add {_name} type bridge",
                 $"link set {_name} addrgenmode none",
-                $"address add {_subnet}.254/24 dev {_name}",
+                $"address add {OwnAddress}/24 dev {_name}",
                 $"link set {_name} up");
             for (var host = 0; host < hosts; host++)
             {
@@ -67,6 +67,9 @@ sealed class TestNetwork : IDisposable
 
     /// <summary>The reason why test networks are unavailable on this machine, or null if they are available.</summary>
     public static string? WhyNot { get; } = Try();
+
+    /// <summary>The address at which the hosts reach this process.</summary>
+    public string OwnAddress => $"{_subnet}.254";
 
     public string AddressOf(int host) => string.Create(CultureInfo.InvariantCulture, $"{_subnet}.{host + 1}");
 
