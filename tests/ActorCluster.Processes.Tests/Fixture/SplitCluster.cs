@@ -176,7 +176,7 @@ sealed class SplitCluster : IAsyncDisposable
             ? ProcessCluster.StartAsync(Partitions, nodes: StorageNodes, more: _ => options, token: Secret)
             : ProcessCluster.StartAsync(_network, StorageNodes, Partitions, _ => options, token: Secret));
 
-        var clientOptions = new ActorClusterClientOptions { Tls = WriteClientFiles("operator"), Token = Secret, RequestTimeout = WaitTimeout };
+        var clientOptions = new ActorClusterClientOptions { Tls = WriteClientFiles("operator"), Token = Secret, RequestTimeout = Patience };
         await using (var first = await ActorClusterClient.ConnectAsync(_storage.Addresses, clientOptions))
         {
             _applicationToken = await first.Access.CreateAsync("application", AccessRole.Application);
