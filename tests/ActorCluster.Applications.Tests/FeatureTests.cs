@@ -1,4 +1,3 @@
-using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Testing.Observers;
 using ActorCluster.Testing.Transactions;
@@ -44,6 +43,9 @@ public sealed class FeatureTests
         Assert.Equal(40, await client.Purse("p0").Balance());
         var rich = await UntilAsync(() => CountRichAsync(second.Grains), count => count is not null);
         Assert.Equal(7, rich);
+        var poor = await client.Query<PurseState>("purse").Where(purse => purse.Balance < 100).ToListAsync();
+        Assert.Equal([("p0", 40), ("p1", 90)], poor.Select(purse => (purse.Identity, purse.State.Balance)).Order());
+        Assert.InRange(await client.ListGrains("purse").Active().CountAsync(), 1, 9);
 
         static async Task<long?> CountRichAsync(IGrainCaller caller)
         {
@@ -56,6 +58,26 @@ public sealed class FeatureTests
                 return null;
             }
         }
+    }
+
+    [Fact]
+    public async Task OperatorsExportImportInspectAndFilterStates()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var client = await cluster.ConnectAsync();
+        await cluster.AddAsync();
+        await client.Tally("t").Add();
+        using var file = new MemoryStream();
+        await client.Transfer.ExportAsync("tally", file);
+        await client.Tally("t").Add();
+
+        file.Position = 0;
+        var imported = await client.Transfer.ImportAsync("tally", file, new GrainImportOptions { Existing = ExistingGrains.Replace });
+
+        Assert.Equal(1, imported.Replaced);
+        Assert.Equal(1, await client.Tally("t").Count());
+        Assert.Equal("", (await client.Repair.InspectAsync("tally", "t")).StateError);
+        Assert.Equal(1, await client.Query<TallyState>("tally").AllowScan().Where(tally => tally.Count == 1).CountAsync());
     }
 
     [Fact]

@@ -23,13 +23,14 @@ sealed partial class ApplicationService(
     readonly ILogger _logger = Proto.Log.CreateLogger("ActorCluster.Applications");
     readonly Dictionary<string, AttachedNode> _nodes = new(StringComparer.Ordinal);
     ITimer? _timer;
+    long _loggedInterval = -1;
     bool _isStopped;
 
     public RecordedBuilds Builds => builds;
 
     public void Serve()
     {
-        node.Links.CheckResponse = ResponseRules.Check;
+        node.Links.CheckResponse = CheckResponse;
         node.Links.Reversed.Ended += Disconnected;
         hosts.Changed += KeepTicking;
         node.Links.Handlers.Answer(LinkMessage.ContentOneofCase.ApplicationRequest, async (from, message) =>
@@ -60,6 +61,15 @@ sealed partial class ApplicationService(
     }
 
     static ApplicationReply Reject(ErrorCode code, string message) => new() { Failure = Failures.NotExecuted(code, message) };
+
+    /// <summary>The sender of the request tries another node, so only the log shows the cause.</summary>
+    string? CheckResponse(LinkMessage request, LinkMessage response)
+    {
+        if (ResponseRules.Check(request, response) is not { } problem) return null;
+        var interval = node.NowMs / (long)HandlerLog.Interval.TotalMilliseconds;
+        if (Interlocked.Exchange(ref _loggedInterval, interval) != interval) LogInvalidResponse(node.Name, problem);
+        return problem;
+    }
 
     async ValueTask<ApplicationReply> ExecuteAsync(LinkPeer from, ApplicationRequest request)
     {
@@ -227,4 +237,7 @@ sealed partial class ApplicationService(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Name}: the application node {Node} was lost, because {Reason}")]
     partial void LogLost(string name, string node, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Name} has rejected a response of an application node: {Problem}")]
+    partial void LogInvalidResponse(string name, string problem);
 }

@@ -20,8 +20,10 @@ static class ResponseRules
             (Content.DeploymentRequest, Content.DeploymentReply) => Check(request.DeploymentRequest, response.DeploymentReply),
             (Content.ComputeIndexValues, Content.ComputedIndexValues) => Check(request.ComputeIndexValues, response.ComputedIndexValues),
             (Content.ConvertState, Content.ConvertedState) => request.ConvertState.Replace is null ? null : Check(response.ConvertedState),
+            (Content.EvaluateStates, Content.GrainQueryReply) => Check(request.EvaluateStates, response.GrainQueryReply),
+            (Content.TransferRequest, Content.TransferReply) => Check(request.TransferRequest, response.TransferReply),
             (Content.CommitRequest, Content.CommitReply) or (Content.GetLastFault, Content.LastFault) => null,
-            _ => $"{response.ContentCase} is no response to {request.ContentCase}",
+            _ => $"{response.ContentCase} is not a response to {request.ContentCase}",
         };
     }
 
@@ -42,6 +44,19 @@ static class ResponseRules
         if (!computed.Values.All(value => requested.Remove((value.Identity, value.Version)))) return "values has a grain that was not requested";
         if (requested.Count > 0) return "values lacks a grain";
         return computed.Values.Any(value => value.Value.Length > IndexLimits.ValueBytes) ? $"a value exceeds {IndexLimits.ValueBytes} bytes" : null;
+    }
+
+    static string? Check(EvaluateStates request, GrainQueryReply reply)
+    {
+        var requested = request.Grains.Select(grain => grain.Identity).ToHashSet(StringComparer.Ordinal);
+        return reply.Grains.All(grain => requested.Remove(grain.Identity)) ? null : "grains has one that was not requested";
+    }
+
+    static string? Check(TransferRequest request, TransferReply reply)
+    {
+        var requested = (request.Encode ?? request.Describe)?.Grains.Select(grain => grain.Identity) ?? [];
+        var isSame = requested.SequenceEqual(reply.Grains.Select(grain => grain.Identity), StringComparer.Ordinal);
+        return isSame || reply.Failure is not null ? null : "grains are not those of the request";
     }
 
     /// <summary>An oversized state is the operator's mistake, which the repair reports.</summary>
