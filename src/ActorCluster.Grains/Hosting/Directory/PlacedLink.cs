@@ -130,7 +130,9 @@ sealed class PlacedLink(
             var leftMs = endsMs - execution.NowMs;
             var hasTimedOut = reply.Failure is { Code: ErrorCode.DeadlineExceeded, Outcome: OutcomeKind.Unknown }
                 && execution.NowMs - beganMs > attemptMs / 2;
-            if (!hasTimedOut || leftMs <= 0 || _activation.State == ActivationState.Ended) return reply;
+
+            // A retry after the loss of the node would not be sent, and would hide that the call was running there.
+            if (!hasTimedOut || leftMs <= 0 || _activation.State == ActivationState.Ended || _host.Lost.IsCancellationRequested) return reply;
             attempt = new GrainCall(call) { Repeated = true, PatienceMs = (uint)Math.Min(call.PatienceMs, leftMs) };
             attemptMs = Math.Min(2 * attemptMs, longestMs);
         }
