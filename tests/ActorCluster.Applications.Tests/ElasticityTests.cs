@@ -27,6 +27,24 @@ public sealed class ElasticityTests
     }
 
     [Fact]
+    public async Task WithoutNodes_GrainsCanBeInspected_AndAreNotReportedAsUnserved()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var (node, client) = (await cluster.AddAsync(), await cluster.ConnectAsync());
+        await client.Tally("t").Add();
+        await node.StopAsync();
+        await UntilAsync(() => cluster.Catalog.Nodes.Count == 0);
+
+        var details = await client.Repair.InspectAsync("tally", "t");
+        Assert.Contains("1", details.StateJson, StringComparison.Ordinal);
+        Assert.Contains("tally", details.StateError, StringComparison.Ordinal);
+        Assert.Empty((await client.Admin.DeploymentAsync()).Unserved);
+
+        await client.Admin.RemoveApplicationAsync("shop");
+        await UntilAsync(() => client.Admin.DeploymentAsync(), report => report.Unserved is [{ Kind: "tally", Grains: 1 }]);
+    }
+
+    [Fact]
     public async Task ReplacingNodesUnderLoadFailsNoCall_AndRepeatsNone()
     {
         await using var cluster = await SplitCluster.StartAsync(3);

@@ -168,8 +168,9 @@ sealed class QueryService(NodeContext node, GrainKinds kinds, KindHosts hosts, D
             Grains = { batch },
         };
         var newest = batch.Select(grain => grain.StateVersion).DefaultIfEmpty().Max();
-        var (response, failure) = await hosts.AskAsync(
-            query.Kind, new LinkMessage { EvaluateStates = request }, node.Options.RequestTimeout, deadline, newest);
+        var message = new LinkMessage { EvaluateStates = request };
+        var timeout = node.Options.RequestTimeout;
+        var (response, failure) = await hosts.AskAsync(query.Kind, message, timeout, patience: timeout, deadline, newest);
         if (failure is null) return response!.GrainQueryReply;
         return failure.Code == ErrorCode.UnknownKind && query.StateForm == StateForm.Json && plan.Residual.Count == 0
             ? new GrainQueryReply { Grains = { batch.Select(grain => StateEvaluator.AsStored(grain, "no node has the code to read this state")) } }

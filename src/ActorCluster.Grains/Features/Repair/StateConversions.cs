@@ -10,6 +10,8 @@ namespace ActorCluster.Grains.Actors;
 /// <summary>Runs a kind's <see cref="StateCodec"/> on a node that has the kind, because a partition's leader may lack it.</summary>
 sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts hosts)
 {
+    static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(1);
+
     /// <summary>Conversions run application code, which must not run on the thread that reads a link.</summary>
     public void Serve(LinkHandlers handlers) =>
         handlers.Answer(LinkMessage.ContentOneofCase.ConvertState, async (_, message) =>
@@ -31,7 +33,11 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
         {
             var request = new ConvertState { Kind = kind, State = stored.State, StateVersion = stored.StateVersion, Version = stored.Version };
             (request.Replace, request.EnumNames) = (replacement, enumNames);
-            return hosts.AskAsync(kind, new LinkMessage { ConvertState = request }, node.Options.RequestTimeout, ct, stateVersion);
+            var timeout = node.Options.RequestTimeout;
+
+            // A reader can do without the code, for example while the application has scaled to zero, so it does not wait until its deadline.
+            var patience = replacement is null && ReadPatience < timeout ? ReadPatience : timeout;
+            return hosts.AskAsync(kind, new LinkMessage { ConvertState = request }, timeout, patience, ct, stateVersion);
         }
     }
 

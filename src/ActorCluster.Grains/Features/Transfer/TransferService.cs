@@ -165,7 +165,8 @@ sealed class TransferService(
         var newest = hosts.ManifestsOf(request.Kind).Select(manifest => manifest.StateVersion).DefaultIfEmpty().Max();
         var version = Math.Min(newest, (request.Encode ?? request.Describe).Grains.Max(grain => grain.StateVersion));
         var message = new LinkMessage { TransferRequest = request };
-        var (response, failure) = await hosts.AskAsync(request.Kind, message, node.Options.RequestTimeout, deadline, version);
+        var timeout = node.Options.RequestTimeout;
+        var (response, failure) = await hosts.AskAsync(request.Kind, message, timeout, patience: timeout, deadline, version);
         return failure is null ? response!.TransferReply : Fail(failure.Code, failure.Message);
     }
 

@@ -30,7 +30,7 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
     public IEnumerable<string> Names => kinds.Names.Union(Catalog.Kinds, StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
     /// <summary>Gets the singleton kinds of all members.</summary>
-    public IEnumerable<string> Singletons => kinds.Singletons.Union(Catalog.Kinds.Where(kind => OptionsOf(kind).IsSingleton));
+    public IEnumerable<string> SingletonKinds => kinds.SingletonKinds.Union(Catalog.Kinds.Where(kind => OptionsOf(kind).IsSingleton));
 
     /// <summary>Returns whether this node or another member has a replicated kind.</summary>
     public bool IsKnown(string kind) => kinds.Contains(kind) || Catalog.Find(kind) is not null;
@@ -97,11 +97,12 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
     /// <summary>Sends a request to this node if it has a kind, and otherwise to the nodes that have it, until one of them responds.</summary>
     /// <param name="kind">The kind whose code the request needs.</param>
     /// <param name="request">The request, which must be safe to execute twice.</param>
-    /// <param name="timeout">How long each node may take, and how long to wait for a node to become available.</param>
+    /// <param name="timeout">How long each node may take.</param>
+    /// <param name="patience">How long to wait for a node to become available.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <param name="stateVersion">The version of the state that the node must be able to read.</param>
     public async ValueTask<(LinkMessage? Reply, Failure? Failure)> AskAsync(
-        string kind, LinkMessage request, TimeSpan timeout, CancellationToken ct, uint stateVersion = 0)
+        string kind, LinkMessage request, TimeSpan timeout, TimeSpan patience, CancellationToken ct, uint stateVersion = 0)
     {
         if (HasCode(kind) && kinds.OptionsOf(kind).StateVersion >= stateVersion)
             return await SendAsync(node.Name, node.State.Address, request, timeout, ct).ConfigureAwait(false);
@@ -116,7 +117,7 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
                 if (response.Failure is not { } failure || !Failures.IsTransient(failure.Code)) return response;
             }
 
-            if (node.Time.GetElapsedTime(began) >= timeout || !await PauseAsync(ct).ConfigureAwait(false))
+            if (node.Time.GetElapsedTime(began) >= patience || !await PauseAsync(ct).ConfigureAwait(false))
                 return (null, Unavailable(kind, identity: "", what));
         }
 

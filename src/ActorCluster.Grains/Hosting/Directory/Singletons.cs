@@ -16,7 +16,7 @@ sealed class Singletons(IContext context, NodeContext node, KindHosts hosts, Act
 
     public void KeepAll()
     {
-        foreach (var kind in hosts.Singletons) Keep(kind);
+        foreach (var kind in hosts.SingletonKinds) Keep(kind);
     }
 
     public void KeepLater(string kind)

@@ -17,7 +17,8 @@ static class Unserved
     public static List<UnservedWork> Find(
         IEnumerable<UnservedWork> stored, IEnumerable<DelayedDeliveries> delayed, BuildCatalog catalog, Func<string, bool> isBuiltIn)
     {
-        var builds = catalog.AvailableBuilds.Append(catalog.Own.Build).Distinct().ToList();
+        // An application that has scaled to zero needs no operator. The metric of waiting grains shows when it needs a node.
+        var builds = catalog.AvailableBuilds.Concat(catalog.Applications.ScaledToZero).Append(catalog.Own.Build).Distinct().ToList();
         // Of a node that has advertised nothing, only the kinds are known. It is assumed to handle all that they need.
         var assumed = catalog.Members.Where(member => member.IsActive && catalog.Of(member)?.Incarnation != member.Incarnation)
             .SelectMany(member => member.Node.Kinds).ToHashSet(StringComparer.Ordinal);

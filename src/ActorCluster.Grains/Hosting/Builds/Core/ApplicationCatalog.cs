@@ -56,6 +56,9 @@ sealed record ApplicationCatalog
     /// <summary>Gets all builds: first those that have a node, and among equals the newest.</summary>
     public IEnumerable<Build> Builds => Attached.Except(Recorded).Concat(Recorded.Reverse()).OrderByDescending(IsAttached);
 
+    /// <summary>Gets the builds of the applications that have no attached node.</summary>
+    public IEnumerable<Build> ScaledToZero => Recorded.Where(build => Attached.All(other => other.Manifest.Name != build.Manifest.Name));
+
     public bool IsAttached(Build build) => Running.ContainsKey(build.Id);
 
     /// <summary>Adds a node that is not listed.</summary>

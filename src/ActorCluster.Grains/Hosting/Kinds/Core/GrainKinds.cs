@@ -235,7 +235,7 @@ public sealed class GrainKinds
         _incoming.Count == 0 ? [] : _filters.GetOrAdd(kind, static (kind, all) => [.. all.Where(filter => filter.Covers(kind))], _incoming);
 
     /// <summary>The singleton kinds.</summary>
-    internal IEnumerable<string> Singletons => _names.Where(kind => OptionsOf(kind).IsSingleton);
+    internal IEnumerable<string> SingletonKinds => _names.Where(kind => OptionsOf(kind).IsSingleton);
 
     /// <summary>Whether any kind has stateless workers.</summary>
     internal bool HasWorkers => _kinds.Values.Any(kind => kind.Options.Workers > 0);
