@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
+using ActorCluster.Simulation.Applications;
 using ActorCluster.Simulation.Grains;
 using ActorCluster.Simulation.Groups;
 using ActorCluster.Simulation.Tests.Rules;
@@ -22,19 +23,22 @@ public abstract class FeatureTest
         FaultEvery = TimeSpan.FromMilliseconds(600),
     };
 
+    static readonly GrainSimulationOptions OnApplicationNodes = Options with { ApplicationNodes = 2, ApplicationFaults = [ApplicationFault.Kill] };
+
     GrainCluster? _cluster;
 
     protected GrainCluster Cluster => _cluster ?? throw new InvalidOperationException("The scenario has not started.");
 
     protected Task Delay(int ms) => Task.Delay(TimeSpan.FromMilliseconds(ms), Cluster.Time);
 
-    /// <summary>Runs a scenario with each seed. It also checks that faults occurred, and that a seed gives the same run twice.</summary>
+    /// <summary>Runs a scenario in both topologies. It also checks that faults occurred, and that a seed gives the same run twice.</summary>
     protected Coverage Check(Func<TimeProvider, GrainKinds> kinds, Func<Task> scenario)
     {
         var coverage = GrainSimulation.Check(kinds, Start, Seeds, Options);
         Assert.Contains(coverage.Counts.Keys, what => what is "nemesis: Kill" or "nemesis: PowerLoss");
         Assert.Contains(coverage.Counts.Keys, what => what is "nemesis: Partition" or "nemesis: IsolateLeader");
         Assert.Equal(TraceHash(), TraceHash());
+        GrainSimulation.Check(kinds, Start, Math.Max(1, Seeds / 3), OnApplicationNodes);
         return coverage;
 
         ulong TraceHash() => GrainSimulation.Run((ulong)Seeds + 1, kinds, Start, Options).TraceHash;
