@@ -1,4 +1,3 @@
-using ActorCluster.Grains;
 using Proto;
 using Proto.Cluster;
 

@@ -3,10 +3,10 @@ namespace ActorCluster.Simulation.Applications;
 /// <summary>What can happen to the application nodes of a simulation.</summary>
 enum ApplicationFault
 {
-    /// <summary>A node ends at once, and another starts later.</summary>
+    /// <summary>A node ends abruptly, and another starts later.</summary>
     Kill,
 
-    /// <summary>All nodes end at once, so that there is none for a while.</summary>
+    /// <summary>All nodes end together, so that there is none for a while.</summary>
     KillAll,
 
     /// <summary>A node stops running, often for longer than its storage nodes wait.</summary>

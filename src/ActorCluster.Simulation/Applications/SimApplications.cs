@@ -41,7 +41,7 @@ sealed class SimApplications(GrainRun run, int slots, int firstEndpoint, Func<in
     }
 
     /// <param name="slot">The slot.</param>
-    /// <param name="closesConnections">Whether the storage nodes notice it at once, as they do unless the machine is gone too.</param>
+    /// <param name="closesConnections">Whether the storage nodes notice it immediately, as they do unless the machine is gone too.</param>
     public void Kill(int slot, bool closesConnections = true)
     {
         if (_slots[slot] is not { } process) return;

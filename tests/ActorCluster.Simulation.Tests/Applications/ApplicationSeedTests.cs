@@ -1,7 +1,6 @@
 using System.Globalization;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
-using ActorCluster.Raft;
 using ActorCluster.Simulation.Applications;
 using ActorCluster.Simulation.Grains;
 using ActorCluster.Simulation.Groups;

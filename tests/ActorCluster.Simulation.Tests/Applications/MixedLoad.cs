@@ -45,7 +45,7 @@ sealed class MixedLoad(GrainCluster cluster)
     readonly PurseLoad _bank = new(purses: 4, cluster.Random.Next);
     readonly BulletinReader _reader = new();
 
-    /// <summary>The number of gaps that the reader had been told of before each post.</summary>
+    /// <summary>The number of gaps that the reader had seen before each post.</summary>
     readonly Dictionary<int, int> _gapsBefore = [];
 
     /// <summary>Gets the messages of the calls that have failed.</summary>

@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Statistics;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using Google.Protobuf;

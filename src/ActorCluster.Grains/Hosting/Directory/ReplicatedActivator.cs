@@ -1,6 +1,5 @@
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
-using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;

@@ -1,5 +1,4 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;

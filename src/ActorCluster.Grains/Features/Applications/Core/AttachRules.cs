@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;

@@ -1,6 +1,5 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
