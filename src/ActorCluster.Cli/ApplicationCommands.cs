@@ -15,7 +15,7 @@ sealed class ApplicationCommands
         _ctl = ctl;
         Root = new Command("applications", "manages the applications of application nodes, which actorctl status lists")
         {
-            ctl.Command("remove", "removes an application that has no nodes, so that its calls fail immediately; its grains stay", RemoveAsync, _name),
+            ctl.Command("remove", "removes an application without nodes, so that its calls fail immediately; its grains stay", RemoveAsync, _name),
         };
     }
 
