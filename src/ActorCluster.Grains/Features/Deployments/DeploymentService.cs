@@ -68,7 +68,7 @@ sealed class DeploymentService(
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
-            return Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid message for {request.Call.MessageType}: {e.Message}");
+            return RequestReader.Unreadable(request.Call.MessageType, e);
         }
     }
 }

@@ -46,10 +46,14 @@ static class RequestReader
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {
-            // Any exception from the deserializer means that the message is invalid.
-            return (null, Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid message for {name}: {e.Message}"));
+            return (null, Unreadable(name, e));
         }
     }
+
+    /// <summary>Returns the failure for an exception of the deserializer. Another grain may have taken the memory, so a retry can succeed.</summary>
+    public static Failure Unreadable(string name, Exception error) => error.GetBaseException() is OutOfMemoryException
+        ? Failures.NotExecuted(ErrorCode.Overloaded, $"the node has no memory to read the message for {name}; retry later")
+        : Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid message for {name}: {error.Message}");
 
     /// <summary>Returns the ticks of a timer that runs a delegate.</summary>
     /// <param name="declared">The application's delegate, whose attributes apply.</param>
