@@ -20,6 +20,9 @@ sealed class ShopLoad(IGrainCaller grains, PaymentService payments) : IApplicati
     readonly Lazy<Task> _filled = new(() => Task.WhenAll(
         Enumerable.Range(0, Skus).Select(sku => grains.Stock(SkuOf(sku)).FillAsync(new Delivery { Count = InitialStock, Cents = Price }))));
 
+    readonly CancellationTokenSource _disposed = new();
+
+    Task<List<string>>? _sales;
     int _customers;
     int _paid;
 
@@ -29,6 +32,9 @@ sealed class ShopLoad(IGrainCaller grains, PaymentService payments) : IApplicati
     {
         await _filled.Value;
         var customer = Interlocked.Increment(ref _customers);
+
+        // The topic retains fewer events than a long run publishes, so it is read from the start.
+        if (customer == 1) _sales = ReadSalesAsync();
         string[] paths =
         [
             .. LinesOf(customer).Select(line => $"carts/c{customer}/{line.Sku}?count={line.Count}"),
@@ -59,13 +65,17 @@ sealed class ShopLoad(IGrainCaller grains, PaymentService payments) : IApplicati
 
         // All workflows have ended, so an event without an ID marks the end of the sales.
         await grains.PublishAsync(OrderWorkflow.Sales, new OrderState { Status = Status.Paid });
-        var sales = grains.ReadTopicAsync(OrderWorkflow.Sales, from: 1, Soon).Select(sale => OrderState.Parser.ParseFrom(sale.Message).Id);
-        Assert.Equal(orders.Select(order => order.Id).Order(), (await sales.TakeWhile(id => id.Length > 0).ToListAsync()).Order());
+        Assert.Equal(orders.Select(order => order.Id).Order(), (await _sales!.WaitAsync(Soon)).Order());
     }
 
     public override string ToString() => $"{_customers} customers, {_paid} verified orders, failed requests: [{string.Join("; ", _failures)}]";
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _disposed.Cancel();
+        _disposed.Dispose();
+        _http.Dispose();
+    }
 
     static string SkuOf(int number) => $"sku{number % Skus}";
 
@@ -73,6 +83,12 @@ sealed class ShopLoad(IGrainCaller grains, PaymentService payments) : IApplicati
 
     static Line[] LinesOf(int customer) =>
         [new() { Sku = SkuOf(customer), Count = 1 + (customer % 3) }, new() { Sku = SkuOf(customer + 1), Count = 1 }];
+
+    async Task<List<string>> ReadSalesAsync()
+    {
+        var sales = grains.ReadTopicAsync(OrderWorkflow.Sales, from: 1, _disposed.Token);
+        return await sales.Select(sale => OrderState.Parser.ParseFrom(sale.Message).Id).TakeWhile(id => id.Length > 0).ToListAsync();
+    }
 
     /// <summary>Waits until a customer's order is paid and returns it, or returns null if the customer's checkout did not happen.</summary>
     async Task<OrderState?> SettleAsync(int customer)
