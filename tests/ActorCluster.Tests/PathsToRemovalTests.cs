@@ -47,6 +47,10 @@ public partial class PathsToRemovalTests
             "ActorCluster.Server/Hosting/ClusterNodeService.cs",
             "OnlyOnRanToCompletion",
             "the node has left: an operator asked for it, and the coordinator group committed it"),
+        (
+            "ActorCluster.Server/Applications/FullHeap.cs",
+            "Environment.FailFast(",
+            OwnDoing + ", made only by an application node, which has no replica or vote (ApplicationCrashTests)"),
         ("ActorCluster.Server/KeyspaceHost.cs", "Subscribe<HostActorFailed>", OwnFault),
         ("ActorCluster.Server/KeyspaceHost.cs", "Fail(e);", OwnFault),
         ("ActorCluster.Server/ClusterNode.cs", "Fail(e);", OwnFault),
