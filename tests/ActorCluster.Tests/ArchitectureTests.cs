@@ -120,7 +120,7 @@ public partial class ArchitectureTests
     [Fact]
     public void No_part_of_the_grain_engine_receives_a_locator()
     {
-        string[] roots = ["GrainHost.Released.cs", "GrainHost.cs", "GrainHosting.cs", "GrainFeatures.cs"];
+        string[] roots = ["GrainHost.cs", "HostingActor.cs", "GrainHosting.cs", "GrainFeatures.cs"];
         var wrong = Lines("src").Where(line => line.IsCode && !roots.Contains(Path.GetFileName(line.File)) && Locator().IsMatch(line.Text));
 
         Assert.Empty(wrong);

@@ -69,7 +69,7 @@ sealed class GrainHosting
 
     public GrainService Calls { get; }
 
-    /// <summary>Creates the parts whose state only the mailbox of <see cref="GrainHost"/> uses.</summary>
+    /// <summary>Creates the parts whose state only the mailbox of <see cref="HostingActor"/> uses.</summary>
     public (GrainDirectory Directory, ActivationHost Host, Guests Guests) CreateOwnedParts(IContext context, IGrainLocks locks)
     {
         var host = new ActivationHost(context, Node, Hosts, _factory, Statistics, new Evictor(context, Node, Hosts, Execution.Memory), Rejections);

@@ -9,17 +9,8 @@ namespace ActorCluster.Grains.Actors;
 /// The <c>grains</c> actor, which locates virtual actors and activates those that are not active. Its mailbox orders the work of the node's
 /// directory, which decides for the partitions that the node leads, and of its host, which runs grains for any leader.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class GrainHost : IActor
+sealed class HostingActor(GrainHosting hosting, IGrainLocks locks) : IActor
 {
-    public const string ActorName = WellKnownNames.HostActor;
-
-    /// <summary>The kind of a partition's own virtual actor. Every key of the partition is an identity of that actor.</summary>
-    public const string KvKind = WellKnownNames.KvKind;
-
-    readonly GrainHosting _hosting;
-    readonly IGrainLocks _locks;
-
     // The parts keep the context that messages arrive with, so they are created with the first message.
     GrainDirectory _directory = null!;
     ActivationHost _host = null!;
@@ -28,12 +19,6 @@ public sealed partial class GrainHost : IActor
     EventStreamSubscription<object>? _leaderships;
     EventStreamSubscription<object>? _removals;
     Action? _buildsChanged;
-
-    GrainHost(GrainHosting hosting, IGrainLocks locks) => (_hosting, _locks) = (hosting, locks);
-
-    /// <summary>Starts the actor. Call this before the node leads a partition, so that it misses no event.</summary>
-    internal static PID Spawn(ActorSystem system, GrainHosting hosting, IGrainLocks locks) =>
-        system.Root.SpawnNamed(Props.FromProducer(() => new GrainHost(hosting, locks)).FailingTheNode(system, ActorName), ActorName);
 
     public Task ReceiveAsync(IContext context)
     {
@@ -108,31 +93,31 @@ public sealed partial class GrainHost : IActor
 
     void Start(IContext context)
     {
-        (_directory, _host, _guests) = _hosting.CreateOwnedParts(context, _locks);
+        (_directory, _host, _guests) = hosting.CreateOwnedParts(context, locks);
         var (root, self) = (context.System.Root, context.Self);
         _leaderships = context.System.EventStream.Subscribe<PartitionLeadership>(change => root.Send(self, change));
         _removals = context.System.EventStream.Subscribe<RejoiningAfterRemoval>(removal => root.Send(self, removal));
-        _hosting.Hosts.Changed += _buildsChanged = () =>
+        hosting.Hosts.Changed += _buildsChanged = () =>
         {
-            if (_hosting.Hosts.Catalog.IsMixed) root.Send(self, new BuildsChanged());
+            if (hosting.Hosts.Catalog.IsMixed) root.Send(self, new BuildsChanged());
         };
         _host.ScheduleSweeps();
 
         // Pick up the partitions that this node already leads, because their events are not published again after this actor restarts.
-        foreach (var leadership in _hosting.Node.State.Led) _directory.LeadershipChanged(leadership);
+        foreach (var leadership in hosting.Node.State.Led) _directory.LeadershipChanged(leadership);
     }
 
     async Task StopAsync(IContext context)
     {
         _leaderships?.Unsubscribe();
         _removals?.Unsubscribe();
-        _hosting.Hosts.Changed -= _buildsChanged;
+        hosting.Hosts.Changed -= _buildsChanged;
         _host.Dispose();
         var working = _host.WithDeactivationWork();
         EndAll(DeactivationReason.NodeStopping, "the node is stopping");
-        var node = _hosting.Node;
+        var node = hosting.Node;
         var stops = working.Select(context.System.Root.StopAsync);
-        await _hosting.Execution.PendingDeactivations.EndedAsync(stops, node.Options.ActivationTimeout, node.Time);
+        await hosting.Execution.PendingDeactivations.EndedAsync(stops, node.Options.ActivationTimeout, node.Time);
     }
 
     void EndAll(DeactivationReason why, string reason)

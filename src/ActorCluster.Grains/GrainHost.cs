@@ -6,9 +6,21 @@ using Proto;
 
 namespace ActorCluster.Grains.Actors;
 
-/// <summary>These members were released, and remain for the programs that use them. The runtime does not.</summary>
-public sealed partial class GrainHost
+/// <summary>The <c>grains</c> actor, which locates virtual actors and activates those that are not active.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class GrainHost : IActor
 {
+    public const string ActorName = WellKnownNames.HostActor;
+
+    /// <summary>The kind of a partition's own virtual actor. Every key of the partition is an identity of that actor.</summary>
+    public const string KvKind = WellKnownNames.KvKind;
+
+    readonly HostingActor _actor;
+
+    GrainHost(HostingActor actor) => _actor = actor;
+
+    public Task ReceiveAsync(IContext context) => _actor.ReceiveAsync(context);
+
     /// <summary>Starts the host and all grain features with default limits. <see cref="GrainRuntime"/> also starts partitions.</summary>
     public static PID Spawn(ActorSystem system, Shared shared)
     {
@@ -21,7 +33,14 @@ public sealed partial class GrainHost
         return new GrainFeatures(system, node, kinds, shared.Grains ?? new GrainClient(caller), lookup, environment).Host;
     }
 
-    /// <summary>The arguments of <see cref="Spawn(ActorSystem, Shared)"/>.</summary>
+    /// <summary>Starts the actor. Call this before the node leads a partition, so that it misses no event.</summary>
+    internal static PID Spawn(ActorSystem system, GrainHosting hosting, IGrainLocks locks)
+    {
+        var props = Props.FromProducer(() => new GrainHost(new HostingActor(hosting, locks)));
+        return system.Root.SpawnNamed(props.FailingTheNode(system, ActorName), ActorName);
+    }
+
+    /// <summary>The arguments of <see cref="Spawn(ActorSystem, Shared)"/>. Both remain for released programs, and the runtime uses neither.</summary>
     /// <param name="State">This node's view of the keyspace.</param>
     /// <param name="Links">The connections to other nodes.</param>
     /// <param name="Kinds">The replicated grain kinds.</param>
