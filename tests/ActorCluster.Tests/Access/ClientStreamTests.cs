@@ -23,15 +23,17 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
     public void Its_frames_have_the_bytes_of_the_nodes_frames()
     {
         Assert.Equal(FieldsOf(LinkFrame.Descriptor), FieldsOf(StreamFrame.Descriptor));
-        Assert.Equal(FieldsOf(LinkGreeting.Descriptor), FieldsOf(StreamGreeting.Descriptor));
+
+        // The versioned API is for clients, so it does not offer the fields with which an application node attaches.
+        Assert.Equal(FieldsOf(LinkGreeting.Descriptor, "application_secret", "is_reversed"), FieldsOf(StreamGreeting.Descriptor));
         Assert.Subset(FieldsOf(LinkMessage.Descriptor), FieldsOf(StreamMessage.Descriptor));
         Assert.All(
             LinkMessage.Descriptor.Fields.InFieldNumberOrder().Where(f => f.ContainingOneof is null),
             f => Assert.NotNull(StreamMessage.Descriptor.FindFieldByName(f.Name)));
 
-        static HashSet<string> FieldsOf(MessageDescriptor message) =>
+        static HashSet<string> FieldsOf(MessageDescriptor message, params string[] omitted) =>
             [
-                .. message.Fields.InFieldNumberOrder().Select(
+                .. message.Fields.InFieldNumberOrder().Where(f => !omitted.Contains(f.Name)).Select(
                     f => f.ToProto().ToString().Replace(".links.Link", ".v1.Stream", StringComparison.Ordinal)),
             ];
     }
