@@ -55,5 +55,7 @@ sealed class HeldObjects
     static bool BelongsToNode(object part) =>
         part is not (MemberInfo or Assembly or Thread or ExecutionContext or TaskScheduler or ITimer or Google.Protobuf.Reflection.IDescriptor)
         && part.GetType().Assembly != typeof(GrainNode).Assembly
+        // All tests of the process share the serializer, whose codecs grow with the types that they use.
+        && part.GetType().Name != "GraphSerializer"
         && part.GetType().Namespace?.Split('.') is not (["System", "Diagnostics", ..] or ["System", "Text", "Json", ..] or ["Microsoft", ..]);
 }
