@@ -85,7 +85,7 @@ public sealed class SegmentTests : ScriptTest
         Fails(canceled, ErrorCode.DeadlineExceeded, OutcomeKind.Unknown);
         Assert.InRange(Interleaved(TwoLines("other")).Result, 3, 4);
 
-        // Both calls resume at the same time, and nobody waits for the canceled one, so its last segment may commit after that response.
+        // Both calls resume at the same time, so the last segment of the canceled one may commit after the response of the other.
         Advance(1);
         Assert.Equal(["canceled1", "canceled2", "other1", "other2"], Lines.Order(StringComparer.Ordinal));
     }
