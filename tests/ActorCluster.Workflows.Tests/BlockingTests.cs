@@ -1,3 +1,5 @@
+using System.Reflection.Emit;
+using System.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -69,5 +71,46 @@ public sealed class BlockingTests
             while (!isFixed.IsCancellationRequested) Thread.Yield();
             return step;
         }
+    }
+
+    [Fact]
+    public async Task The_time_that_a_new_process_takes_to_compile_code_does_not_count()
+    {
+        var limit = TimeSpan.FromSeconds(1);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddWorkflow<Scripted>().AddActorCluster(node => node.RequestTimeout = TimeSpan.FromSeconds(60)).UseTestNode();
+        builder.Services.Configure<WorkflowOptions>(options => options.MaxBlockingTime = limit).AddSingleton<Script>((_, input) =>
+        {
+            var end = JitInfo.GetCompilationTime(currentThread: true) + (1.5 * limit);
+            while (JitInfo.GetCompilationTime(currentThread: true) < end) CompileOneMethod();
+            return Task.FromResult(input);
+        });
+        using var host = builder.Build();
+        await host.StartAsync(Soon);
+        var run = host.Services.GetRequiredService<IGrainCaller>().Workflow<Scripted>("a");
+
+        await run.StartAsync("done");
+
+        Assert.Equal("done", await run.GetResultAsync(Soon));
+        await host.StopAsync(Soon);
+    }
+
+    /// <summary>The method has many branches, so that compiling it takes much longer than emitting it.</summary>
+    static void CompileOneMethod()
+    {
+        var method = new DynamicMethod("Branches", typeof(void), [typeof(int)]);
+        var code = method.GetILGenerator();
+        for (var i = 0; i < 200; i++)
+        {
+            var next = code.DefineLabel();
+            code.Emit(OpCodes.Ldarg_0);
+            code.Emit(OpCodes.Ldc_I4, i + 1);
+            code.Emit(OpCodes.Bne_Un, next);
+            code.Emit(OpCodes.Call, typeof(Thread).GetMethod(nameof(Thread.MemoryBarrier))!);
+            code.MarkLabel(next);
+        }
+
+        code.Emit(OpCodes.Ret);
+        method.CreateDelegate<Action<int>>()(0);
     }
 }

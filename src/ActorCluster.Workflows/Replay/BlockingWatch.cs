@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime;
 
 namespace ActorCluster.Workflows;
 
@@ -8,12 +9,18 @@ sealed class BlockingWatch : IDisposable
     /// <summary>The watch counts checks instead of reading a clock, so that a pause of the whole process does not count.</summary>
     const int ChecksPerLimit = 10;
 
+    /// <summary>A process may never stop compiling, and code that blocks must still be found.</summary>
+    const int MaxExcusedChecks = 4 * ChecksPerLimit;
+
     readonly Thread _thread = Thread.CurrentThread;
     readonly Action _onBlocked;
     readonly Action _onStuck;
+    readonly TimeSpan _interval;
     readonly ITimer _timer;
     Phase _phase;
     int _checks;
+    int _excusedChecks;
+    TimeSpan? _compiledAtFirstCheck;
 
     /// <param name="limit">How long the code may run.</param>
     /// <param name="onBlocked">Is called before each interruption.</param>
@@ -22,8 +29,8 @@ sealed class BlockingWatch : IDisposable
     {
         _onBlocked = onBlocked;
         _onStuck = onStuck;
-        var interval = limit / ChecksPerLimit;
-        _timer = TimeProvider.System.CreateTimer(static watch => ((BlockingWatch)watch!).Check(), this, interval, interval);
+        _interval = limit / ChecksPerLimit;
+        _timer = TimeProvider.System.CreateTimer(static watch => ((BlockingWatch)watch!).Check(), this, _interval, _interval);
     }
 
     enum Phase { Running, Checking, Ended }
@@ -51,7 +58,7 @@ sealed class BlockingWatch : IDisposable
     void Check()
     {
         if (Debugger.IsAttached || Interlocked.CompareExchange(ref _phase, Phase.Checking, Phase.Running) != Phase.Running) return;
-        var checks = ++_checks;
+        var checks = TryExcuse() ? _checks : ++_checks;
         if (checks >= ChecksPerLimit)
         {
             _onBlocked();
@@ -60,5 +67,19 @@ sealed class BlockingWatch : IDisposable
 
         Interlocked.Exchange(ref _phase, Phase.Running);
         if (checks == 2 * ChecksPerLimit) _onStuck();
+    }
+
+    /// <summary>
+    /// A new process with a small share of a processor compiles for seconds, which is no mistake of the workflow. The time of all threads counts,
+    /// because the code may wait for another one that initializes a type.
+    /// </summary>
+    bool TryExcuse()
+    {
+        var compiled = JitInfo.GetCompilationTime();
+        _compiledAtFirstCheck ??= compiled;
+        if (_checks >= ChecksPerLimit || _excusedChecks == MaxExcusedChecks) return false;
+        if (compiled - _compiledAtFirstCheck < (_excusedChecks + 1) * _interval) return false;
+        _excusedChecks++;
+        return true;
     }
 }
