@@ -3,6 +3,7 @@ using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Links;
 using ActorCluster.Simulation.Grains;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -17,6 +18,7 @@ public sealed class CanaryTests
     static readonly IMessage Common = new Int64Value { Value = 1 }, Removed = new Int32Value { Value = 1 }, Added = new UInt32Value { Value = 1 };
 
     readonly List<string> _activations = [];
+    readonly List<string> _rejections = [];
     GrainCluster _cluster = null!;
     int _leader;
     bool _hasReentrantKind;
@@ -58,6 +60,16 @@ public sealed class CanaryTests
         await WaitAsync(300);
         await Task.WhenAll(slow, CallAsync("till", "a", Added));
         Assert.Equal(1, TotalOf("till", "witness"));
+    });
+
+    [Fact]
+    public void The_leader_holds_a_call_until_its_grain_has_moved() => WithCanary(async () =>
+    {
+        var slow = _cluster.Client().CallAsync<Empty>("till", "a", TimeSpan.FromMilliseconds(700).ToDuration());
+        await WaitAsync(300);
+        _rejections.Clear();
+        await Task.WhenAll(slow, CallAsync("till", "a", Added));
+        Assert.Empty(_rejections);
     });
 
     [Fact]
@@ -194,7 +206,13 @@ public sealed class CanaryTests
             await DeployAsync(Canary, 2, configure);
             await scenario();
         },
-        Calm with { Grains = new GrainOptions { Idle = TimeSpan.FromSeconds(10) } });
+        Calm with { Grains = new GrainOptions { Idle = TimeSpan.FromSeconds(10) }, Tamper = NoteRejection });
+
+    void NoteRejection(LinkMessage request, LinkMessage response)
+    {
+        if (request.GrainRequest?.Call.MessageType == Added.Descriptor.FullName && response.GrainReply?.Failure is { } failure)
+            _rejections.Add(failure.Message);
+    }
 
     GrainKinds Version(int version, int node, TimeProvider time)
     {

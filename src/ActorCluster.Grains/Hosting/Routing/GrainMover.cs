@@ -83,7 +83,7 @@ sealed class GrainMover(ActorSystem system, NodeContext node, GrainKinds kinds, 
         system.Root.Send(activation, Retire.ToMove);
         // The grain cannot move while one of its own turns waits for this call.
         if (request.Call.Chain.Any(turn => turn.Kind == kind && turn.Identity == identity)) return rejection;
-        for (var pauseMs = 1; activation.Equals(directory.Find(kind, identity, 0)); pauseMs = Math.Min(2 * pauseMs, MaxPollMs))
+        for (var pauseMs = 1; activation.Equals(directory.Find(kind, identity)?.Pid); pauseMs = Math.Min(2 * pauseMs, MaxPollMs))
         {
             if (deadline.IsCancellationRequested) return StillMoving(request);
             await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), node.Time, CancellationToken.None).ConfigureAwait(false);
