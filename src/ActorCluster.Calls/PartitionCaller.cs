@@ -277,9 +277,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
 
             mayHaveHappened |= request.Effect is not (Effect.None or Effect.Harmless) && failure.Outcome == OutcomeKind.Unknown;
             if (IsOverload(failure)) turn?.NoteOverload();
-            // An attempt that the deadline interrupted is less informative than the previous one, and so is a timeout after overload.
-            var isInterrupted = answer is null && ct.IsCancellationRequested;
-            if (last is null || !(isInterrupted || (IsOverload(last) && failure.Code == ErrorCode.DeadlineExceeded))) last = failure;
+            last = MoreInformative(last, failure, isInterrupted: answer is null && ct.IsCancellationRequested);
             if (!mayHaveHappened && request.AcceptedBy.IsCancellationRequested) break;
             // A split has moved the key to another partition. The callers' sessions were copied, so the sequence number is valid there too.
             if (request.Partition is null && failure.HasPartition) partition = failure.Partition;
@@ -369,6 +367,19 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         : failure;
 
     static bool IsOverload(Failure? failure) => failure is { Code: ErrorCode.Overloaded } or { Cause: ErrorCode.Overloaded };
+
+    static bool IsRedirect(Failure failure) => failure is { Code: ErrorCode.NotLeader, LeaderAddress.Length: > 0 };
+
+    /// <summary>
+    /// Returns which failure explains a missed deadline. It is the later one, unless that is a redirect, a timeout after overload, or the result of
+    /// an attempt that the deadline itself has interrupted.
+    /// </summary>
+    static Failure MoreInformative(Failure? earlier, Failure later, bool isInterrupted)
+    {
+        if (earlier is null || IsRedirect(earlier)) return later;
+        var isTimeoutAfterOverload = IsOverload(earlier) && later.Code == ErrorCode.DeadlineExceeded;
+        return isInterrupted || IsRedirect(later) || isTimeoutAfterOverload ? earlier : later;
+    }
 
     static Failure DeadlineFailure(Failure? last, bool mayHaveHappened)
     {

@@ -103,6 +103,20 @@ public sealed class PartitionCallerTests
     }
 
     [Fact]
+    public async Task A_redirect_does_not_hide_why_the_leader_has_rejected_the_request()
+    {
+        await using var partition = new ScriptedPartition(null, Answer.NotAMember, Answer.Redirect, Answer.Silence);
+        Assert.EndsWith("as the test wants", (await partition.PutUntilScriptEndsAsync()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_redirect_is_not_blamed_for_a_leader_that_does_not_respond()
+    {
+        await using var partition = new ScriptedPartition(null, Answer.Redirect, Answer.Silence);
+        Assert.DoesNotContain("another node leads", (await partition.PutUntilScriptEndsAsync()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Overloaded_is_reported_immediately_or_retried()
     {
         await using var node = new ScriptedPartition(null, Answer.Overloaded);

@@ -14,6 +14,10 @@ enum Answer
     /// <summary>The request is executed, but the reply is lost.</summary>
     LoseReply,
     NotLeader,
+
+    /// <summary>The node names the leader.</summary>
+    Redirect,
+    NotAMember,
     Overloaded,
 
     /// <summary>The request is rejected for a reason that the caller can fix.</summary>
@@ -113,6 +117,10 @@ sealed class ScriptedPartition : ILeaders, IAsyncDisposable
                 Execute(session);
                 return new LinkMessage { Failure = Failures.Unknown(ErrorCode.NotLeader, "the connection broke") };
             case Answer.NotLeader: return Refuse(ErrorCode.NotLeader, OutcomeKind.NotExecuted);
+            case Answer.Redirect:
+                var redirect = new Failure(Failures.NotExecuted(ErrorCode.NotLeader, "another node leads")) { LeaderAddress = Here };
+                return Reply(new KvReply { Failure = redirect });
+            case Answer.NotAMember: return Refuse(ErrorCode.NotAMember, OutcomeKind.NotExecuted);
             case Answer.Overloaded: return Refuse(ErrorCode.Overloaded, OutcomeKind.NotExecuted);
             case Answer.TableUnknown: return Refuse(ErrorCode.TableUnknown, OutcomeKind.NotExecuted);
             case Answer.HandlerMissesDeadline: return Refuse(ErrorCode.GrainFailed, OutcomeKind.NotExecuted, ErrorCode.DeadlineExceeded);
