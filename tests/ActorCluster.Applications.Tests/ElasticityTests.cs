@@ -17,7 +17,7 @@ public sealed class ElasticityTests
         var call = client.Tally("called").Add();
         var impatient = await cluster.ConnectAsync(timeout: TimeSpan.FromMilliseconds(500));
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => impatient.Tally("called").Add());
-        Assert.Contains("tally", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("no node that has kind 'tally' is available", failure.Message, StringComparison.Ordinal);
         await UntilAsync(() => client.Admin.DeploymentAsync(), report => report.Applications.Any(a => a is { Name: "shop", Waiting: 2 }));
         Assert.False(call.IsCompleted);
 

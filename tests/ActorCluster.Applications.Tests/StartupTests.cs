@@ -23,6 +23,19 @@ public sealed class StartupTests
     }
 
     [Fact]
+    public async Task SettingsThatOnlyStorageNodesApplyAreReported()
+    {
+        using var log = new LogEntries();
+        var options = new ActorClusterOptions { Storage = false, Name = "tuned", Seeds = ["a:1"], DataDirectory = "data", BacklogMegabytes = 1 };
+        (options.DeadLetterAfter, options.DeploymentWait, options.DeadLetterMegabytes) = (TimeSpan.FromDays(1), TimeSpan.FromDays(1), 1);
+        await using var tuned = new ClusterNode(options, new() { Loggers = log });
+        await using var plain = new ClusterNode(new() { Storage = false, Name = "plain", Seeds = ["a:1"] }, new() { Loggers = log });
+
+        Assert.Single(log.With("tuned is", ": DataDirectory, DeadLetterAfter, DeploymentWait, DeadLetterMegabytes, BacklogMegabytes"));
+        Assert.Empty(log.With("plain is"));
+    }
+
+    [Fact]
     public async Task WhatNeedsAMemberSaysSo()
     {
         await using var cluster = await SplitCluster.StartAsync();

@@ -35,16 +35,25 @@ static partial class MemberFeatures
         new($"ClusterNode.{member} needs a member of the cluster, but this is an application node (Storage = false). "
             + "Use ActorClusterClient to query or operate the storage nodes.");
 
-    /// <summary>Returns the settings that promise a service or a protection. The others only tune a storage node.</summary>
+    /// <summary>Returns the given settings that promise a service, a protection or a behavior. The others only tune a storage node.</summary>
     static string[] SettingsOfStorage(ActorClusterOptions options)
     {
-        (string Name, string? Value)[] settings =
+        var defaults = new ActorClusterOptions();
+        (string Name, bool IsGiven)[] settings =
         [
-            (nameof(options.BackupTo), options.BackupTo), (nameof(options.DynamoDb), options.DynamoDb), (nameof(options.Issuer), options.Issuer),
-            (nameof(options.OlderKeys), options.OlderKeys), (nameof(options.OlderTables), options.OlderTables),
-            (nameof(options.DataDirectory), options.DataDirectory), (nameof(options.Listen), options.Listen),
+            (nameof(options.BackupTo), !string.IsNullOrEmpty(options.BackupTo)),
+            (nameof(options.DynamoDb), !string.IsNullOrEmpty(options.DynamoDb)),
+            (nameof(options.Issuer), !string.IsNullOrEmpty(options.Issuer)),
+            (nameof(options.OlderKeys), !string.IsNullOrEmpty(options.OlderKeys)),
+            (nameof(options.OlderTables), !string.IsNullOrEmpty(options.OlderTables)),
+            (nameof(options.DataDirectory), !string.IsNullOrEmpty(options.DataDirectory)),
+            (nameof(options.Listen), !string.IsNullOrEmpty(options.Listen)),
+            (nameof(options.DeadLetterAfter), options.DeadLetterAfter != defaults.DeadLetterAfter),
+            (nameof(options.DeploymentWait), options.DeploymentWait != defaults.DeploymentWait),
+            (nameof(options.DeadLetterMegabytes), options.DeadLetterMegabytes != defaults.DeadLetterMegabytes),
+            (nameof(options.BacklogMegabytes), options.BacklogMegabytes != defaults.BacklogMegabytes),
         ];
-        return [.. settings.Where(setting => !string.IsNullOrEmpty(setting.Value)).Select(setting => setting.Name)];
+        return [.. settings.Where(setting => setting.IsGiven).Select(setting => setting.Name)];
     }
 
     static string[] FilteredBuiltIns(GrainKinds kinds) => [.. kinds.Names.Where(kind => kinds.IsBuiltIn(kind) && kinds.FiltersOf(kind).Length > 0)];

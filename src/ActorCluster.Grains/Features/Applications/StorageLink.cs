@@ -40,13 +40,16 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
 
     public bool AreEffectsHeld => _areEffectsHeld;
 
-    /// <summary>Sends a request of an application node. If there is no response, the reply has a failure that says whether it was sent.</summary>
+    /// <summary>Sends a request of an application node. Without a response, the failure says whether the request was sent.</summary>
     public static async Task<ApplicationReply> AskAsync(NodeLinks links, string address, ApplicationRequest request, TimeSpan timeout)
     {
         // Heartbeats must not wait behind commits.
         var lane = request.Heartbeat is null ? LinkLane.Bulk : LinkLane.Urgent;
         var message = new LinkMessage { ApplicationRequest = request };
         var (outcome, response, why) = await links.AskAsync(address, message, timeout, CancellationToken.None, lane).ConfigureAwait(false);
+        // A node serves these requests only once it has started, and an earlier release does not know them.
+        if (response?.Failure is { Code: ErrorCode.NotAMember })
+            return new ApplicationReply { Failure = Failures.NotExecuted(ErrorCode.NotAMember, "it is still starting, or runs an earlier release") };
         if (response is not null) return response.ApplicationReply ?? new ApplicationReply { Failure = response.Failure };
         return outcome == LinkOutcome.NotSent
             ? new ApplicationReply { Failure = Failures.NotExecuted(ErrorCode.NotAMember, why) }

@@ -26,13 +26,13 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
 
     public WaitingGrains Waiting { get; } = new(() => node.NowMs);
 
-    /// <summary>Gets the replicated kinds of all members, in sorted order.</summary>
+    /// <summary>Gets the replicated kinds of all nodes, in sorted order.</summary>
     public IEnumerable<string> Names => kinds.Names.Union(Catalog.Kinds, StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
-    /// <summary>Gets the singleton kinds of all members.</summary>
+    /// <summary>Gets the singleton kinds of all nodes.</summary>
     public IEnumerable<string> SingletonKinds => kinds.SingletonKinds.Union(Catalog.Kinds.Where(kind => OptionsOf(kind).IsSingleton));
 
-    /// <summary>Returns whether this node or another member has a replicated kind.</summary>
+    /// <summary>Returns whether this node or another one has a replicated kind.</summary>
     public bool IsKnown(string kind) => kinds.Contains(kind) || Catalog.Find(kind) is not null;
 
     /// <summary>Returns whether this node has a kind. The class of an application node replaces a built-in kind, as it would on a member.</summary>
@@ -126,7 +126,7 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
         bool Fits(Build build) => build.Reads(kind, stateVersion);
     }
 
-    /// <summary>Sends a request to one node. If there is no response, the reply has a transient failure.</summary>
+    /// <summary>Sends a request to one node. Without a response, the reply has a transient failure.</summary>
     public async ValueTask<DeploymentReply> AskAsync(Member host, DeploymentRequest request, TimeSpan timeout, CancellationToken ct)
     {
         var message = new LinkMessage { DeploymentRequest = request };

@@ -105,9 +105,10 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
     Failure NoNode(PlacementPlan plan, Activation activation)
     {
         var kind = activation.Kind;
-        if (plan is { IsLeaderSuitable: false, Candidates: [] })
-            return hosts.Unavailable(kind, activation.Identity, $"the required version of kind '{kind}'");
-        return Failures.NotExecuted(ErrorCode.NotAMember, $"no available node satisfies the placement strategy of kind '{kind}'");
+        if (plan.IsLeaderSuitable || plan.Candidates.Count > 0)
+            return Failures.NotExecuted(ErrorCode.NotAMember, $"no available node satisfies the placement strategy of kind '{kind}'");
+        var hasOtherVersion = hosts.HasCode(kind) || hosts.Catalog.HostsOf(build => build.Find(kind) is not null).Count > 0;
+        return hosts.Unavailable(kind, activation.Identity, hasOtherVersion ? $"the required version of kind '{kind}'" : $"kind '{kind}'");
     }
 
     IGrainPlacement? StrategyOf(string kind) => node.Capability >= Capabilities.Tables ? kinds.OptionsOf(kind).Placement : null;
