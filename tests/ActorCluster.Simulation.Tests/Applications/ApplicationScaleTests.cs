@@ -32,6 +32,7 @@ public sealed class ApplicationScaleTests(ITestOutputHelper output)
     public void Nodes_that_have_come_and_gone_leave_nothing_behind() => GrainSimulation.Run(1, Kinds, async cluster =>
     {
         cluster.Run.Applications.FillsSlots = false;
+        await FillRequestHistoryAsync(cluster);
         var before = await ChurnAsync(cluster, rounds: 2);
         var after = await ChurnAsync(cluster, rounds: Nodes);
         output.WriteLine($"{before.Count} objects after 20 nodes, and {after.Count} after {10 * Nodes} more");
@@ -62,6 +63,18 @@ public sealed class ApplicationScaleTests(ITestOutputHelper output)
         // Deadlines and the records of recent calls end.
         await Task.Delay(TimeSpan.FromMinutes(3), cluster.Time);
         return new HeldObjects(cluster.Run.Running(cluster.Run.Nodes[0])!);
+    }
+
+    /// <summary>The statistics keep the last 120 slots of 30 seconds, so they would otherwise grow with the time that a churn takes.</summary>
+    static async Task FillRequestHistoryAsync(GrainCluster cluster)
+    {
+        await SettleAsync(cluster);
+        var client = cluster.Client();
+        for (var slot = 0; slot <= 120; slot++)
+        {
+            await Task.WhenAll(client.Register("history").Add(), client.Tickets("history").Take("a"));
+            await Task.Delay(TimeSpan.FromSeconds(30), cluster.Time);
+        }
     }
 
     static async Task SettleAsync(GrainCluster cluster)
