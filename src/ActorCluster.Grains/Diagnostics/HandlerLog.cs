@@ -31,7 +31,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     /// <summary>Logs an exception of a grain's code and records it on the turn's span.</summary>
     public void Threw(string kind, string identity, string method, Exception error, Activity? span = null, ExceptionDetail? described = null)
     {
-        if (error.GetBaseException() is OutOfMemoryException) OnOutOfMemory?.Invoke();
+        if (MemoryShortage.Caused(error)) OnOutOfMemory?.Invoke();
 
         // A constructor that is invoked through a type parameter has its exception wrapped.
         described ??= ExceptionDetails.Of(error is TargetInvocationException { InnerException: { } inner } ? inner : error);

@@ -25,6 +25,17 @@ public sealed class IndexStorageTests
     ulong _version;
 
     [Fact]
+    public void A_lack_of_memory_is_not_reported_as_the_error_of_a_grain()
+    {
+        var options = new GrainKindOptions { StateVersion = 1, Migrate = (_, _) => throw new InsufficientMemoryException() };
+        var kinds = new GrainKinds().Add<NumberGrain>(Kind).Configure(Kind, options);
+        var request = new ComputeIndexValues { Kind = Kind, Id = kinds.IndexesOf(Kind)[0].Id };
+        request.Grains.Add(new UnindexedGrain { Identity = "a", State = new Int64Value { Value = 1 }.ToByteString() });
+
+        Assert.True(MemoryShortage.Caused(Assert.ThrowsAny<Exception>(() => kinds.Compute(request))));
+    }
+
+    [Fact]
     public void Reads_are_exact_at_every_step_of_builds_drops_imports_splits_and_merges()
     {
         for (var seed = 0; seed < Seeds; seed++)

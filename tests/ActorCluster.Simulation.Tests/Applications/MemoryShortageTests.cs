@@ -1,3 +1,4 @@
+using System.Text;
 using ActorCluster.Grains;
 using ActorCluster.Simulation.Grains;
 
@@ -8,43 +9,87 @@ public interface IScale : IGrain
     Task<int> Weigh(Parcel parcel);
 }
 
-/// <summary>An argument whose deserialization runs out of memory as often as a test specifies.</summary>
+/// <summary>An argument or a state whose deserialization runs out of memory once, when a test specifies it.</summary>
 public sealed class Parcel
 {
-    internal static int Shortages { get; set; }
+    internal static bool FailsNext { get; set; }
 
     public int Grams
     {
         get;
         set
         {
-            if (Shortages-- > 0) throw new InsufficientMemoryException();
-            field = value;
+            (var fails, FailsNext) = (FailsNext, false);
+            field = fails ? throw new InsufficientMemoryException() : value;
         }
     }
 }
 
-public sealed class ScaleGrain : Grain<RegisterState>, IScale
+public sealed class ScaleGrain : Grain<Parcel>, IScale
 {
-    public Task<int> Weigh(Parcel parcel) => Task.FromResult(parcel.Grams);
+    public Task<int> Weigh(Parcel parcel) => Task.FromResult(State.Grams = parcel.Grams);
 }
 
-/// <summary>Tests calls that arrive while another grain has taken all memory of the node.</summary>
+/// <summary>Tests requests that arrive while another grain has taken all memory of the node. None may be reported as invalid data.</summary>
 public sealed class MemoryShortageTests
 {
+    const string Kind = "scale";
+
+    public static TheoryData<int> ApplicationNodes => [0, 1];
+
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public void A_valid_message_is_not_rejected_as_invalid(int applicationNodes)
+    [MemberData(nameof(ApplicationNodes))]
+    public void A_valid_message_is_not_rejected(int applicationNodes) => Run(applicationNodes, async cluster =>
+    {
+        var weight = cluster.Client().Scale("a").Weigh(new Parcel { Grams = 8 });
+        Parcel.FailsNext = true;
+
+        Assert.Equal(8, await weight);
+    });
+
+    [Theory]
+    [MemberData(nameof(ApplicationNodes))]
+    public void A_list_does_not_show_a_state_as_unreadable(int applicationNodes) => Run(applicationNodes, async cluster =>
+    {
+        Parcel.FailsNext = true;
+        var page = await cluster.Client().ListGrains(Kind).WithState().ToPageAsync();
+
+        Assert.Equal("""{"Grams":7}""", Assert.Single(page.Items).StateJson);
+    });
+
+    [Theory]
+    [MemberData(nameof(ApplicationNodes))]
+    public void An_import_does_not_reject_a_valid_line(int applicationNodes) => Run(applicationNodes, async cluster =>
+    {
+        using var file = new MemoryStream(Encoding.UTF8.GetBytes("""{"identity":"b","state":{"Grams":8}}"""));
+        Parcel.FailsNext = true;
+        var result = await cluster.Run.Client(0).Transfer.ImportAsync(Kind, file);
+
+        Assert.Equal(1, result.Created);
+    });
+
+    [Theory]
+    [MemberData(nameof(ApplicationNodes))]
+    public void A_repair_does_not_treat_the_replaced_state_as_unreadable(int applicationNodes) => Run(applicationNodes, async cluster =>
+    {
+        const string Json = """{"Grams":8,"OfNextVersion":true}""";
+        var repair = cluster.Run.Client(0).Repair;
+        await repair.ReplaceStateAsync(Kind, "a", Json, ifVersion: null, allowUnknown: true);
+        Parcel.FailsNext = true;
+
+        // Only the replaced state shows that the unknown property is not a typing mistake.
+        await repair.ReplaceStateAsync(Kind, "a", Json, ifVersion: null);
+    });
+
+    static void Run(int applicationNodes, Func<GrainCluster, Task> scenario)
     {
         var options = new GrainSimulationOptions { Nodes = 3, Faults = [], IsNetworkReliable = true, ApplicationNodes = applicationNodes };
-        GrainSimulation.Run(1, _ => new GrainKinds().Add("scale", () => new ScaleGrain()), async cluster =>
+        GrainSimulation.Run(1, _ => new GrainKinds().Add(Kind, () => new ScaleGrain()), async cluster =>
         {
-            var weight = cluster.Client().Scale("a").Weigh(new Parcel { Grams = 7 });
-            Parcel.Shortages = 1;
-
-            Assert.Equal(7, await weight);
-            Assert.True(Parcel.Shortages < 0);
+            Parcel.FailsNext = false;
+            await cluster.Client().Scale("a").Weigh(new Parcel { Grams = 7 });
+            await scenario(cluster);
+            Assert.False(Parcel.FailsNext);
         }, options);
     }
 }

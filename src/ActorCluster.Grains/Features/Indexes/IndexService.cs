@@ -100,10 +100,22 @@ sealed class IndexService(NodeContext node, GrainKinds kinds, KindHosts hosts)
             _ => done.TrySetResult(Fail(ErrorCode.DeadlineExceeded, $"the index values of kind '{request.Kind}' were not computed in time")), null);
         node.Scheduler.Schedule(() =>
         {
-            if (!done.Task.IsCompleted) done.TrySetResult(new LinkMessage { ComputedIndexValues = kinds.Compute(request) });
+            if (!done.Task.IsCompleted) done.TrySetResult(Compute(request));
         });
         return await done.Task;
 
         static LinkMessage Fail(ErrorCode code, string message) => new() { Failure = Failures.NotExecuted(code, message) };
+    }
+
+    LinkMessage Compute(ComputeIndexValues request)
+    {
+        try
+        {
+            return new LinkMessage { ComputedIndexValues = kinds.Compute(request) };
+        }
+        catch (Exception e) when (MemoryShortage.Caused(e))
+        {
+            return new LinkMessage { Failure = MemoryShortage.FailureOf($"compute the index values of kind '{request.Kind}'") };
+        }
     }
 }

@@ -62,6 +62,10 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
                 },
             };
         }
+        catch (Exception e) when (MemoryShortage.Caused(e))
+        {
+            return new LinkMessage { Failure = MemoryShortage.FailureOf($"convert a state of kind '{request.Kind}'") };
+        }
         catch (InvalidDataException e)
         {
             var reason = e.Message[..Math.Min(e.Message.Length, GrainLimits.FailureTextLength)];

@@ -185,6 +185,10 @@ sealed class TransferService(
             {
                 done.SetResult(work());
             }
+            catch (Exception e) when (MemoryShortage.Caused(e))
+            {
+                done.SetResult(Fail(MemoryShortage.FailureOf("read or convert the grains")));
+            }
             catch (Exception e)
             {
                 done.SetException(e);

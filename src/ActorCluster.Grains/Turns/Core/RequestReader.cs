@@ -50,9 +50,9 @@ static class RequestReader
         }
     }
 
-    /// <summary>Returns the failure for an exception of the deserializer. Another grain may have taken the memory, so a retry can succeed.</summary>
-    public static Failure Unreadable(string name, Exception error) => error.GetBaseException() is OutOfMemoryException
-        ? Failures.NotExecuted(ErrorCode.Overloaded, $"the node has no memory to read the message for {name}; retry later")
+    /// <summary>Returns the failure for an exception of the deserializer.</summary>
+    public static Failure Unreadable(string name, Exception error) => MemoryShortage.Caused(error)
+        ? MemoryShortage.FailureOf($"read the message for {name}")
         : Failures.NotExecuted(ErrorCode.InvalidArgument, $"invalid message for {name}: {error.Message}");
 
     /// <summary>Returns the ticks of a timer that runs a delegate.</summary>

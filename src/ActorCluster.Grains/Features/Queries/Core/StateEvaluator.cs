@@ -51,6 +51,10 @@ sealed class StateEvaluator
         {
             return new() { Grains = { request.Grains.Select(new StateEvaluator(kinds, request.Query).Evaluate).OfType<FoundGrain>() } };
         }
+        catch (Exception e) when (MemoryShortage.Caused(e))
+        {
+            return new() { Failure = MemoryShortage.FailureOf($"read the states of kind '{request.Query.Kind}'") };
+        }
         catch (FormatException e)
         {
             return new() { Failure = QueryRules.Invalid(e.Message) };
@@ -75,7 +79,7 @@ sealed class StateEvaluator
             var state = _codec.Read(stored);
             return Array.TrueForAll(_tests, test => test(state)) ? new(grain) { State = Convert(stored, state) } : null;
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (!MemoryShortage.Caused(e))
         {
             var message = (e is TargetInvocationException { InnerException: { } inner } ? inner : e).Message;
             message = message[..Math.Min(message.Length, MaxErrorLength)];

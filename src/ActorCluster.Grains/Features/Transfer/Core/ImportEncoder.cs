@@ -30,7 +30,7 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
             if (_warnings.Count > 0) stored.Verdict = new ImportVerdict { Message = TransferSizes.Shorten(string.Join("; ", _warnings)) };
             return stored;
         }
-        catch (Exception e) when (e is not (Raft.InvariantViolationException or OutOfMemoryException))
+        catch (Exception e) when (e is not Raft.InvariantViolationException && !MemoryShortage.Caused(e))
         {
             // Migrations, converters and property setters are application code, which can throw anything.
             var verdict = new ImportVerdict { Status = ImportStatus.Rejected, Message = TransferSizes.Shorten(e.Message) };

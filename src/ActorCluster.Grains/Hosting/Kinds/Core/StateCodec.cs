@@ -11,7 +11,7 @@ namespace ActorCluster.Grains;
 
 /// <summary>
 /// Converts the stored states of one kind to JSON and back. Migrations, converters and property setters are application code, so whatever they throw
-/// becomes an <see cref="InvalidDataException"/>. This class is thread-safe.
+/// becomes an <see cref="InvalidDataException"/>, except for a <see cref="MemoryShortage"/>. This class is thread-safe.
 /// </summary>
 /// <param name="prototype">The instance that was created when the kind was registered. No other grain is constructed.</param>
 /// <param name="options">The kind's options.</param>
@@ -95,7 +95,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         if (!allowUnknown && prototype.HasJournal && replaced is { Version: > 0 })
             throw new InvalidDataException(
                 "the state results from the grain's events, which a new state would contradict; raise a correcting event, or use allow-unknown");
-        var readable = ReadableBytesOf(replaced);
+        var readable = ReadableBytesOf(replaced, mayLoseData: allowUnknown);
         if (!allowUnknown && readable is not null && HasHiddenData(readable))
             throw new InvalidDataException(
                 "the stored state has data that JSON does not show, such as events or another version's fields; use allow-unknown to discard it");
@@ -131,7 +131,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
     }
 
     /// <summary>Returns the migrated bytes of a state, or null if it is empty or unreadable.</summary>
-    ByteString? ReadableBytesOf(StoredGrain? stored)
+    ByteString? ReadableBytesOf(StoredGrain? stored, bool mayLoseData)
     {
         if (stored is not { State.IsEmpty: false } grain) return null;
         try
@@ -140,9 +140,10 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
             prototype.Model.Show(bytes);
             return bytes.IsEmpty ? null : bytes;
         }
-        catch (Exception e) when (e is not Raft.InvariantViolationException)
+        catch (Exception e) when (e is not Raft.InvariantViolationException && (mayLoseData || !MemoryShortage.Caused(e)))
         {
-            return null; // Replacing an unreadable state is the purpose of a repair.
+            // Replacing an unreadable state is the purpose of a repair. Without memory, the state may be readable and have hidden data.
+            return null;
         }
     }
 
@@ -168,7 +169,7 @@ sealed class StateCodec(ReplicatedGrain prototype, GrainKindOptions options, Typ
         {
             return convert();
         }
-        catch (Exception e) when (e is not (InvalidDataException or Raft.InvariantViolationException))
+        catch (Exception e) when (e is not (InvalidDataException or Raft.InvariantViolationException) && !MemoryShortage.Caused(e))
         {
             throw new InvalidDataException(e.Message, e);
         }

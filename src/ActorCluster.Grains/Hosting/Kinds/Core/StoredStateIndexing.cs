@@ -23,7 +23,7 @@ static class StoredStateIndexing
         {
             return Find(kinds, kind)?.ValuesOf(Read(kinds, kind, state, stateVersion)) ?? ByteString.Empty;
         }
-        catch (Exception e) when (e is not InvalidDataException)
+        catch (Exception e) when (e is not InvalidDataException && !MemoryShortage.Caused(e))
         {
             throw new InvalidDataException($"the state cannot be indexed: {e.GetType().Name}: {e.Message}", e);
         }
@@ -41,7 +41,7 @@ static class StoredStateIndexing
             {
                 result.Value = indexes.ValueOf(request.Id, Read(kinds, request.Kind, grain.State, grain.StateVersion));
             }
-            catch (Exception e)
+            catch (Exception e) when (!MemoryShortage.Caused(e))
             {
                 // The migration, the deserializer and the getters are application code. One grain must not stop the others from being indexed.
                 result.Error = $"{e.GetType().Name}: {e.Message.AsSpan(0, Math.Min(e.Message.Length, ErrorLength))}";
