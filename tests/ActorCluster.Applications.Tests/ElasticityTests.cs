@@ -45,6 +45,26 @@ public sealed class ElasticityTests
     }
 
     [Fact]
+    public async Task TheStatesOfStartingActivationsCountTowardTheMemoryOfANewNode()
+    {
+        const int Length = 400_000;
+        await using var cluster = await SplitCluster.StartAsync();
+        var (first, client) = (await cluster.AddAsync(kinds: kinds => kinds.Add<PageGrain>("page")), await cluster.ConnectAsync());
+        await client.Page("p").Write(new string('x', Length));
+        await first.StopAsync();
+
+        var (countedBytes, second) = (0L, (ClusterNode?)null);
+        second = await cluster.AddAsync(kinds: kinds => kinds.Add("page", () =>
+        {
+            countedBytes = second?.Memory.Questions.Used ?? 0;
+            return new PageGrain();
+        }));
+
+        Assert.Equal(Length, await client.Page("p").Length());
+        Assert.InRange(countedBytes, Length, 2 * Length);
+    }
+
+    [Fact]
     public async Task ReplacingNodesUnderLoadFailsNoCall_AndRepeatsNone()
     {
         await using var cluster = await SplitCluster.StartAsync(3);

@@ -55,6 +55,26 @@ public sealed class TallyGrain : Grain<TallyState>, ITally
     }
 }
 
+public interface IPage : IGrain
+{
+    Task Write(string text);
+
+    [ReadOnly]
+    Task<int> Length();
+}
+
+public sealed class PageState
+{
+    public string Text { get; set; } = "";
+}
+
+public sealed class PageGrain : Grain<PageState>, IPage
+{
+    public Task Write(string text) => Task.FromResult(State.Text = text);
+
+    public Task<int> Length() => Task.FromResult(State.Text.Length);
+}
+
 public interface ILobby : IGrain
 {
     Task<int> Enter();
