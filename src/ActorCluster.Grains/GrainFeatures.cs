@@ -125,9 +125,12 @@ sealed class GrainFeatures
 
     public KindHosts Hosts => Hosting.Hosts;
 
-    /// <summary>Gets the warnings about activations, crashes and topics.</summary>
+    /// <summary>Gets the warnings about indexes, activations, crashes and topics.</summary>
     public NodeCondition[] Conditions =>
-        [Hosting.Rejections.Condition, Hosting.Execution.Crashes.Condition, Hosting.Losses.Condition, .. Hosting.Topics.Conditions];
+    [
+        IndexBuilders.Condition, Hosting.Rejections.Condition, Hosting.Execution.Crashes.Condition, Hosting.Losses.Condition,
+        .. Hosting.Topics.Conditions,
+    ];
 
     public IGrainLockKeeper LockKeeper { get; }
 

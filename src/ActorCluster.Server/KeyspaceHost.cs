@@ -132,7 +132,7 @@ sealed class KeyspaceHost(
             PartitionConditions.MemoryFull(options.Memory.State),
             PartitionConditions.RestoreAbandoned(State),
             PartitionConditions.DisklessMajority(State));
-        member.Warnings.Watch([_runtime.IndexBuilders.Condition, .. _runtime.Conditions]);
+        member.Warnings.Watch(_runtime.Conditions);
         member.Warnings.Watch(
             DeliveryConditions.Of(() => _runtime.LocalDeliveries, setup.Time, () => State.Replicas.Any(replica => replica.IsRestoring)));
         member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));

@@ -75,8 +75,8 @@ sealed partial class IndexBuilder(NodeContext node, IndexService indexes, Partit
             }
 
             _problem = pass.Problem;
-            if (pass is { Repeats: false, Problem: null } && Interlocked.CompareExchange(ref _wakeUps, 0, seen) == seen) return;
-            await Task.Delay(pass is { Repeats: false, Problem: not null } ? StalledPause : Pause, node.Time);
+            if (pass is { Repeats: false, IsStalled: false } && Interlocked.CompareExchange(ref _wakeUps, 0, seen) == seen) return;
+            await Task.Delay(pass is { Repeats: false, IsStalled: true } ? StalledPause : Pause, node.Time);
         }
     }
 
@@ -135,7 +135,8 @@ sealed partial class IndexBuilder(NodeContext node, IndexService indexes, Partit
         var (values, failure) = await indexes.ComputeAsync(step.Missing, Deadline);
         if (values.Count > 0) failure = replica.Full();
         // Warnings are readable without a token, so this one contains neither an identity nor the text of an application's exception.
-        if (failure is not null) pass.Problem ??= $"{IndexService.NameOf(index)} is stalled: {failure.Message}";
+        if (failure is not null && indexes.Catalog.IsOnlyRemembered(index)) pass.AwaitsBuild = true;
+        else if (failure is not null) pass.Problem ??= $"{IndexService.NameOf(index)} is stalled: {failure.Message}";
         else if (values.Any(value => value.Error.Length > 0))
             pass.Problem ??= $"{IndexService.NameOf(index)} lacks a grain that cannot be indexed; a query of the index names it";
         return failure is null ? new() { Kind = index.Kind, Id = index.Id, Values = { values.Where(value => value.Error.Length == 0) } } : null;
@@ -164,5 +165,10 @@ sealed partial class IndexBuilder(NodeContext node, IndexService indexes, Partit
         public bool Repeats { get; set; }
 
         public string? Problem { get; set; }
+
+        /// <summary>Gets or sets whether an index lacks values until its build returns or is retired, which needs no operator.</summary>
+        public bool AwaitsBuild { get; set; }
+
+        public bool IsStalled => Problem is not null || AwaitsBuild;
     }
 }

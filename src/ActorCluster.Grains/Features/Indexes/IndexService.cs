@@ -15,7 +15,7 @@ sealed class IndexService(NodeContext node, GrainKinds kinds, KindHosts hosts)
 {
     volatile Tuple<BuildCatalog, IndexCatalog>? _catalog;
 
-    /// <summary>Gets the indexes that the members declare.</summary>
+    /// <summary>Gets the indexes that the nodes declare.</summary>
     public IndexCatalog Catalog => hosts.Catalog is var builds && _catalog is { } known && known.Item1 == builds
         ? known.Item2
         : (_catalog = new(builds, IndexCatalog.Of(builds))).Item2;
@@ -23,14 +23,16 @@ sealed class IndexService(NodeContext node, GrainKinds kinds, KindHosts hosts)
     public void Serve(LinkHandlers handlers) => handlers.Answer(LinkMessage.ContentOneofCase.ComputeIndexValues, async (_, message) =>
         await ComputeHereAsync(message.ComputeIndexValues, node.Deadlines.After(node.Options.RequestTimeout)));
 
-    /// <summary>Returns the indexes of a kind that a query may use. The ready ones come first, and among those the newest.</summary>
+    /// <summary>Returns the indexes of a kind that a query may use. The ready ones come first, and among those the newest that runs.</summary>
     public IReadOnlyList<GrainIndexDefinition> DefinitionsOf(IRowReader rows, string kind) =>
     [
         .. Catalog.All
             .Concat(IndexRows.ReadIndexes(rows).Where(index => index.Phase != GrainIndexPhase.Dropping).Select(index => index.Definition))
             .Where(index => index.Kind == kind)
             .DistinctBy(index => index.Id)
-            .OrderByDescending(index => (IndexRows.ReadIndex(rows, index).Phase == GrainIndexPhase.Ready, index.StateVersion, index.Revision))
+            .OrderByDescending(index => IndexRows.ReadIndex(rows, index).Phase == GrainIndexPhase.Ready)
+            .ThenBy(Catalog.IsOnlyRemembered)
+            .ThenByDescending(index => (index.StateVersion, index.Revision))
             .ThenBy(index => index.Name, StringComparer.Ordinal),
     ];
 
@@ -78,6 +80,7 @@ sealed class IndexService(NodeContext node, GrainKinds kinds, KindHosts hosts)
             var message = new LinkMessage { ComputeIndexValues = request };
             var (_, response, _) = await node.Links.AskAsync(address, message, node.Options.ActivationTimeout, ct);
             if (response?.ComputedIndexValues is { } remote) return (remote.Values, null);
+            if (response?.Failure?.Code == ErrorCode.Overloaded) reply = response;
         }
 
         return (reply.ComputedIndexValues?.Values ?? [], reply.Failure);

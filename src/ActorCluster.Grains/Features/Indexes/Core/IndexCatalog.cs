@@ -4,16 +4,16 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Grains.Indexes;
 
 /// <summary>The indexes that one version of an application declares for one of its kinds.</summary>
-/// <param name="Addresses">The available members that run this version.</param>
+/// <param name="Addresses">The available nodes that run this version.</param>
 /// <param name="Kind">The kind.</param>
 /// <param name="Indexes">The indexes, which may be none.</param>
 sealed record IndexDeclarations(IEnumerable<string> Addresses, string Kind, IReadOnlyList<GrainIndexDefinition> Indexes);
 
 /// <summary>
-/// The indexes that a cluster's members declare, from which each leader decides what its partition builds and drops. An outdated catalog can cause
+/// The indexes that a cluster's nodes declare, from which each leader decides what its partition builds and drops. An outdated catalog can cause
 /// a needless build, but never a wrong result.
 /// </summary>
-/// <param name="declarations">The declarations of the members.</param>
+/// <param name="declarations">The declarations of the members and of the attached application nodes.</param>
 /// <param name="isComplete">Whether the declarations of all members are known.</param>
 sealed class IndexCatalog(IReadOnlyList<IndexDeclarations> declarations, bool isComplete)
 {
@@ -23,12 +23,22 @@ sealed class IndexCatalog(IReadOnlyList<IndexDeclarations> declarations, bool is
         .SelectMany(same => same.GroupBy(index => index.StateVersion).MaxBy(version => version.Key)!)
         .ToLookup(index => index.Id);
 
-    /// <summary>Collects the declarations that the members have advertised.</summary>
+    /// <summary>
+    /// The indexes of the builds without an attached node. This node may be the only one that does not see such a build, and a rollback may bring it
+    /// back, so they are not dropped. No node can compute them, so they displace no other.
+    /// </summary>
+    IReadOnlySet<ulong> Remembered { get; init; } = new HashSet<ulong>();
+
+    /// <summary>Collects the declarations that the nodes have advertised.</summary>
     public static IndexCatalog Of(BuildCatalog builds)
     {
-        var declarations = builds.Builds.SelectMany(
+        var declarations = builds.Builds.Intersect(builds.RunningBuilds).SelectMany(
             build => build.Manifest.Kinds, (build, kind) => new IndexDeclarations(AddressesOf(build), kind.Name, kind.Indexes));
-        return new IndexCatalog([.. declarations], builds.Members.Count > 0 && builds.Pending.Count == 0);
+        var stopped = builds.Builds.Except(builds.RunningBuilds).SelectMany(build => build.Manifest.Kinds);
+        return new IndexCatalog([.. declarations], builds.Members.Count > 0 && builds.Pending.Count == 0)
+        {
+            Remembered = stopped.SelectMany(kind => kind.Indexes).Select(index => index.Id).ToHashSet(),
+        };
 
         // The sequence is enumerated only when values are missing, because there can be many application nodes.
         IEnumerable<string> AddressesOf(Build build) =>
@@ -39,7 +49,13 @@ sealed class IndexCatalog(IReadOnlyList<IndexDeclarations> declarations, bool is
     public IReadOnlyList<GrainIndexDefinition> All =>
         field ??= [.. _byId.Select(versions => versions.MaxBy(index => index.Columns.Sum(column => column.Members.Count))!)];
 
-    /// <summary>Returns the addresses of the members that can compute an index.</summary>
+    /// <summary>Returns whether other builds run the kind of an index, which is only kept for one that may return.</summary>
+    public bool IsOnlyRemembered(GrainIndexDefinition index) => Remembered.Contains(index.Id)
+        && !_byId.Contains(index.Id)
+        && declarations.Any(member => member.Kind == index.Kind)
+        && !All.Any(other => other.Kind == index.Kind && other.Name == index.Name && other.StateVersion > index.StateVersion);
+
+    /// <summary>Returns the addresses of the nodes that can compute an index.</summary>
     public IEnumerable<string> AddressesFor(ulong id) =>
         declarations.Where(member => member.Indexes.Any(index => index.Id == id)).SelectMany(member => member.Addresses);
 
@@ -50,6 +66,7 @@ sealed class IndexCatalog(IReadOnlyList<IndexDeclarations> declarations, bool is
         if (!isComplete) yield break;
         foreach (var index in stored.Where(index => index.Phase != GrainIndexPhase.Dropping).Select(index => index.Definition))
         {
+            if (IsOnlyRemembered(index)) continue;
             GrainIndexDefinition[] versions = [.. _byId[index.Id].Distinct()];
             // An application whose nodes are all gone keeps its indexes, as it keeps its grains.
             if (versions is [] && declarations.Any(member => member.Kind == index.Kind)) yield return Drop(index);
