@@ -158,10 +158,8 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
                 machine =>
                 {
                     var part = machine.Part<GrainStatePart>();
-                    part.Watch(applied =>
-                    {
-                        if (!led.HasEnded) root.Send(self, new WorkCompleted(led, l => Take(context, l, applied)));
-                    });
+                    // The part has one watcher, and the read of an ended leadership can run after that of its successor.
+                    if (!led.HasEnded) part.Watch(Forward);
                     part.FindDue(0, 0, new HashSet<TickId>(), out var next);
                     return (part.Outbox, NextMs: next, part.AreEffectsHeld);
                 },
@@ -181,6 +179,11 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
                 l.IsReady = true;
             };
         });
+
+        void Forward(EffectsApplied applied)
+        {
+            if (!led.HasEnded) root.Send(self, new WorkCompleted(led, l => Take(context, l, applied)));
+        }
     }
 
     void Take(IContext context, LedPartition led, EffectsApplied applied)
