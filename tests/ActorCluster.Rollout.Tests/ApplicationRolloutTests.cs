@@ -83,7 +83,12 @@ public sealed class ApplicationRolloutTests(ITestOutputHelper output) : IDisposa
         cluster.KillApplicationNode("canary");
         await cluster.StartApplicationNodeAsync("canary", version2);
 
-        var result = await Reconciliation.VerifyAsync(cluster, newClient, [.. await oldClient.StopLoadAsync(), .. await newClient.StopLoadAsync()]);
+        // Version 1 must execute its own messages before it stops. It keeps the new properties, but only version 2 can show them.
+        List<Attempt> attempts = [.. await oldClient.StopLoadAsync(), .. await newClient.StopLoadAsync()];
+        await Reconciliation.VerifyAsync(cluster, newClient, attempts, mayWait: ["Fee", "Bonuses", "Visits"]);
+        await cluster.StopApplicationNodeAsync("a2");
+
+        var result = await Reconciliation.VerifyAsync(cluster, newClient, attempts);
         output.WriteLine(result.Summary);
         Reconciliation.AssertNone(result.Failures.Select(attempt => ($"{attempt.Method} failed", (object)attempt)));
         Assert.Empty(result.DeadLetters);
