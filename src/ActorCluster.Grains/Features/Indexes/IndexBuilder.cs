@@ -134,7 +134,7 @@ sealed partial class IndexBuilder(NodeContext node, IndexService indexes, Partit
     {
         var (values, failure) = await indexes.ComputeAsync(step.Missing, Deadline);
         if (values.Count > 0) failure = replica.Full();
-        // Warnings are readable without a token, so this one contains neither an identity nor the text of an application's exception.
+        // Warnings are readable without a token, so these contain neither an identity nor the text of an application's exception.
         if (failure is not null && indexes.Catalog.IsOnlyRemembered(index)) pass.AwaitsBuild = true;
         else if (failure is not null) pass.Problem ??= $"{IndexService.NameOf(index)} is stalled: {failure.Message}";
         else if (values.Any(value => value.Error.Length > 0))

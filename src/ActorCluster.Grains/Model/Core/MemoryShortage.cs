@@ -7,6 +7,7 @@ static class MemoryShortage
 {
     public static bool Caused(Exception error) => error.GetBaseException() is OutOfMemoryException;
 
+    /// <summary>Returns the failure that callers retry.</summary>
     /// <param name="work">What the node could not do, such as "read the message".</param>
     public static Failure FailureOf(string work) => Failures.NotExecuted(ErrorCode.Overloaded, $"the node has no memory to {work}; retry later");
 }

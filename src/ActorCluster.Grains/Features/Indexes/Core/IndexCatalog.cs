@@ -25,7 +25,7 @@ sealed class IndexCatalog(IReadOnlyList<IndexDeclarations> declarations, bool is
 
     /// <summary>
     /// The indexes of the builds without an attached node. This node may be the only one that does not see such a build, and a rollback may bring it
-    /// back, so they are not dropped. No node can compute them, so they displace no other.
+    /// back, so only a newer state version drops them. No node can compute them, so they displace no other.
     /// </summary>
     IReadOnlySet<ulong> Remembered { get; init; } = new HashSet<ulong>();
 
@@ -49,7 +49,7 @@ sealed class IndexCatalog(IReadOnlyList<IndexDeclarations> declarations, bool is
     public IReadOnlyList<GrainIndexDefinition> All =>
         field ??= [.. _byId.Select(versions => versions.MaxBy(index => index.Columns.Sum(column => column.Members.Count))!)];
 
-    /// <summary>Returns whether other builds run the kind of an index, which is only kept for one that may return.</summary>
+    /// <summary>Returns whether an index is kept only for a stopped build, while other builds run its kind.</summary>
     public bool IsOnlyRemembered(GrainIndexDefinition index) => Remembered.Contains(index.Id)
         && !_byId.Contains(index.Id)
         && declarations.Any(member => member.Kind == index.Kind)
