@@ -196,6 +196,9 @@ sealed class GrainNode : IDisposable
         await _features.Role.DetachAsync(patience).ConfigureAwait(false);
     }
 
+    /// <summary>Ends the directory and the activations, as a graceful stop does before it closes the connections.</summary>
+    public void StopHosting() => _system.Root.Stop(_features.Host);
+
     /// <summary>Puts a replica into service.</summary>
     public void Add(PartitionView partition, IReplicaGroup group, PartitionStateMachine machine) => _state.Add(
         new PartitionReplica(partition, group, machine, _options, _time, machine.Observer as KeyFeed)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Raft;
@@ -78,6 +79,29 @@ public sealed class SurvivorTests
         Assert.Equal(areCached ? 1 : 2, await reading);
         Assert.Equal(4, (await match.Move()).Moves);
     }, seeds: 1, Calm);
+
+    /// <summary>A node can end its activations before its directory has learned that the leadership was transferred.</summary>
+    [Theory]
+    [InlineData(0, DeactivationReason.NodeStopping)]
+    [InlineData(0, DeactivationReason.NodeRemoved)]
+    [InlineData(1, DeactivationReason.NodeStopping)]
+    [InlineData(1, DeactivationReason.NodeRemoved)]
+    public void A_grain_on_another_node_outlasts_a_leader_that_ends_all_its_activations(int applicationNodes, DeactivationReason reason) =>
+        GrainSimulation.Check(Kinds, async cluster =>
+        {
+            var (run, match) = (cluster.Run, cluster.Client().Match("a"));
+            await match.Move();
+            await TransferAsync(cluster);
+            await match.Move();
+
+            var leader = run.LeaderOf("a")!;
+            if (reason == DeactivationReason.NodeStopping) run.Running(leader)!.StopHosting();
+            else run.Running(leader)!.Events.Publish(new RejoiningAfterRemoval("it was unreachable", 1, 2));
+            await TransferAsync(cluster);
+            await run.RestartAsync(leader);
+
+            Assert.Equal(3, (await match.Move()).Moves);
+        }, Seeds, Calm with { ApplicationNodes = applicationNodes });
 
     [Fact]
     public void Timers_continue_without_a_call() => GrainSimulation.Check(Kinds, async cluster =>

@@ -64,9 +64,16 @@ sealed class GuestService(ActorSystem system, NodeContext node, GuestIndex guest
             return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{pid.Id} has ended");
         if (unload.AfterTurn) system.Root.Send(pid, Retire.ToMove);
         else if (unload.IdleMs > 0) system.Root.Send(pid, new Passivate((long)unload.IdleMs, unload.Text));
-        else system.Root.Send(Host, new Guests.Unload(id, (DeactivationReason)unload.Reason, unload.Text));
+        else system.Root.Send(Host, new Guests.Unload(id, ReasonOf(unload), unload.Text));
         return null;
     }
+
+    static DeactivationReason ReasonOf(UnloadGrain unload) => (DeactivationReason)unload.Reason switch
+    {
+        // These describe the leader's node. This node continues, so an in-memory grain waits here for the next leader.
+        DeactivationReason.NodeStopping or DeactivationReason.NodeRemoved => DeactivationReason.LeadershipLost,
+        var reason => reason,
+    };
 
     static PlacedReply Fail(ErrorCode code, string message) => new() { Failure = Failures.NotExecuted(code, message) };
 }
