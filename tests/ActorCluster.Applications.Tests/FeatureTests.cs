@@ -99,7 +99,9 @@ public sealed class FeatureTests
     public async Task AnInMemoryGrainOutlastsItsLeader()
     {
         await using var cluster = await SplitCluster.StartAsync(3);
-        var node = await cluster.AddAsync();
+
+        // A busy machine can exceed the default time for which a grain waits for its next leader. Simulations test with that default.
+        var node = await cluster.AddAsync(options => options.Grains = options.Grains with { ActivationTimeout = WaitTimeout });
         var lobbies = Enumerable.Range(0, 16).Select(number => node.Grains.Lobby($"l{number}")).ToList();
         foreach (var lobby in lobbies) Assert.Equal(1, await lobby.Enter());
         for (var i = 0; i < 3; i++)

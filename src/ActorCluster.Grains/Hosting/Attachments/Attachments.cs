@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Membership;
 
 namespace ActorCluster.Grains.Actors;
 
@@ -11,10 +12,23 @@ namespace ActorCluster.Grains.Actors;
 /// </summary>
 sealed class Attachments(NodeContext node)
 {
+    /// <summary>An application node retries every second, and its first attempt may only reconnect the link for its heartbeats.</summary>
+    const long ReattachMs = 3000;
+
     readonly Lock _gate = new();
     readonly Dictionary<NodeUid, (ulong Incarnation, Attachment Attachment)> _ofMembers = [];
     readonly ConcurrentDictionary<string, Attachment> _opened = new(StringComparer.Ordinal);
     MembershipSnapshot? _members;
+
+    /// <summary>When this member began to accept application nodes, or null while it accepts none.</summary>
+    long? _acceptsSinceMs;
+
+    /// <summary>Returns how much longer a healthy application node can take to attach, which is zero unless this member has just joined.</summary>
+    public TimeSpan TimeLeftToAttach()
+    {
+        var nowMs = node.NowMs;
+        lock (_gate) return TimeSpan.FromMilliseconds(Math.Max(0, (_acceptsSinceMs ?? nowMs) + ReattachMs - nowMs));
+    }
 
     /// <summary>Returns the attachment of this incarnation of a member, or of an application node. It may have ended.</summary>
     public Attachment Of(Member member)
@@ -62,6 +76,8 @@ sealed class Attachments(NodeContext node)
         lock (_gate)
         {
             _members = members;
+            var hasJoined = members.Partitions is not null && members.Find(members.Self)?.State != MemberState.Removed;
+            _acceptsSinceMs = hasJoined ? _acceptsSinceMs ?? node.NowMs : null;
             lost = [.. _ofMembers.Where(known => !IsAlive(members, known.Key, known.Value.Incarnation)).Select(known => known.Value.Attachment)];
             foreach (var attachment in lost) _ofMembers.Remove(attachment.Uid);
         }

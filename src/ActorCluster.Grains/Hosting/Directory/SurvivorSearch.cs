@@ -51,6 +51,8 @@ sealed class SurvivorSearch(NodeContext node, KindHosts hosts, Attachments attac
         }
     }
 
+    bool HasInMemoryBuilds => hosts.Catalog.Applications.Builds.Any(build => build.HasInMemoryKinds);
+
     /// <summary>Notes that a node may still have an activation that has ended here, so that the next activation adopts it.</summary>
     public void NoteUnconfirmed(Activation activation, Member host)
     {
@@ -69,8 +71,12 @@ sealed class SurvivorSearch(NodeContext node, KindHosts hosts, Attachments attac
     public async Task<(Member? Host, Failure? Failure)> AdoptAsync(PlacedActivation placed, SurvivorFences stored, bool mayContinue)
     {
         var activation = placed.Activation;
-        _survey ??= SurveyAsync();
+        _survey ??= SurveyAsync(stored);
         await _survey.JoinAsync();
+
+        // This node may lead again by now, and would then commit a fence that ignores the grains of the terms in between.
+        if (!replica.Leads(leader.Generation, leader.Term))
+            return (null, Failures.NotExecuted(ErrorCode.NotLeader, $"node {node.Name} stopped leading partition {activation.Partition}"));
         FenceUnknownApplications(stored);
         foreach (var (host, lowest) in CandidatesOf(activation, stored))
         {
@@ -96,8 +102,12 @@ sealed class SurvivorSearch(NodeContext node, KindHosts hosts, Attachments attac
 
     static Epoch After(Epoch epoch) => epoch with { Activation = epoch.Activation + 1 };
 
-    async Task SurveyAsync()
+    async Task SurveyAsync(SurvivorFences stored)
     {
+        // A node can lead soon after its start, and would fence the application nodes that have not attached yet. They can have grains of this
+        // partition only if an earlier leader has committed a fence for them.
+        if (HasInMemoryBuilds && SurvivorFenceRow.CoversApplications(stored)) await Task.Delay(attachments.TimeLeftToAttach(), node.Time);
+
         var request = new PlacedGrain { Survey = new() { FirstHash = range.First, LastHash = range.Last, Leader = leader.ToMessage() } };
         await Task.WhenAll(Members().Concat(ApplicationNodes()).Select(async host =>
         {
@@ -119,7 +129,7 @@ sealed class SurvivorSearch(NodeContext node, KindHosts hosts, Attachments attac
     /// <summary>Fences the application nodes that have not reported grains in the survey. A cluster that has never had any commits nothing.</summary>
     void FenceUnknownApplications(SurvivorFences stored)
     {
-        if (!hosts.Catalog.Applications.Builds.Any(build => build.HasInMemoryKinds) && !SurvivorFenceRow.CoversApplications(stored)) return;
+        if (!HasInMemoryBuilds && !SurvivorFenceRow.CoversApplications(stored)) return;
         lock (_gate)
         {
             if (_fences.CoversApplications) return;
