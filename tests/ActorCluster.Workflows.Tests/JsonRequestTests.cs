@@ -1,7 +1,5 @@
 using ActorCluster.Simulation.Grains;
 using ActorCluster.Workflows.Wire;
-using Google.Protobuf;
-using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
 namespace ActorCluster.Workflows.Tests;
 
@@ -51,12 +49,6 @@ public sealed class JsonRequestTests : WorkflowTest
     [InlineData(typeof(EntryType), typeof(WorkflowEntryType))]
     [InlineData(typeof(OperationKind), typeof(WorkflowOperationKind))]
     public void A_public_enum_has_the_stored_numbers(Type stored, Type shown) => Assert.Equal(Enum.GetNames(stored), Enum.GetNames(shown));
-
-    static Task<Empty> SendAsync<T>(GrainTest test, T request) where T : class, IMessage<T>, new()
-    {
-        var method = new GrainMethod<T, Empty>(request.Descriptor.FullName, GrainFormat.Protobuf<T>(), GrainFormat.Protobuf<Empty>());
-        return test.CallAsync(method, "workflow-main", "a", request);
-    }
 
     public sealed record Booking(DayOfWeek Day, string Guest);
 

@@ -44,7 +44,9 @@ public sealed class WorkflowOptions
     /// <summary>Gets or sets how many calls with one name can run, in all instances of a workflow. Further ones wait. The default is 32.</summary>
     public int MaxCallsPerName { get; set; } = 32;
 
-    /// <summary>Gets or sets how often an instance can lose its node without making progress, before it pauses. The default is 20.</summary>
+    /// <summary>
+    /// Gets or sets how often an instance can lose its node or run out of memory without making progress, before it pauses. The default is 20.
+    /// </summary>
     public int MaxRecoveries { get; set; } = 20;
 
     /// <summary>Gets or sets the number of entries at which an instance pauses. An operation has at least two. The default is 50,000.</summary>

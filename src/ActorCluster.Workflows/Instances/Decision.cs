@@ -116,7 +116,7 @@ sealed class Decision
         {
             entry.Value = Payload.Of(type).Normalize(signal.Value, "signal");
         }
-        catch (Exception e)
+        catch (Exception e) when (!MemoryShortage.Caused(e))
         {
             entry.Type = EntryType.SignalRejected;
             entry.Error = WorkflowError.Of(e.Message);

@@ -25,7 +25,7 @@ static class Rejections
         {
             return read();
         }
-        catch (Exception e)
+        catch (Exception e) when (!MemoryShortage.Caused(e))
         {
             throw Invalid(field, WorkflowError.Of(e.Message).Message);
         }

@@ -34,6 +34,15 @@ sealed class RunnerTurns(WorkflowGrain grain)
     /// <summary>Returns the first entry if this activation has just started the instance, or null.</summary>
     public Progress? OpenIfNew() => State.Entries == 1 && State.RunnerEpoch == grain.RunnerEpoch ? Open() : null;
 
+    /// <summary>Has the reminder retry an execution that has run out of memory. It counts as a recovery, because the code may never fit.</summary>
+    public Progress CountShortage()
+    {
+        if (State.Status != Status.Running) return ProgressOf([]);
+        if (++State.Recoveries <= Options.MaxRecoveries) grain.MarkBusy();
+        else grain.Lifecycle.Pause($"The instance has run out of memory after {State.Recoveries} tries without progress, in the {LastOperation()}");
+        return ProgressOf([]);
+    }
+
     /// <summary>Returns the entries that an execution has not seen. If there are none, it appends what has happened since.</summary>
     public Progress Advance(Execution execution)
     {

@@ -1,3 +1,5 @@
+using System.Runtime.ExceptionServices;
+
 namespace ActorCluster.Workflows;
 
 // Serves queries and updates.
@@ -89,6 +91,15 @@ sealed partial class Execution
         _open.Add(update);
         _runningUpdates++;
         update.Handler = handler.RunAsync(Payload.Of(handler.Request).Read(scheduled.Value)!);
+    }
+
+    /// <summary>Otherwise the caller would get a failure for an update that every replay applies.</summary>
+    void ThrowIfUpdateLackedMemory()
+    {
+        foreach (var operation in Open)
+        {
+            if (operation.Handler?.Exception?.InnerException is { } error && MemoryShortage.Caused(error)) ExceptionDispatchInfo.Throw(error);
+        }
     }
 
     string Read(Func<string> code)

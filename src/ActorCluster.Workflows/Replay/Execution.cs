@@ -100,6 +100,7 @@ sealed partial class Execution
     /// <summary>Returns the open operation with a number, or null.</summary>
     public Operation? Find(int operation) => _open.Find(operation);
 
+    /// <summary>Applies the next entry. It throws after a <see cref="MemoryShortage"/>, and the execution must then be dropped.</summary>
     public void Apply(Entry entry)
     {
         Position = entry.Position;
@@ -277,7 +278,7 @@ sealed partial class Execution
             _scheduler.Run(code);
             if (_waits.HasOpen) _scheduler.Run(_waits.Check);
         }
-        catch (Exception e)
+        catch (Exception e) when (!MemoryShortage.Caused(e))
         {
             // A constructor, a deserializer or a condition has thrown. The exceptions of the code itself are in its task.
             Stop($"the code cannot continue: {e.GetType().Name}: {e.Message}");
@@ -286,6 +287,7 @@ sealed partial class Execution
 
     void EndRun()
     {
+        if (_runningUpdates > 0) ThrowIfUpdateLackedMemory();
         if (_shared is { } shared) IdentifyBegun(shared);
         if (_main is { IsCompleted: true } main) Ending ??= EndingOf(main);
         if (Ending is null && Open.Count == _runningUpdates) Stop(ForeignAwait);
@@ -323,7 +325,7 @@ sealed partial class Execution
         {
             return new Entry { Type = EntryType.Ended, Status = Status.Canceled };
         }
-        catch (Exception e)
+        catch (Exception e) when (!MemoryShortage.Caused(e))
         {
             var hasContinued = Position <= _state.Processed && _state.Status != Status.Failed;
             if (hasContinued) Stop($"the history continues, but the code throws {e.GetType().Name}: {e.Message}");

@@ -73,8 +73,9 @@ sealed partial class Attempt(
             var stillRuns = running is { IsCompleted: false };
             var changed = await ChangesAsync();
 
-            // A result that cannot be stored would be the same again.
-            var failure = Failed(e, mayRetry: running is not { IsCompletedSuccessfully: true } || e is TimeoutException);
+            // A result that cannot be stored would be the same again, unless the node has only lacked the memory for it.
+            var hasReturned = running is { IsCompletedSuccessfully: true };
+            var failure = Failed(e, mayRetry: !hasReturned || e is TimeoutException || MemoryShortage.Caused(e));
             failure.Changed.Add(stillRuns ? operation.Variables.Select(variable => variable.Name) : changed);
             _result = failure;
         }
@@ -112,7 +113,7 @@ sealed partial class Attempt(
     {
         { IsTransient: true } or GrainCallException { Failure.AwaitsDeployment: true } => true,
         { Error: ErrorCode.UnknownKind or ErrorCode.Conflict or ErrorCode.SessionExpired or ErrorCode.ActivationFailed } => true,
-        _ => false,
+        _ => MemoryShortage.Caused(error),
     };
 
     async Task<object?> InvokeAsync()

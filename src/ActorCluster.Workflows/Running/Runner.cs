@@ -72,8 +72,21 @@ sealed class Runner(WorkflowGrain grain)
         _events.Reset();
         var progress = Interlocked.Exchange(ref _newInstance, null) ?? await TurnAsync(work, _turns.Open);
         var code = grain.Versions.FirstOrDefault(version => version.Type.Version == progress.State.Version);
-        return progress.State.Status == Status.Running && code is not null && await DriveAsync(work, code, progress);
+        if (progress.State.Status != Status.Running || code is null) return false;
+        try
+        {
+            return await DriveAsync(work, code, progress);
+        }
+        catch (Exception e) when (HasLackedMemory(e))
+        {
+            await TurnAsync(work, _turns.CountShortage);
+            throw;
+        }
     }
+
+    /// <summary>A failed turn carries only the description of its exception.</summary>
+    static bool HasLackedMemory(Exception error) =>
+        MemoryShortage.Caused(error) || new WorkflowError(WorkflowError.Of(error)).Contains<OutOfMemoryException>();
 
     async Task<bool> DriveAsync(BackgroundWork work, HostedWorkflow code, Progress progress)
     {

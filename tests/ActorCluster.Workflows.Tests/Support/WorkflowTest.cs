@@ -1,6 +1,8 @@
 using ActorCluster.Protocol;
 using ActorCluster.Simulation.Grains;
+using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
 namespace ActorCluster.Workflows.Tests;
 
@@ -38,6 +40,13 @@ public abstract class WorkflowTest : IDisposable
         var error = await Assert.ThrowsAnyAsync<RequestFailedException>(request);
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.Refused, error.Error);
+    }
+
+    /// <summary>Sends a request as a program does that lacks the workflow's classes.</summary>
+    protected static Task<Empty> SendAsync<T>(GrainTest test, T request) where T : class, IMessage<T>, new()
+    {
+        var method = new GrainMethod<T, Empty>(request.Descriptor.FullName, GrainFormat.Protobuf<T>(), GrainFormat.Protobuf<Empty>());
+        return test.CallAsync(method, "workflow-main", "a", request);
     }
 
     protected Task StartAsync(Script code, string input = "")
