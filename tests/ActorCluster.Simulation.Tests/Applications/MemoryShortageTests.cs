@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Grains;
+using ActorCluster.Protocol;
 using ActorCluster.Simulation.Grains;
 
 namespace ActorCluster.Simulation.Tests.Applications;
@@ -14,21 +15,27 @@ public sealed class Parcel
 {
     internal static bool FailsNext { get; set; }
 
+    /// <summary>Gets or sets a weight whose deserialization always runs out of memory.</summary>
+    internal static int? TooHeavy { get; set; }
+
     public int Grams
     {
         get;
         set
         {
             (var fails, FailsNext) = (FailsNext, false);
-            field = fails ? throw new InsufficientMemoryException() : value;
+            field = fails || value == TooHeavy ? throw new InsufficientMemoryException() : value;
         }
     }
 }
 
-public sealed class ScaleGrain : Grain<Parcel>, IScale
+public class ScaleGrain : Grain<Parcel>, IScale
 {
     public Task<int> Weigh(Parcel parcel) => Task.FromResult(State.Grams = parcel.Grams);
 }
+
+[GrainIndex(nameof(Parcel.Grams))]
+public sealed class IndexedScaleGrain : ScaleGrain;
 
 /// <summary>Tests requests that arrive while another grain has taken all memory of the node. None may be reported as invalid data.</summary>
 public sealed class MemoryShortageTests
@@ -81,12 +88,34 @@ public sealed class MemoryShortageTests
         await repair.ReplaceStateAsync(Kind, "a", Json, ifVersion: null);
     });
 
+    [Theory]
+    [MemberData(nameof(ApplicationNodes))]
+    public void A_list_names_the_grain_that_never_fits(int applicationNodes) => Run(applicationNodes, async cluster =>
+    {
+        Parcel.TooHeavy = 7;
+        var failure = await Assert.ThrowsAnyAsync<RequestFailedException>(() => cluster.Client().ListGrains(Kind).WithState().ToPageAsync());
+
+        Assert.Contains("no memory to read the state of scale/a", failure.Message, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void A_stalled_index_records_a_fault_of_the_grain_that_never_fits() => Run(applicationNodes: 1, async cluster =>
+    {
+        Parcel.TooHeavy = 7;
+        await cluster.DeployAsync(0, new GrainKinds().Add<IndexedScaleGrain>(Kind));
+        await Task.Delay(TimeSpan.FromSeconds(10), cluster.Time);
+        Parcel.TooHeavy = null;
+
+        Assert.Contains("scale/a", Assert.Single(cluster.Run.Applications[0]!.Node.Faults), StringComparison.Ordinal);
+    });
+
     static void Run(int applicationNodes, Func<GrainCluster, Task> scenario)
     {
         var options = new GrainSimulationOptions { Nodes = 3, Faults = [], IsNetworkReliable = true, ApplicationNodes = applicationNodes };
         GrainSimulation.Run(1, _ => new GrainKinds().Add(Kind, () => new ScaleGrain()), async cluster =>
         {
             Parcel.FailsNext = false;
+            Parcel.TooHeavy = null;
             await cluster.Client().Scale("a").Weigh(new Parcel { Grams = 7 });
             await scenario(cluster);
             Assert.False(Parcel.FailsNext);

@@ -118,6 +118,8 @@ sealed class IndexService(NodeContext node, GrainKinds kinds, KindHosts hosts)
         }
         catch (Exception e) when (MemoryShortage.Caused(e))
         {
+            // The failure can become a warning, which is readable without a token, so only the log names the grain.
+            if (e is StateMemoryException state) node.FaultLog.Threw(request.Kind, state.Identity, "its indexing", e);
             return new LinkMessage { Failure = MemoryShortage.FailureOf($"compute the index values of kind '{request.Kind}'") };
         }
     }

@@ -53,7 +53,9 @@ sealed class StateEvaluator
         }
         catch (Exception e) when (MemoryShortage.Caused(e))
         {
-            return new() { Failure = MemoryShortage.FailureOf($"read the states of kind '{request.Query.Kind}'") };
+            var kind = request.Query.Kind;
+            var what = e is StateMemoryException state ? $"the state of {kind}/{Printable.Of(state.Identity)}" : $"the states of kind '{kind}'";
+            return new() { Failure = MemoryShortage.FailureOf($"read {what}") };
         }
         catch (FormatException e)
         {
@@ -79,8 +81,9 @@ sealed class StateEvaluator
             var state = _codec.Read(stored);
             return Array.TrueForAll(_tests, test => test(state)) ? new(grain) { State = Convert(stored, state) } : null;
         }
-        catch (Exception e) when (!MemoryShortage.Caused(e))
+        catch (Exception e)
         {
+            if (MemoryShortage.Caused(e)) throw new StateMemoryException(_query.Kind, grain.Identity, e);
             var message = (e is TargetInvocationException { InnerException: { } inner } ? inner : e).Message;
             message = message[..Math.Min(message.Length, MaxErrorLength)];
             // Only a list can report the error in place. Omitting the grain from any other result would hide a possible match.

@@ -41,8 +41,10 @@ static class StoredStateIndexing
             {
                 result.Value = indexes.ValueOf(request.Id, Read(kinds, request.Kind, grain.State, grain.StateVersion));
             }
-            catch (Exception e) when (!MemoryShortage.Caused(e))
+            catch (Exception e)
             {
+                if (MemoryShortage.Caused(e)) throw new StateMemoryException(request.Kind, grain.Identity, e);
+
                 // The migration, the deserializer and the getters are application code. One grain must not stop the others from being indexed.
                 result.Error = $"{e.GetType().Name}: {e.Message.AsSpan(0, Math.Min(e.Message.Length, ErrorLength))}";
             }
