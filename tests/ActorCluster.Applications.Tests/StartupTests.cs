@@ -36,6 +36,38 @@ public sealed class StartupTests
     }
 
     [Fact]
+    public async Task TimeoutsThatDifferFromThoseOfAStorageNodeAreReported_UntilItRestartsWithThem()
+    {
+        var background = TimeSpan.FromMinutes(5);
+        await using var cluster = await SplitCluster.StartAsync(configure: options => options.BackgroundTimeout = background);
+        var patient = await cluster.AddAsync(options => options.BackgroundTimeout = TimeSpan.FromHours(1));
+        var hasty = await cluster.AddAsync(options => options.RequestTimeout = TimeSpan.FromSeconds(20));
+        await UntilAsync(() => Warns(patient, "BackgroundTimeout is 01:00:00 here, but 00:05:00 on n1"));
+        await UntilAsync(() => Warns(hasty, "RequestTimeout is 00:00:20 here, but 00:00:30 on n1"));
+
+        background = TimeSpan.FromHours(1);
+        await cluster.Storage.Nodes[0].StopAsync();
+        cluster.Storage.Nodes[0] = await cluster.Storage.StartNodeAsync(0);
+        await UntilAsync(() => !Warns(patient, "BackgroundTimeout"));
+
+        static bool Warns(ClusterNode node, string text) => node.Warnings.Any(warning => warning.Contains(text, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task TheIdleTimeOfAStorageNodeDoesNotEndTheGrainsOfAnApplicationNode()
+    {
+        await using var cluster = await SplitCluster.StartAsync(configure: options => options.GrainIdle = TimeSpan.FromSeconds(1));
+        var patient = await cluster.AddAsync(kinds: kinds => kinds.Add<LobbyGrain>("lobby"));
+        await cluster.AddAsync(options => options.GrainIdle = TimeSpan.FromSeconds(3), kinds => kinds.Add<TallyGrain>("tally"));
+        await patient.Grains.Lobby("l").Enter();
+        await patient.Grains.Tally("t").Add();
+
+        await UntilAsync(async () => await patient.Grains.ListGrains("tally").Active().CountAsync() == 0);
+
+        Assert.Equal(2, await patient.Grains.Lobby("l").Enter());
+    }
+
+    [Fact]
     public async Task WhatNeedsAMemberSaysSo()
     {
         await using var cluster = await SplitCluster.StartAsync();

@@ -9,4 +9,5 @@ namespace ActorCluster.Protocol.Deployments;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Heartbeat;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class RelayedNotification;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class RelayedNotifications;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class StorageTimeouts;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class StorageView;

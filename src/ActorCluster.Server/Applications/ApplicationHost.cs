@@ -90,7 +90,7 @@ sealed class ApplicationHost
         });
         Storage.Responded += (_, _) => seeds.Answered();
         Warnings = new NodeWarnings(_options.Name, _setup.Time, _logger);
-        Warnings.Watch([Storage.Condition, HeldThreads.Condition(HeldThreads.Limit), .. Runtime.Conditions]);
+        Warnings.Watch([Storage.Condition, Storage.TimeoutsCondition, HeldThreads.Condition(HeldThreads.Limit), .. Runtime.Conditions]);
         Storage.Start();
 
         async Task<IReadOnlyList<string>> FindSeedsAsync()

@@ -121,7 +121,9 @@ sealed partial class ApplicationService(
         var attached = _nodes[address] = new AttachedNode(heartbeat.Attachment, attachment, hosts.Exchange.Add(member, attach.StartedMs, build));
         LogAttached(node.Name, attach.Name, build.Manifest.Name, build.Manifest.Version);
         KeepTicking();
-        return Apply(attached, heartbeat, knownView: null);
+        var reply = Apply(attached, heartbeat, knownView: null);
+        reply.Timeouts = SharedTimeouts.Of(node.Options);
+        return reply;
     }
 
     ApplicationReply Continue(string address, Heartbeat heartbeat)

@@ -27,6 +27,7 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
     readonly TaskCompletionSource _stopped = new();
     volatile Attempt? _attached;
     volatile string? _problem;
+    volatile string? _otherTimeouts;
     volatile bool _areEffectsHeld;
 
     public string Name => name;
@@ -37,6 +38,9 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
 
     /// <summary>Gets why the last attempt or attachment has ended, or null while it is attached and during the first attempt.</summary>
     public string? Problem => _problem;
+
+    /// <summary>Gets how the storage node's timeouts differed from this node's when it last attached, or null.</summary>
+    public string? OtherTimeouts => _otherTimeouts;
 
     public bool AreEffectsHeld => _areEffectsHeld;
 
@@ -116,6 +120,7 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
         var reply = await AskAsync(node.Links, address, new ApplicationRequest { Heartbeat = heartbeat }, timeout).ConfigureAwait(false);
         if (reply.Failure is { } failure) return failure.Message;
         _areEffectsHeld = reply.EffectsHeld;
+        if (reply.Timeouts is { } timeouts) _otherTimeouts = SharedTimeouts.Compare(node.Options, timeouts, name);
         owner.Apply(address, reply, node.Time.GetElapsedTime(began));
         return null;
     }

@@ -62,6 +62,9 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
     public NodeCondition Condition =>
         new("storage_unreachable", _ => Problems() is { } problems ? $"this node is not attached to {problems}" : _seedProblem);
 
+    public NodeCondition TimeoutsCondition =>
+        new("timeouts_differ", _ => Links().Select(link => link.OtherTimeouts).OfType<string>().FirstOrDefault());
+
     public void Start()
     {
         lock (_gate) _timer = node.Time.CreateTimer(_ => Tick(), null, TimeSpan.Zero, ApplicationLimits.Heartbeat);
