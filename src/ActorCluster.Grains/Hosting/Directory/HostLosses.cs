@@ -20,9 +20,13 @@ sealed class HostLosses(NodeContext node, KindHosts hosts)
     const int NamedInWarning = 3;
     const long MinRememberedMs = 300_000;
 
+    /// <summary>The time within which a caller sends the next attempt of a call that has timed out.</summary>
+    static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(1);
+
     readonly Dictionary<Work, Record> _records = [];
     volatile bool _hasAny;
     bool _isSuspectRunning;
+    int _admittedSuspects;
 
     /// <summary>Gets whether losses count. The faults of a simulation kill far more often than real nodes crash.</summary>
     public bool IsEnabled { get; init; } = true;
@@ -37,25 +41,18 @@ sealed class HostLosses(NodeContext node, KindHosts hosts)
     /// <summary>A rejected delivery must have the time to become a dead letter.</summary>
     double RememberedMs => Math.Max(MinRememberedMs, 2 * node.Options.Patience.TotalMilliseconds);
 
-    /// <summary>Counts a loss against work that has got no response, if its node has failed.</summary>
+    /// <summary>Counts a loss against work that has got no response, if its node has failed or fails before the retry.</summary>
     /// <param name="host">The node.</param>
     /// <param name="activation">The grain.</param>
     /// <param name="call">The call, or null for the creation of the grain.</param>
     public void Count(Attachment host, Activation activation, GrainCall? call)
     {
         // A long poll is always in progress, so it says nothing about a crash.
-        if (!IsEnabled || !host.IsApplication || !host.HasFailed || KindStatistics.IsLongPoll(call)) return;
+        if (!IsEnabled || !host.IsApplication || KindStatistics.IsLongPoll(call)) return;
         var work = Work.Of(activation.Kind, activation.Identity, call);
-        lock (_records)
-        {
-            var earlier = Find(work);
-
-            // Several attempts of one call may have been in flight.
-            if (earlier?.LastHost == host || (earlier is null && _records.Count >= Capacity)) return;
-            var method = call?.MessageType ?? RetriedWork.Construction;
-            _records[work] = new Record((earlier?.Losses ?? 0) + 1, method, host, node.NowMs, hosts.Catalog.Builds);
-            _hasAny = true;
-        }
+        var method = call?.MessageType ?? RetriedWork.Construction;
+        if (host.Lost.IsCancellationRequested) Add(host, work, method);
+        else WatchUntilRetry(host, work, method);
     }
 
     /// <summary>Notes that work has ended without ending its node.</summary>
@@ -94,6 +91,7 @@ sealed class HostLosses(NodeContext node, KindHosts hosts)
             if (_isSuspectRunning)
                 return Failures.NotExecuted(ErrorCode.DeadlineExceeded, $"{name} has lost its node, and waits for other such work");
             _isSuspectRunning = isAlone = true;
+            _admittedSuspects++;
             return null;
         }
     }
@@ -111,6 +109,34 @@ sealed class HostLosses(NodeContext node, KindHosts hosts)
         {
             foreach (var work in _records.Keys) Find(work);
             _hasAny = _records.Count > 0;
+        }
+    }
+
+    /// <summary>A handler continues after its attempt has timed out, and a process needs seconds to report a stack overflow.</summary>
+    void WatchUntilRetry(Attachment host, Work work, string method)
+    {
+        var admitted = Volatile.Read(ref _admittedSuspects);
+        var watch = host.Lost.UnsafeRegister(_ => Blame(), null);
+        node.After(RetryTime, () => watch.Unregister());
+
+        void Blame()
+        {
+            // A suspect that has started since then takes the blame alone.
+            if (Volatile.Read(ref _admittedSuspects) == admitted) Add(host, work, method);
+        }
+    }
+
+    void Add(Attachment host, Work work, string method)
+    {
+        if (!host.HasFailed) return;
+        lock (_records)
+        {
+            var earlier = Find(work);
+
+            // Several attempts of one call may have been in flight.
+            if (earlier?.LastHost == host || (earlier is null && _records.Count >= Capacity)) return;
+            _records[work] = new Record((earlier?.Losses ?? 0) + 1, method, host, node.NowMs, hosts.Catalog.Builds);
+            _hasAny = true;
         }
     }
 
