@@ -84,6 +84,8 @@ public sealed class WipedDiskTests
         foreach (var node in cluster.Nodes) cluster.Kill(node);
         foreach (var node in cluster.Nodes.Take(2)) node.Wipe();
         foreach (var node in cluster.Nodes) cluster.Start(node);
+        foreach (var node in cluster.Nodes)
+            await cluster.EventuallyAsync(async () => await node.Http.MembersAsync() is null ? $"{node.Name} is still starting" : null);
 
         // Observe for a while, because no event proves that something never happens.
         var answered = 0;
