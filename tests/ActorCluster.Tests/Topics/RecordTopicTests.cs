@@ -99,6 +99,10 @@ public sealed class RecordTopicTests(PushCluster cluster) : IClassFixture<PushCl
         foreach (var chunk in Enumerable.Range(0, count).Chunk(100))
             await Task.WhenAll(chunk.Select(i => Client.PublishAsync(topic, new ParcelSent(new string('x', length), i))));
         Assert.Distinct(await Client.ReadTopicAsync<ParcelSent>(topic, 1, Soon).Take(count).Select(e => e.Value).ToListAsync());
+
+        // Each event rewrites the subscriber's growing state, so the timeout applies to its progress and not to the whole delivery.
+        for (var received = 100; received < count; received += 100)
+            await UntilAsync(Client.Postman(topic).Events, events => events.Count >= received);
         Assert.Distinct(await UntilAsync(Client.Postman(topic).Events, events => events.Count == count));
     }
 
