@@ -25,6 +25,9 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
     static readonly TimeSpan FirstRetryPause = TimeSpan.FromMilliseconds(100);
 
     readonly TaskCompletionSource _stopped = new();
+
+    /// <summary>Completes when the request to attach has a response, or has taken too long for a stop to wait for it.</summary>
+    volatile Task _attaching = Task.CompletedTask;
     volatile Attempt? _attached;
     volatile string? _problem;
     volatile string? _otherTimeouts;
@@ -81,6 +84,13 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
             attempt.Ended.TrySetResult(problem);
     }
 
+    /// <summary>Sends the node's new stage. A storage node may have accepted an attachment whose response is still in flight.</summary>
+    public async Task AnnounceAsync()
+    {
+        await _attaching.ConfigureAwait(false);
+        await BeatAsync().ConfigureAwait(false);
+    }
+
     public void Stop() => _stopped.TrySetResult();
 
     /// <returns>Why the attempt has failed, or why its attachment has ended.</returns>
@@ -95,9 +105,7 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
         try
         {
             if (_stopped.Task.IsCompleted) return "this node has stopped using it";
-            if (await SendAsync(attempt, attaches: true, ApplicationLimits.AttachTimeout).ConfigureAwait(false) is { } problem) return problem;
-            attempt.HasAttached = true;
-            (_attached, _problem) = (attempt, null);
+            if (await AttachAsync(attempt).ConfigureAwait(false) is { } problem) return problem;
             owner.Changed(this);
             var first = await Task.WhenAny(attempt.Ended.Task, disconnected, _stopped.Task).ConfigureAwait(false);
             return first == attempt.Ended.Task ? await attempt.Ended.Task.ConfigureAwait(false) : "the connection has ended";
@@ -111,6 +119,21 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
 #pragma warning restore CA1849
         }
     }
+
+    async Task<string?> AttachAsync(Attempt attempt)
+    {
+        // This precedes the heartbeat, so a new stage is either in the heartbeat or announced after its response.
+        var responded = new TaskCompletionSource();
+        _attaching = WaitBrieflyAsync(responded.Task);
+        var problem = await SendAsync(attempt, attaches: true, ApplicationLimits.AttachTimeout).ConfigureAwait(false);
+        attempt.HasAttached = problem is null;
+        if (attempt.HasAttached) (_attached, _problem) = (attempt, null);
+        responded.SetResult();
+        return problem;
+    }
+
+    async Task WaitBrieflyAsync(Task task) =>
+        await task.WaitAsync(ApplicationLimits.Heartbeat, node.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     async Task<string?> SendAsync(Attempt attempt, bool attaches, TimeSpan timeout)
     {

@@ -74,7 +74,7 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
     public Task AnnounceAsync(ApplicationStage stage)
     {
         lock (_gate) _stage = stage > _stage ? stage : _stage;
-        return Task.WhenAll(Links().Select(link => link.BeatAsync()));
+        return Task.WhenAll(Links().Select(link => link.AnnounceAsync()));
     }
 
     public void Dispose()
