@@ -70,7 +70,7 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
         lock (_gate) _timer = node.Time.CreateTimer(_ => Tick(), null, TimeSpan.Zero, ApplicationLimits.Heartbeat);
     }
 
-    /// <summary>Enters a later stage, and completes when each storage node has confirmed it or has been lost.</summary>
+    /// <summary>Enters a later stage, and completes when each storage node has confirmed it, has been lost or is slow to attach.</summary>
     public Task AnnounceAsync(ApplicationStage stage)
     {
         lock (_gate) _stage = stage > _stage ? stage : _stage;
