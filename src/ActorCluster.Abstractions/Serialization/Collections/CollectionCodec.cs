@@ -68,8 +68,11 @@ abstract class CollectionCodec : Codec
     public bool IsQuery(object value) => KindOf(value) is null && TypeRules.IsFramework(value.GetType());
 
     /// <summary>Replaces the elements of a mutable collection with those of another.</summary>
-    public void Refill(object target, object? source) =>
+    public void Refill(object target, object? source)
+    {
         Family.Refill(target, source is null ? Family.NewList(0) : _usual.Elements?.Invoke(source) ?? (IEnumerable)source);
+        if (Family is DictionaryFamily && source is not null) RequireCount(target, CountOf(source));
+    }
 
     public sealed override void Write(GraphWriter writer, object value, object? initial, Origin? origin)
     {
@@ -120,7 +123,11 @@ abstract class CollectionCodec : Codec
         var collection = shared is null ? null : reader.FindShared(shared, json, _target);
         if (collection is null)
         {
-            collection = Build(reader, ReadElements(reader, json), initial);
+            var elements = ReadElements(reader, json);
+            collection = Build(reader, elements, initial);
+            // Equal elements of a set differ only in the properties that this version does not know.
+            var mayLoseData = Family is DictionaryFamily || (IsSet && reader.FoundUnknown && _purpose != Purpose.Message);
+            if (mayLoseData && CountOf(collection) < elements.Count) RequireCount(collection, DistinctEntriesIn(json));
             if (shared is not null) reader.AddShared(shared, json, collection);
         }
 
@@ -179,9 +186,24 @@ abstract class CollectionCodec : Codec
         if (kindNote is null && OwnClassOf(initial)?.Kind is { } own) kind = own;
         var collection = kind.Build(elements, comparer);
         // Earlier releases dropped the comparer, so stored keys may collide under it. All of them are kept, with the default comparer.
-        return (comparer is not null || kind != _usual) && ElementsOf(collection, null).Count < elements.Count
+        return (comparer is not null || kind != _usual) && CountOf(collection) < elements.Count
             ? _usual.Build(elements, null)
             : collection;
+    }
+
+    int CountOf(object collection) => (collection as ICollection ?? ElementsOf(collection, null)).Count;
+
+    /// <summary>A caller may repeat a name or an element, as with System.Text.Json.</summary>
+    static int DistinctEntriesIn(JsonElement json) => json.ValueKind == JsonValueKind.Object
+        ? json.EnumerateObject().DistinctBy(property => property.Name, StringComparer.Ordinal).Count()
+        : json.EnumerateArray().DistinctBy(element => element.GetRawText(), StringComparer.Ordinal).Count();
+
+    void RequireCount(object collection, int stored)
+    {
+        if (CountOf(collection) >= stored) return;
+        throw new JsonException(
+            $"it would keep {CountOf(collection)} of its {stored} entries. Keys must stay distinct: restore the names of the members of "
+            + $"{TypeNames.Display(Family.ComparedType)} and its equality, or merge the entries in a migration.");
     }
 
     /// <summary>
