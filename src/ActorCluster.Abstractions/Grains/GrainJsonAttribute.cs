@@ -16,7 +16,7 @@ public sealed class GrainJsonAttribute(Type context) : Attribute
 {
     static readonly ConcurrentDictionary<Type, JsonSerializerOptions> Known = new();
     static readonly ConcurrentDictionary<(JsonSerializerOptions, Purpose), GraphSerializer> Serializers = new();
-    static readonly ConcurrentDictionary<JsonSerializerOptions, JsonSerializerOptions> WithFields = new();
+    static readonly ConcurrentDictionary<(JsonSerializerOptions Declared, JsonConverter[] Registered), JsonSerializerOptions> WithFields = new();
 
     /// <summary>Gets the type of the source-generated serializer context.</summary>
     public Type Context { get; } = context;
@@ -24,9 +24,10 @@ public sealed class GrainJsonAttribute(Type context) : Attribute
     /// <summary>
     /// Returns the options that describe the JSON of a type's messages, for names and schemas. Values go through <see cref="SerializerOf"/>.
     /// </summary>
-    internal static JsonSerializerOptions OptionsOf(Type type) => WithFields.GetOrAdd(DeclaredOptions(type), static declared =>
+    internal static JsonSerializerOptions OptionsOf(Type type) => WithFields.GetOrAdd((DeclaredOptions(type), RegisteredConverters.All), static key =>
     {
-        var options = new JsonSerializerOptions(declared) { IncludeFields = true };
+        var options = new JsonSerializerOptions(key.Declared) { IncludeFields = true };
+        RegisteredConverters.AddTo(options);
         options.MakeReadOnly();
         return options;
     });

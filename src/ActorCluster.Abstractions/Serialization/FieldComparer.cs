@@ -12,6 +12,9 @@ sealed class FieldComparer
 
     readonly HashSet<object> _enclosing = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>The number of enclosing objects that have one of the <see cref="LibraryContracts"/>.</summary>
+    int _libraryLevels;
+
     /// <summary>Returns the path of the first difference, such as <c>.Price.Currency</c>, or null if the values are the same.</summary>
     public static string? FindDifference(object? original, object? copy) => new FieldComparer().Compare(original, copy);
 
@@ -29,6 +32,7 @@ sealed class FieldComparer
         var type = original.GetType();
         var isFramework = TypeRules.IsFramework(type);
         if (ReferenceEquals(original, copy) || (type.IsValueType && original.Equals(copy))) return null;
+        if (_libraryLevels > 0 && copy is System.Text.Json.JsonElement && type != copy.GetType()) return null;
         if (type.IsPrimitive || type.IsEnum || original is string) return original.Equals(copy) ? null : "";
         if (original is System.Text.Json.JsonElement or System.Text.Json.Nodes.JsonNode) return original.ToString() == copy.ToString() ? null : "";
         // Following the links of each node would compare its whole list again.
@@ -39,6 +43,7 @@ sealed class FieldComparer
             ? Compare([.. elements.Cast<object?>()], [.. copies.Cast<object?>()], TypeRules.IsUnordered(type))
             : type != copy.GetType() ? ""
             : !MemberDiscovery.IsRecord(type) && original.Equals(copy) ? null
+            : LibraryContracts.PropertiesOf(type) is { } properties ? Compare(properties, original, copy)
             : Compare(MemberDiscovery.DataFields(type), original, copy);
         _enclosing.Remove(original);
         return difference;
@@ -52,6 +57,14 @@ sealed class FieldComparer
         }
 
         return null;
+    }
+
+    string? Compare(PropertyInfo[] properties, object original, object copy)
+    {
+        _libraryLevels++;
+        var differing = Array.Find(properties, property => Compare(property.GetValue(original), property.GetValue(copy)) is not null);
+        _libraryLevels--;
+        return differing is null ? null : $".{differing.Name}";
     }
 
     string? Compare(List<object?> elements, List<object?> copies, bool unordered)

@@ -62,12 +62,12 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
 
     /// <summary>Reads a member of an object.</summary>
     /// <param name="member">The member.</param>
-    /// <param name="json">Its value, which is undefined if the object has no such property.</param>
-    /// <param name="notes">Its notes, which are undefined if there are none.</param>
+    /// <param name="stored">Its JSON.</param>
     /// <param name="value">The value that was read.</param>
     /// <returns>False if the member keeps the value that its constructor gives it.</returns>
-    public bool TryReadMember(StoredMember member, JsonElement json, JsonElement notes, out object? value)
+    public bool TryReadMember(StoredMember member, MemberJson stored, out object? value)
     {
+        var (json, notes, codec) = stored;
         var step = new Step(member.Name);
         _path.Push(step);
         var outer = (_notes, _notesDepth);
@@ -76,8 +76,9 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
             json = member.WhenAbsent(Note(Metadata.AbsentNote), hasNotes: _notes is not null);
         var found = json.ValueKind != JsonValueKind.Undefined;
         value = null;
-        if (found && member.IsIgnoredByJsonSerializer && catalog.Purpose != Purpose.Message) found = TryReadOutputOnly(step, member, json, out value);
-        else if (found) value = ReadChild(step, member.Codec, json, member.Template);
+        if (found && member.IsIgnoredByJsonSerializer && catalog.Purpose != Purpose.Message)
+            found = TryReadOutputOnly(step, codec ?? member.Codec, json, member.Template, out value);
+        else if (found) value = ReadChild(step, codec ?? member.Codec, json, member.Template);
         else if (member.IsRequired) throw new JsonException("the required property is missing.");
         if (found && value is null && member.RejectsNull) throw new JsonException("the property is not nullable.");
         (_notes, _notesDepth) = outer;
@@ -147,7 +148,8 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
         if (_origin is not null) _origin.Members = contract.ValuesOf(instance);
     }
 
-    object? ReadChild(Step step, Codec codec, JsonElement json, object? initial)
+    /// <summary>Reads a value at the current location, and records its origin as a child of the current one.</summary>
+    public object? ReadChild(Step step, Codec codec, JsonElement json, object? initial)
     {
         if (_origin is not { } parent || codec is ScalarCodec) return Read(codec, json, initial);
         var origin = _origin = new Origin();
@@ -161,12 +163,12 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     /// Reads a member that earlier releases wrote but never read. They did not record the types of its objects, so a value that cannot be created
     /// leaves the member as its constructor set it, which is what the stored JSON meant to those releases.
     /// </summary>
-    bool TryReadOutputOnly(Step step, StoredMember member, JsonElement json, out object? value)
+    bool TryReadOutputOnly(Step step, Codec codec, JsonElement json, object? initial, out object? value)
     {
         var (depth, enclosing, origin) = (_path.Depth, _enclosing.Count, _origin);
         try
         {
-            value = ReadChild(step, member.Codec, json, member.Template);
+            value = ReadChild(step, codec, json, initial);
             return true;
         }
         catch (UntypedJsonException)

@@ -53,8 +53,8 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     /// <summary>Gets whether plain values use a <see cref="Plan"/>. Table items do not, because a table does not return the same JSON.</summary>
     public bool UsesPlans { get; init; } = purpose != Purpose.TableItem;
 
-    /// <summary>Gets the codecs for the types as they are now. Hot reload replaces the catalog.</summary>
-    public CodecCatalog Catalog => _catalog.Generation == HotReload.Generation ? _catalog : _catalog = new(options, purpose);
+    /// <summary>Gets the codecs for the types as they are now. Hot reload and a registered converter replace the catalog.</summary>
+    public CodecCatalog Catalog => _catalog.IsCurrent ? _catalog : _catalog = new(options, purpose);
 
     /// <summary>Serializes a value and verifies that it can be read back.</summary>
     /// <exception cref="NotSupportedException">The value does not round-trip. The message names the member and the fix.</exception>
@@ -151,6 +151,19 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         var comparer = new GraphComparer(Catalog, encoded.Findings) { Previous = previous };
         comparer.Require(encoded.Type, encoded.Value, copy.Value);
         return comparer.HasFilledCaches ? Decode(encoded.Type, stored) : copy;
+    }
+
+    /// <summary>Returns whether two values differ at most in private fields that no public member shows, such as a cache.</summary>
+    public bool HaveSamePublicMembers(Type type, object? first, object? second)
+    {
+        try
+        {
+            return PublicView.AreSame(Catalog, type, first, second);
+        }
+        catch (NotSupportedException)
+        {
+            return false; // One of them has a member that cannot be stored.
+        }
     }
 
     bool IsPrimitive(Type type) => PrimitiveJson.Covers(type) && Catalog.HasDefaultPrimitives;

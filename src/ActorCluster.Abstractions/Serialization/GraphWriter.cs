@@ -32,6 +32,14 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     /// <summary>Gets what lets plans copy the JSON of immutable objects, or null.</summary>
     public WrittenJsonCopier? Copier { get; init; }
 
+    /// <summary>Gets whether the pass writes a <see cref="PublicView"/>.</summary>
+    public bool IsPublicOnly { get; init; }
+
+    public ComputedValues Computed { get; init; }
+
+    /// <summary>Gets whether the innermost object has one of the <see cref="LibraryContracts"/>.</summary>
+    public bool IsInLibraryContract => _enclosing.Count > 0 && LibraryContracts.Covers(_enclosing[^1].GetType());
+
     public GetterSandbox Getters => field ??= new(findings);
 
     /// <summary>Gets the source of unknown properties, or null if there are none.</summary>
@@ -47,7 +55,9 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw new NotSupportedException($"{_path.Describe(type)} cannot be serialized: {e.Message}", e);
+            // A class such as Json.NET's JObject implements the interfaces of several kinds of collections.
+            var remedy = e is InvalidCastException ? $" {TypeRules.ForeignTypeRemedy}" : "";
+            throw new NotSupportedException($"{_path.Describe(type)} cannot be serialized: {e.Message}{remedy}", e);
         }
     }
 
@@ -63,6 +73,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     /// <summary>Writes a member of an object, followed by its notes.</summary>
     public void WriteMember(StoredMember member, object owner, Origin? origin)
     {
+        if (IsPublicOnly && member.IsHidden) return;
         _path.Push(new Step(member.Name));
         var value = member.Get!(owner);
         var outer = (_notes, _notesDepth, _member);
@@ -70,6 +81,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         if (catalog.Purpose == Purpose.TableItem && member.AbsentNoteFor(value) is { } absent) Note(Metadata.AbsentNote, absent);
         if (!member.Omits(owner, value))
         {
+            if (member.NotesField) Note(Metadata.FieldNote, member.FieldName!);
             json.WritePropertyName(member.EncodedName);
             Write(member.Codec, value, member.Template, origin?.Named?.GetValueOrDefault(member.Name));
         }

@@ -24,6 +24,12 @@ static class Metadata
     /// <summary>The note that names the type of a value in an <c>object</c> member.</summary>
     public const string TypeNote = "type";
 
+    /// <summary>The note that names the private field whose value a property holds.</summary>
+    public const string FieldNote = "field";
+
+    /// <summary>The note that names the case of a union.</summary>
+    public const string CaseNote = "case";
+
     /// <summary>The note that names the collection class behind an interface.</summary>
     public const string CollectionNote = "collection";
 

@@ -11,10 +11,8 @@ static class FieldUses
     public static bool IsLock(IFieldSymbol field)
     {
         if (field is not { IsReadOnly: true, AssociatedSymbol: null, Type.SpecialType: SpecialType.System_Object }) return false;
-        var initializers = field.DeclaringSyntaxReferences
-            .Select(reference => (reference.GetSyntax() as VariableDeclaratorSyntax)?.Initializer?.Value);
         var assigned = NamesOf(field).Select(name => name.FirstAncestorOrSelf<AssignmentExpressionSyntax>(one => one.Left.Contains(name))?.Right);
-        return initializers.Concat(assigned).All(value => value is null or BaseObjectCreationExpressionSyntax or ThisExpressionSyntax);
+        return InitializersOf(field).Concat(assigned).All(value => value is null or BaseObjectCreationExpressionSyntax or ThisExpressionSyntax);
     }
 
     /// <summary>Returns whether code other than a property and the constructors uses a field. Assigning null only invalidates a cache.</summary>
@@ -22,6 +20,20 @@ static class FieldUses
         name.FirstAncestorOrSelf<MemberDeclarationSyntax>() is { } member and not ConstructorDeclarationSyntax
         && !property.DeclaringSyntaxReferences.Any(reference => reference.GetSyntax() == member)
         && !(name.Parent is AssignmentExpressionSyntax assignment && assignment.Right.IsKind(SyntaxKind.NullLiteralExpression)));
+
+    /// <summary>Returns whether an initializer, or code other than a property, gives a field a value.</summary>
+    public static bool IsAssignedOutside(IFieldSymbol field, IPropertySymbol property)
+    {
+        var assigned =
+            from name in NamesOf(field)
+            where !property.DeclaringSyntaxReferences.Any(reference => reference.GetSyntax().Contains(name))
+            let target = name.Parent is MemberAccessExpressionSyntax { Expression: ThisExpressionSyntax } ? name.Parent : name
+            select target.Parent is AssignmentExpressionSyntax assignment && assignment.Left == target ? assignment.Right : null;
+        return InitializersOf(field).Concat(assigned).Any(value => value?.GetFirstToken().Text is not (null or "null" or "default"));
+    }
+
+    static IEnumerable<ExpressionSyntax?> InitializersOf(IFieldSymbol field) =>
+        field.DeclaringSyntaxReferences.Select(reference => (reference.GetSyntax() as VariableDeclaratorSyntax)?.Initializer?.Value);
 
     static IEnumerable<IdentifierNameSyntax> NamesOf(IFieldSymbol field) => field.ContainingType.DeclaringSyntaxReferences
         .SelectMany(reference => reference.GetSyntax().DescendantNodes())

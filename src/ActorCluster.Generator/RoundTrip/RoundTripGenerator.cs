@@ -14,13 +14,28 @@ public sealed class RoundTripGenerator : IIncrementalGenerator
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
         var diagnostics = context.SyntaxProvider.CreateSyntaxProvider(static (node, _) => MayBeRoot(node), Check).Collect();
-        context.RegisterSourceOutput(diagnostics, static (output, found) =>
+        var registered = context.SyntaxProvider.CreateSyntaxProvider(static (node, _) => IsRegistration(node), RegisteredType).Collect();
+        context.RegisterSourceOutput(diagnostics.Combine(registered), static (output, found) =>
         {
+            var remaining = found.Left.SelectMany(list => list)
+                .Where(diagnostic => !diagnostic.Properties[ShapeChecker.TypesKey]!.Split('|').Intersect(found.Right).Any());
             // One member is often reachable from several roots.
-            foreach (var same in found.SelectMany(list => list).GroupBy(
-                diagnostic => (diagnostic.Location, diagnostic.Properties[ShapeChecker.MemberKey])))
+            foreach (var same in remaining.GroupBy(diagnostic => (diagnostic.Location, diagnostic.Properties[ShapeChecker.MemberKey])))
                 output.ReportDiagnostic(same.OrderByDescending(diagnostic => diagnostic.Severity).First());
         });
+    }
+
+    static bool IsRegistration(SyntaxNode node) =>
+        node is InvocationExpressionSyntax { Expression: MemberAccessExpressionSyntax access, ArgumentList.Arguments.Count: 1 }
+        && access.Name.Identifier.ValueText == "Register"
+        && access.Expression.GetLastToken().ValueText == "GrainJson";
+
+    static string RegisteredType(GeneratorSyntaxContext found, CancellationToken ct)
+    {
+        var call = (InvocationExpressionSyntax)found.Node;
+        var named = (found.SemanticModel.GetSymbolInfo(call, ct).Symbol as IMethodSymbol)?.TypeArguments.FirstOrDefault();
+        var converter = found.SemanticModel.GetTypeInfo(call.ArgumentList.Arguments[0].Expression, ct).Type;
+        return SymbolRules.NameOf(named ?? ShapeChecker.ConvertedBy(converter));
     }
 
     static bool MayBeRoot(SyntaxNode node) =>

@@ -9,6 +9,9 @@ namespace ActorCluster.Generator.RoundTrip;
 /// <param name="IsCertain">Whether its values are certain to be serialized without a converter that the compiler cannot see.</param>
 sealed record Place(string Name, Location Location, bool IsCertain)
 {
+    /// <summary>Gets the names of the types that lead to it, separated by vertical bars.</summary>
+    public string Types { get; init; } = "";
+
     public Place At(ISymbol symbol) => this with { Location = symbol.Locations.FirstOrDefault(location => location.IsInSource) ?? Location };
 }
 
@@ -20,6 +23,9 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
 {
     /// <summary>The diagnostic property that identifies the member.</summary>
     public const string MemberKey = "Member";
+
+    /// <summary>The diagnostic property with the <see cref="Place.Types"/>.</summary>
+    public const string TypesKey = "Types";
 
     /// <summary>A generic type can expand without end, as <c>Tree&lt;T&gt;</c> with a member of type <c>Tree&lt;List&lt;T&gt;&gt;</c> does.</summary>
     const int MaxVariants = 32;
@@ -33,6 +39,8 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
     {
         ct.ThrowIfCancellationRequested();
         if (type.TypeKind is TypeKind.Error or TypeKind.TypeParameter || HasConverter(type) || SymbolRules.IsScalar(type)) return;
+        if (SymbolRules.HasLibraryContract(type)) return;
+        place = place with { Types = $"{place.Types}|{SymbolRules.NameOf(type)}" };
         if (SymbolRules.WhyUnsupported(type) is { } reason)
             Report(place.IsCertain ? RoundTripRules.NotSerializable : RoundTripRules.NotStored, place, reason);
         else if (SymbolRules.IsUntyped(type)) Report(RoundTripRules.Untyped, place, type.ToDisplayString());
@@ -48,6 +56,10 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
 
     void CheckMembers(INamedTypeSymbol type, Place outer)
     {
+        var cases = SymbolRules.CasesOf(type);
+        foreach (var one in cases) Check(one, outer);
+        if (cases.Count > 0) return;
+
         var members = SymbolRules.Hierarchy(type).Where(level => !SymbolRules.IsFramework(level)).SelectMany(level => level.GetMembers())
             .Where(member => !member.IsStatic).ToList();
         var isCollection = SymbolRules.IsCustomCollection(type);
@@ -82,7 +94,7 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
     /// <summary>A cache and a value that is captured on first use have the same code, so only the author can say which one a field is.</summary>
     void CheckCache(IFieldSymbol cache, IPropertySymbol property, Place outer)
     {
-        if (SymbolRules.IsIgnored(cache) || SymbolRules.IsRebuilt(cache.Type)) return;
+        if (SymbolRules.IsIgnored(cache) || SymbolRules.IsRebuilt(cache.Type) || FieldUses.IsAssignedOutside(cache, property)) return;
         Report(RoundTripRules.Cache, PlaceOf(cache, outer), $"'{property.Name}' computes it from other members");
     }
 
@@ -116,8 +128,11 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
     bool HasConverter(ITypeSymbol type) => SymbolRules.JsonAttribute(type, "JsonConverter") is not null
         || _converted.Exists(converted => converted is null || SymbolRules.Hierarchy(type).Contains(converted, SymbolEqualityComparer.Default));
 
-    void Report(DiagnosticDescriptor rule, Place place, string detail = "") => Diagnostics.Add(
-        Diagnostic.Create(rule, place.Location, ImmutableDictionary<string, string?>.Empty.Add(MemberKey, place.Name), place.Name, detail));
+    void Report(DiagnosticDescriptor rule, Place place, string detail = "")
+    {
+        var properties = ImmutableDictionary<string, string?>.Empty.Add(MemberKey, place.Name).Add(TypesKey, place.Types);
+        Diagnostics.Add(Diagnostic.Create(rule, place.Location, properties, place.Name, detail));
+    }
 
     static Place PlaceOf(ISymbol member, Place outer)
     {
@@ -142,7 +157,10 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
             .SelectMany(context => SymbolRules.JsonAttribute(context, "JsonSourceGenerationOptions")?.NamedArguments ?? [])
             .Where(option => option is { Key: "Converters", Value.IsNull: false }).SelectMany(option => option.Value.Values)
             .Select(converter => converter.Value).OfType<ITypeSymbol>().Where(converter => converter.Name != "JsonStringEnumConverter")
-            .Select(converter => SymbolRules.Hierarchy(converter).FirstOrDefault(
-                level => level is { Name: "JsonConverter", Arity: 1 })?.TypeArguments[0]),
+            .Select(ConvertedBy),
     ];
+
+    /// <summary>Returns the type that a converter handles, or null for a factory.</summary>
+    public static ITypeSymbol? ConvertedBy(ITypeSymbol? converter) =>
+        SymbolRules.Hierarchy(converter).FirstOrDefault(level => level is { Name: "JsonConverter", Arity: 1 })?.TypeArguments[0];
 }

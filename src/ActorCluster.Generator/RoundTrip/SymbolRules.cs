@@ -28,6 +28,20 @@ static class SymbolRules
 
     public static bool IsScalar(ITypeSymbol type) => type.TypeKind == TypeKind.Enum || Array.Exists(Scalars, name => IsAssignableTo(type, name));
 
+    /// <summary>Returns whether one of Microsoft's libraries has declared the JSON of a class with attributes.</summary>
+    public static bool HasLibraryContract(ITypeSymbol type) => NameOf(type).StartsWith("Microsoft.", StringComparison.Ordinal)
+        && type.DeclaringSyntaxReferences.IsEmpty
+        && Hierarchy(type).SelectMany(level => level.GetMembers().Add(level)).Any(member => JsonAttribute(member, "Json") is not null);
+
+    /// <summary>Returns the cases of a C# union, or none for any other type.</summary>
+    public static List<ITypeSymbol> CasesOf(ITypeSymbol type)
+    {
+        var isUnion = type.GetAttributes().Any(attribute => NameOf(attribute.AttributeClass) == "System.Runtime.CompilerServices.UnionAttribute")
+            || IsAssignableTo(type, "System.Runtime.CompilerServices.IUnion");
+        var constructors = isUnion && type is INamedTypeSymbol union ? union.InstanceConstructors : [];
+        return [.. constructors.Where(constructor => constructor.Parameters.Length == 1).Select(constructor => constructor.Parameters[0].Type)];
+    }
+
     /// <summary>Returns whether a member of this type is never stored and needs no warning: a lock or a regular expression.</summary>
     public static bool IsRebuilt(ITypeSymbol type) => type.ContainingNamespace?.ToDisplayString() == "System.Threading"
         || IsAssignableTo(type, "System.Text.RegularExpressions.Regex")

@@ -12,8 +12,14 @@ public class BehaviorTests
     {
         Assert.Matches(@"^Lazily\._wallet .*\[JsonInclude\]", Rejected<Lazily>(state => state.Wallet.Sum++));
         Assert.Matches(@"^Lazily\._mine .*\[JsonInclude\]", Rejected<Lazily>(state => state.Mine.Add(1)));
-        Assert.Matches(@"^Lazily\._display .*\[JsonInclude\]", Rejected<Lazily>(state => state.Rename("Robert")));
         Assert.Matches(@"^Lazily\._later .*ordinary field", Rejected<Lazily>(state => state.Later().Add(1)));
+    }
+
+    [Fact]
+    public void A_field_that_other_code_assigns_is_stored_although_its_getter_can_fill_it()
+    {
+        Assert.Equal("Robert", Turns<Lazily>(1, (state, _) => state.Rename("Robert")).Display);
+        Assert.Equal("2", Turns<Lazily>(2, (state, turn) => state.Name = $"{turn}").Display);
     }
 
     [Fact]

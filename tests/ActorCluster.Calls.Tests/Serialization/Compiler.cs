@@ -15,17 +15,20 @@ static class Compiler
         global using System.Threading; global using System.Threading.Tasks; global using ActorCluster;
         """;
 
+    static readonly CSharpParseOptions Latest = new(LanguageVersion.Preview);
+
     static readonly MetadataReference[] References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(path => Path.GetFileName(path).Split('.')[0] is "System" or "ActorCluster" or "Google")
+            .Append(typeof(Microsoft.Extensions.AI.ChatMessage).Assembly.Location)
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
 
     public static CSharpCompilation Create(string name, string source, OptimizationLevel level = OptimizationLevel.Release) =>
         CSharpCompilation.Create(
         name,
-        [CSharpSyntaxTree.ParseText(Usings), CSharpSyntaxTree.ParseText(source)],
+        [CSharpSyntaxTree.ParseText(Usings, Latest), CSharpSyntaxTree.ParseText(source, Latest)],
         References,
         new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: level));
 

@@ -93,6 +93,21 @@ public class DiagnosticTests
         """));
 
     [Fact]
+    public void Library_contracts_registered_types_and_assigned_fields_are_not_reported() => Assert.Empty(Diagnose("""
+        class G : ActorCluster.Grains.Grain<S>;
+        public record Foreign(Action Done);
+        public class S
+        {
+            List<int> _all = [];
+            public List<int> All => _all ??= [Kind.Name.Length];
+            public Microsoft.Extensions.AI.FunctionCallContent Call { get; set; }
+            public Type Kind { get; set; }
+            public List<Foreign> Others { get; set; }
+            static void Start(JsonConverter<Type> types) { GrainJson.Register(types); GrainJson.Register<Foreign>(new()); }
+        }
+        """));
+
+    [Fact]
     public void Parameters_results_and_table_items_are_checked() => Assert.Equal(
         ["ACTOR010 IFiles.Open()", "ACTOR010 IFiles.Watch(other)", "ACTOR011 Row.Done"],
         Diagnose("""

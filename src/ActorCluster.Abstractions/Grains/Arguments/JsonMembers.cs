@@ -33,7 +33,7 @@ static class JsonMembers
     public static Dictionary<string, Type>? Of(Type type, JsonElement value, JsonSerializerOptions options)
     {
         var info = InfoOf(type, options);
-        if (info.Kind != JsonTypeInfoKind.Object) return null;
+        if (info.Kind != JsonTypeInfoKind.Object || Serialization.UnionCodec.IsUnion(info.Type)) return null;
         if (value.TryGetProperty("~type", out _)) return null;
         var members = new Dictionary<string, Type>(ComparerOf(options));
         var discriminator = info.PolymorphismOptions?.TypeDiscriminatorPropertyName ?? "$type";

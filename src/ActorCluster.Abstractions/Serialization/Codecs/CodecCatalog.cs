@@ -19,14 +19,17 @@ sealed class CodecCatalog
     /// <summary>A generic type can expand without end.</summary>
     const int MaxVisitedTypes = 1000;
 
+    readonly int _generation = HotReload.Generation;
+    readonly JsonConverter[] _registered = RegisteredConverters.All;
     readonly ConcurrentDictionary<Type, Codec> _codecs = new();
     readonly ConcurrentDictionary<(Type Type, JsonNumberHandling Numbers), Codec> _codecsWithNumberHandling = new();
 
     public CodecCatalog(JsonSerializerOptions options, Purpose purpose)
     {
-        (Generation, Purpose) = (HotReload.Generation, purpose);
+        Purpose = purpose;
         // A new resolver keeps the options from sharing the cached contracts of equal options, which hot reload may have outdated.
         Options = new(options) { TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, new DefaultJsonTypeInfoResolver()) };
+        RegisteredConverters.AddTo(Options);
         Options.MakeReadOnly();
         MaxDepth = options.MaxDepth == 0 ? 64 : options.MaxDepth;
         NameComparer = options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
@@ -42,7 +45,7 @@ sealed class CodecCatalog
         HasDefaultPrimitives = PrimitiveJson.IsDefaultIn(Options);
     }
 
-    public int Generation { get; }
+    public bool IsCurrent => _generation == HotReload.Generation && _registered == RegisteredConverters.All;
 
     public PlanCatalog Plans { get; }
 
@@ -92,6 +95,7 @@ sealed class CodecCatalog
         if (TypeRules.WhyUnsupported(type) is { } reason) return new UnsupportedCodec(type, reason);
         if (SurrogateCodec.TryCreate(this, type) is { } surrogate) return surrogate;
         if (type == typeof(object) || type == typeof(ValueType) || type == typeof(Enum)) return new UntypedCodec(this, type);
+        if (UnionCodec.IsUnion(type)) return UnionCodec.TryCreate(this, type) ?? (Codec)new ObjectCodec(this, type, null);
 
         var info = ContractOf(type);
         if (info?.Kind == JsonTypeInfoKind.None) return ScalarCodec.Create(this, type, info.Converter, numbers ?? Options.NumberHandling);
@@ -99,7 +103,7 @@ sealed class CodecCatalog
         if (info is { Kind: not JsonTypeInfoKind.Object, PolymorphismOptions: not null }) return new DelegatingCodec(info);
         if (CollectionCodec.TryCreate(this, type, numbers ?? info?.NumberHandling) is { } collection) return collection;
         if (info is { Kind: not JsonTypeInfoKind.Object } && DelegatingCodec.CanRead(info)) return new DelegatingCodec(info);
-        if (TypeRules.IsFramework(type) && !type.IsValueType && !type.IsAssignableTo(typeof(ITuple)))
+        if (TypeRules.IsFramework(type) && !type.IsValueType && !type.IsAssignableTo(typeof(ITuple)) && !LibraryContracts.Covers(type))
         {
             if (type.IsInterface && !type.IsAssignableTo(typeof(IEnumerable))) return new UntypedCodec(this, type);
             if (info?.Kind != JsonTypeInfoKind.Object || type.IsAbstract || type.GetConstructor([]) is null)

@@ -24,7 +24,7 @@ static class MemberReader
         {
             ref var slot = ref slots[parameters[position]];
             slot.IsArgument = true;
-            if (Read(reader, members[parameters[position]], json, ref slot)) arguments[position] = slot.Value;
+            if (Read(reader, contract, members[parameters[position]], json, ref slot)) arguments[position] = slot.Value;
         }
 
         var instance = contract.Factory.Create(arguments);
@@ -38,7 +38,7 @@ static class MemberReader
             if (members[i].Set is null) continue;
             slot.HasValue = slot.IsArgument
                 ? slot.HasValue && OverridesConstructor(catalog, members[i], slot)
-                : Read(reader, members[i], json, ref slot);
+                : Read(reader, contract, members[i], json, ref slot);
             var isMissing = slot.Json.ValueKind == JsonValueKind.Undefined && !members[i].MayBeLock;
             if (isMissing && members[i].IsGenerated) reader.Generated ??= contract.Describe(members[i]);
             // A generated setter of a protobuf message also selects a oneof case and sets a presence bit.
@@ -50,6 +50,14 @@ static class MemberReader
         for (var i = 0; contract.HasCustomSetters && i < members.Length; i++)
             if (slots[i].HasValue && !members[i].HasCustomSetter && members[i].Set is not null) reader.Assign(members[i], instance, slots[i].Value);
 
+        for (var i = 0; i < members.Length; i++)
+        {
+            var isMissing = slots[i].Json.ValueKind == JsonValueKind.Undefined && !slots[i].HasValue;
+            if (isMissing && members[i].IsHidden && !members[i].MayBeLock) contract.Edits.RestoreMissing(reader, members[i], json, instance);
+        }
+
+        contract.Edits.RestoreUnwritten(reader, json, instance);
+        contract.Hash?.Refresh(instance);
         contract.Aliases?.Redirect(instance, aliased!);
         if (unknown is not null && catalog.Purpose == Purpose.Message) reader.Renamed ??= FindRenamed(contract, slots.ToArray(), unknown);
         if (unknown is not null) Keep(reader, contract, instance, unknown);
@@ -93,15 +101,11 @@ static class MemberReader
         return rest;
     }
 
-    static bool Read(GraphReader reader, StoredMember member, JsonElement owner, ref Slot slot)
+    static bool Read(GraphReader reader, ObjectContract contract, StoredMember member, JsonElement owner, ref Slot slot)
     {
-        if (slot.Json.ValueKind == JsonValueKind.Undefined && slot.Notes.ValueKind == JsonValueKind.Undefined && member.FallbackName is { } fallback)
-        {
-            owner.TryGetProperty(fallback, out slot.Json);
-            owner.TryGetProperty(fallback + Metadata.NotesSuffix, out slot.Notes);
-        }
-
-        return slot.HasValue = reader.TryReadMember(member, slot.Json, slot.Notes, out slot.Value);
+        var stored = FieldLocations.Find(contract, member, owner, new MemberJson(slot.Json, slot.Notes));
+        (slot.Json, slot.Notes, _) = stored;
+        return slot.HasValue = reader.TryReadMember(member, stored, out slot.Value);
     }
 
     /// <summary>

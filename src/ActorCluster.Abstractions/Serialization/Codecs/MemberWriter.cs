@@ -48,7 +48,7 @@ static class MemberWriter
             value = original is null ? member.Get!(owner) : writer.Getters.Evaluate(original, member, owner);
             if (value is string text) json = JsonSerializer.SerializeToUtf8Bytes(text, catalog.Options);
             else if (value is not null && member.Codec is not ScalarCodec && member.Converter is null)
-                json = JsonSerializer.SerializeToUtf8Bytes(value, member.Type, catalog.Options);
+                json = Serialize(catalog, writer, member.Type, value);
             if (json is not null && writer.Json.CurrentDepth + DepthOf(json) > catalog.MaxDepth) return;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -63,6 +63,10 @@ static class MemberWriter
         else writer.Json.WriteRawValue(json, skipInputValidation: true);
         writer.MarkComputed(start);
     }
+
+    static byte[] Serialize(CodecCatalog catalog, GraphWriter writer, Type type, object value) => writer.Computed == ComputedValues.WithCodecs
+        ? PublicView.Of(catalog, type, value, ComputedValues.AsDeclared)
+        : JsonSerializer.SerializeToUtf8Bytes(value, type, catalog.Options);
 
     static int DepthOf(byte[] json)
     {

@@ -18,7 +18,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
     readonly bool _isValueType = type.IsValueType;
     Plan? _plan;
 
-    public override bool IsData => !TypeRules.IsFramework(Type) || Type.IsValueType || Type.IsGenericType;
+    public override bool IsData => !TypeRules.IsFramework(Type) || Type.IsValueType || Type.IsGenericType || LibraryContracts.Covers(Type);
 
     /// <summary>Gets the contract of the declared type, which must be concrete.</summary>
     public ObjectContract Contract => field ??= new(catalog, Type, info);
@@ -85,7 +85,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
     {
         foreach (var member in contract.Members)
         {
-            if (!member.IsStored && !member.IsView) continue;
+            if ((!member.IsStored && !member.IsView) || contract.Hash?.Is(member) == true) continue;
             var value = member.Get!(original);
             if (member.IsLock(original, value))
             {
@@ -106,7 +106,8 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         if (!comparer.SameSubscriptions(contract.Events, original, copy) || !comparer.SameCaches(contract.Caches, original, copy)) return false;
         return !contract.IsOpaque || (original is IMessage ? original.Equals(copy) : FieldComparer.FindDifference(original, copy) is null)
             || comparer.Differs(
-                $"the public properties of {TypeNames.Display(contract.Type)} do not hold all of its data. Add a JsonConverter for it.");
+                $"the public properties of {TypeNames.Display(contract.Type)} do not hold all of its data. Add a JsonConverter for it. "
+                + TypeRules.ForeignTypeRemedy);
     }
 
     static bool IsRestored(FieldInfo field, object? original, object? copy) => original switch
@@ -117,9 +118,14 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         _ => FieldComparer.FindDifference(original, copy) is null,
     };
 
-    ObjectCodec Derive(Type actual) => catalog.For(actual) as ObjectCodec ?? throw new NotSupportedException(
-        $"it is declared as {TypeNames.Display(Type)}, but {TypeNames.Display(actual)} is a collection or has its own converter. "
-        + $"Declare it as {TypeNames.Display(actual)}, or add a JsonConverter to {TypeNames.Display(Type)}.");
+    ObjectCodec Derive(Type actual) => catalog.For(actual) switch
+    {
+        ObjectCodec codec => codec,
+        UnsupportedCodec => throw new NotSupportedException(TypeRules.WhyUnsupported(actual) ?? TypeRules.NotData(actual)),
+        _ => throw new NotSupportedException(
+            $"it is declared as {TypeNames.Display(Type)}, but {TypeNames.Display(actual)} is a collection or has its own converter. "
+            + $"Declare it as {TypeNames.Display(actual)}, or add a JsonConverter to {TypeNames.Display(Type)}."),
+    };
 
     static StaticInstance[] StaticInstancesIn(ObjectContract contract, JsonElement json) =>
         contract.StaticInstances.Length > 0 && json.TryGetProperty(Metadata.Instance, out var name) ? Named(contract.StaticInstances, name) : [];

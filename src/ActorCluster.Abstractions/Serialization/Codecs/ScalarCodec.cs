@@ -89,7 +89,7 @@ sealed class ScalarCodec<T> : ScalarCodec
         _keepsIdentity = _isBuiltIn && type == typeof(byte[]) && catalog.Purpose == Purpose.State;
         _isNumericEnum = new(() => _isBuiltIn && type.IsEnum && Enum.GetValues(type) is T[] and [var first, ..] && IsWrittenAsNumber(first));
         // A converter for a scalar defines its precision on purpose. One for a composite type may have missed a member.
-        _comparesFields = !_isBuiltIn && !underlying.IsEnum && underlying != typeof(object)
+        _comparesFields = !_isBuiltIn && !underlying.IsEnum && underlying != typeof(object) && !RegisteredConverters.Covers(underlying)
             && !(TypeRules.IsFramework(underlying) && !underlying.IsGenericType);
         var isNumber = type != typeof(char) && Array.Exists(type.GetInterfaces(), i => TypeRules.Is(i, typeof(System.Numerics.INumber<>)));
         if (_isBuiltIn && isNumber && numbers is { } handling)
@@ -206,7 +206,7 @@ sealed class ScalarCodec<T> : ScalarCodec
         {
             return FieldComparer.FindDifference(original, copy) is not { } difference || comparer.Differs(
                 $"its converter does not restore {TypeNames.Display(original.GetType())}{difference}. "
-                + "Make the converter write and read that member, or exclude the member with [JsonIgnore].");
+                + "Make the converter write and read that member, or exclude the member with [JsonIgnore]. " + TypeRules.ForeignTypeRemedy);
         }
 
         return !_isBuiltIn || original.Equals(copy)

@@ -45,6 +45,11 @@ sealed class UntypedCodec(CodecCatalog catalog, Type type) : Codec(type)
             writer.Note(Metadata.TypeNote, name);
             catalog.For(actual).Write(writer, value, null, origin);
         }
+        else if (writer.IsInLibraryContract && Type == typeof(object))
+        {
+            // The library reads such a member as a JsonElement too, so its code expects one.
+            JsonSerializer.Serialize(writer.Json, value, catalog.Options);
+        }
         else
         {
             throw new NotSupportedException(

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json.Serialization;
 
 namespace ActorCluster.Serialization;
 
@@ -14,10 +15,26 @@ static class AmbiguousFields
         foreach (var problem in Of(type)) SerializerWarnings.Add(problem);
     }
 
-    public static IEnumerable<string> Of(Type type)
+    public static IEnumerable<string> Of(Type type) => Unstored(type).Concat(StoredFlags(type));
+
+    /// <summary>The flag of a method can also say that an effect has happened, such as a payment, so only its author may exclude it.</summary>
+    static IEnumerable<string> StoredFlags(Type type)
+    {
+        var stored = MemberDiscovery.DataFields(type).ToList();
+        return
+            from cache in MemberDiscovery.FieldsOf(type).Except(stored)
+            from method in type.GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            where method.ReturnType.IsAssignableFrom(cache.FieldType) && !TypeRules.IsFramework(method.DeclaringType!)
+            from flag in CacheFlags.Of(method, stored, [cache], mayChangeData: true)
+            where !flag.IsDefined(typeof(JsonIncludeAttribute))
+            select $"{TypeNames.Display(type)}.{flag.Name} is stored, but it decides whether {method.Name} fills {cache.Name}, which is not. "
+                + "Add [JsonIgnore] to the field if it belongs to that cache, or [JsonInclude] if it is data";
+    }
+
+    static IEnumerable<string> Unstored(Type type)
     {
         var fields = MemberDiscovery.FieldsOf(type).ToList();
-        var undecided = fields.Except(MemberDiscovery.DataFields(type)).Where(MayHoldData).ToList();
+        var undecided = ExcludedFields.ValuesOf(type).Where(MayHoldData).ToList();
         return
             from property in undecided.Count == 0 ? [] : MemberDiscovery.PropertiesOf(type)
             from field in undecided
@@ -27,7 +44,8 @@ static class AmbiguousFields
                 + "Add [JsonIgnore] to the field to confirm this, or [JsonInclude] to store it";
     }
 
-    static bool MayHoldData(FieldInfo field) => !MemberDiscovery.IsIgnored(field) && !TypeRules.IsFramework(field.DeclaringType!)
+    /// <summary>Returns whether neither an attribute nor its type explains why a field is excluded.</summary>
+    public static bool MayHoldData(FieldInfo field) => !MemberDiscovery.IsIgnored(field) && !TypeRules.IsFramework(field.DeclaringType!)
         && TypeRules.WhyUnsupported(field.FieldType) is null && !TypeRules.IsInfrastructure(field.FieldType);
 
     static string? ReasonOf(PropertyInfo property, FieldInfo field, List<FieldInfo> fields)

@@ -7,10 +7,10 @@ sealed class CachedField
 {
     readonly Func<object, object?>? _getter;
 
-    CachedField(FieldInfo field, MethodInfo? getter)
+    CachedField(Type owner, FieldInfo field, MethodInfo? getter)
     {
         (Field, _getter) = (field, getter is null ? null : Accessors.Getter(getter));
-        IsStored = getter is not null && field.IsDefined(typeof(System.Text.Json.Serialization.JsonIncludeAttribute));
+        IsStored = getter is not null && MemberDiscovery.DataFields(owner).Contains(field);
         var type = getter is null ? field.FieldType.GenericTypeArguments[0] : field.FieldType;
         MayHoldData = !IsStored && !MemberDiscovery.IsIgnored(field) && TypeRules.WhyUnsupported(type) is null && !TypeRules.IsInfrastructure(type)
             && (!IsImmutable(type) || (getter is not null && (!field.IsPrivate || FieldUsage.IsAssignedOutside(getter, field))));
@@ -18,7 +18,7 @@ sealed class CachedField
 
     public FieldInfo Field { get; }
 
-    /// <summary>Gets whether <c>[JsonInclude]</c> stores the field.</summary>
+    /// <summary>Gets whether the field is stored nevertheless.</summary>
     public bool IsStored { get; }
 
     /// <summary>Gets whether the field is not stored although application code can change its value, so that it must be verified.</summary>
@@ -31,10 +31,11 @@ sealed class CachedField
         [
             .. MemberDiscovery.PropertiesOf(type).Where(property => !property.CanWrite && !MemberDiscovery.IsIgnored(property))
                 .Where(property => MemberDiscovery.CanBox(property.PropertyType))
-                .Select(property => new FieldUsage(property.GetMethod, fields).Cache is { } cache ? new CachedField(cache, property.GetMethod) : null)
+                .Select(property => property.GetMethod)
+                .Select(getter => new FieldUsage(getter, fields).Cache is { } cache ? new CachedField(type, cache, getter) : null)
                 .OfType<CachedField>(),
             .. MemberDiscovery.DataFields(type).Where(field => TypeRules.Is(field.FieldType, typeof(Lazy<>)))
-                .Select(field => new CachedField(field, null)),
+                .Select(field => new CachedField(type, field, null)),
         ];
     }
 

@@ -12,6 +12,31 @@ static class ExcludedFields
 {
     public static HashSet<FieldInfo> Of(Type type)
     {
+        var excluded = ValuesOf(type);
+        excluded.UnionWith(BookkeepingOf(type, excluded));
+        return excluded;
+    }
+
+    /// <summary>Returns the cached hash codes and the flags of caches. Their values are wrong in any other copy of the object.</summary>
+    /// <param name="type">The type.</param>
+    /// <param name="excluded">The result of <see cref="ValuesOf"/>.</param>
+    public static List<FieldInfo> BookkeepingOf(Type type, HashSet<FieldInfo> excluded)
+    {
+        if (TypeRules.IsFramework(type)) return [];
+        var stored = MemberDiscovery.FieldsOf(type).Except(excluded).ToList();
+        var found = stored.FindAll(field => CachedHash.IsFilledOnFirstUse(type, field));
+        stored.RemoveAll(found.Contains);
+        List<FieldInfo> caches = [.. excluded, .. found];
+        foreach (var method in CachedHash.MethodsOf(type)) found.AddRange(CacheFlags.Of(method, stored, caches, mayChangeData: false));
+        foreach (var property in MemberDiscovery.PropertiesOf(type).Where(property => property.CanRead))
+            found.AddRange(CacheFlags.Of(property.GetMethod!, stored, caches, mayChangeData: MemberDiscovery.IsIgnored(property)));
+        found.RemoveAll(field => field.IsDefined(typeof(JsonIncludeAttribute)));
+        return found;
+    }
+
+    /// <summary>Returns the excluded fields that hold values of the application, such as caches and secrets.</summary>
+    public static HashSet<FieldInfo> ValuesOf(Type type)
+    {
         var fields = MemberDiscovery.FieldsOf(type).ToList();
         var excluded = fields.Where(field => MemberDiscovery.IsIgnored(field) || TypeRules.IsInfrastructure(field.FieldType)).ToHashSet();
         excluded.UnionWith(Subscriptions.EventsOf(type));
@@ -21,7 +46,7 @@ static class ExcludedFields
         {
             var getter = new FieldUsage(property.GetMethod, fields);
             if (property.GetMethod?.IsPublic == true) shown.UnionWith(getter.Read);
-            if (!property.CanWrite && getter.Cache is { } cache) excluded.Add(cache);
+            if (!property.CanWrite && getter.Cache is { } cache && !HasOtherSource(cache, property)) excluded.Add(cache);
         }
 
         foreach (var property in properties[true])
@@ -34,6 +59,10 @@ static class ExcludedFields
         excluded.RemoveWhere(field => field.IsDefined(typeof(JsonIncludeAttribute)));
         return excluded;
     }
+
+    /// <summary>A field to which other code gives a value is data, whatever its getter does.</summary>
+    static bool HasOtherSource(FieldInfo field, PropertyInfo property) =>
+        !TypeRules.IsFramework(field.DeclaringType!) && !IsResource(field.FieldType) && FieldUsage.IsAssignedOutside(property.GetMethod!, field);
 
     /// <summary>Returns the fields that hold the value of a property with hand-written accessors. One that it converts is not among them.</summary>
     static IEnumerable<FieldInfo> FieldsBehind(PropertyInfo property, List<FieldInfo> fields)

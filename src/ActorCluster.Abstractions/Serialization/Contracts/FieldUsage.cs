@@ -88,8 +88,13 @@ sealed class FieldUsage
     public static bool IsUsedOutside(PropertyInfo property, FieldInfo field) => MethodsOf(field.DeclaringType!)
         .Where(method => !method.IsConstructor && method.Name is not (nameof(Equals) or nameof(GetHashCode)))
         .Where(method => !Array.Exists(property.GetAccessors(nonPublic: true), method.HasSameMetadataDefinitionAs))
-        .Any(method => Assigns(method, field) || Instructions.Of(method).Exists(
-            read => (read.Code == OpCodes.Ldfld || read.Code == OpCodes.Ldflda) && field.HasSameMetadataDefinitionAs(read.Member!)));
+        .Any(method => Assigns(method, field) || Reads(method, field));
+
+    /// <summary>Returns the methods that read a private field.</summary>
+    public static IEnumerable<MethodBase> ReadersOf(FieldInfo field) => MethodsOf(field.DeclaringType!).Where(method => Reads(method, field));
+
+    static bool Reads(MethodBase method, FieldInfo field) => Instructions.Of(method).Exists(
+        read => (read.Code == OpCodes.Ldfld || read.Code == OpCodes.Ldflda) && field.HasSameMetadataDefinitionAs(read.Member!));
 
     static FieldInfo? BackingFieldOf(MethodInfo accessor, IEnumerable<FieldInfo> fields)
     {

@@ -21,7 +21,9 @@ sealed class MemberDiscovery
     readonly List<FieldInfo> _fields;
     readonly HashSet<FieldInfo> _accountedFor;
     readonly HashSet<FieldInfo> _overridden = [];
-    readonly Dictionary<FieldInfo, string> _exposedAs = [];
+
+    /// <summary>The fields that a settable property stores and restores, with its name.</summary>
+    readonly Dictionary<FieldInfo, string> _restoredBy = [];
 
     /// <param name="catalog">The codecs.</param>
     /// <param name="type">A class or a struct.</param>
@@ -55,7 +57,10 @@ sealed class MemberDiscovery
 
         // The private fields of these types are implementation details. Their values are verified as a whole instead.
         IsOpaque = type.IsAssignableTo(typeof(IMessage)) || (TypeRules.IsFramework(type) && type.IsClass && !type.IsAssignableTo(typeof(ITuple)));
-        if (!IsOpaque) foreach (var field in _fields.Where(f => !_accountedFor.Contains(f))) AddHiddenField(field);
+        if (IsOpaque) return;
+        foreach (var field in _fields.Where(f => !_accountedFor.Contains(f))) AddHiddenField(field);
+        foreach (var member in Members.Where(m => m.Field is not null)) NameField(member, member.Field!);
+        AddUnwrittenFields(type);
     }
 
     public List<StoredMember> Members { get; } = [];
@@ -65,6 +70,9 @@ sealed class MemberDiscovery
 
     /// <summary>Gets the fields that are not written themselves, and that a setter or a constructor must restore.</summary>
     public List<FieldInfo> RestoredFields { get; } = [];
+
+    /// <summary>Gets the fields that this version does not write, although one with other accessors does.</summary>
+    public List<StoredMember> Unwritten { get; } = [];
 
     public StoredMember? ExtensionData { get; private set; }
 
@@ -139,7 +147,7 @@ sealed class MemberDiscovery
             var direct = FieldMember(field, name, property, contract, mustBeStored: isSettable);
             if (direct is null) return null;
             direct.IsIgnoredByJsonSerializer = !isSettable;
-            if (field.Name[0] != '<' || field.Name.EndsWith(">P", StringComparison.Ordinal)) direct.FallbackName = HiddenName(field);
+            if (!isSettable && !field.IsPublic) direct.FieldName = JsonName(field, null);
             return direct;
         }
 
@@ -148,13 +156,15 @@ sealed class MemberDiscovery
         if (isSettable && isReadable)
         {
             foreach (var covered in getter.Read.Where(f => f == field || setter.Assigned.Contains(f) || setter.Referenced.Contains(f)))
-                if (_accountedFor.Add(covered) && covered != field && contract?.CustomConverter is null) RestoredFields.Add(covered);
+            {
+                if (!_accountedFor.Add(covered)) continue;
+                _restoredBy[covered] = name;
+                if (covered != field && contract?.CustomConverter is null) RestoredFields.Add(covered);
+            }
         }
-        else if (isReadable)
+        else if (isReadable && _catalog.Options.IgnoreReadOnlyProperties && _catalog.For(property.PropertyType) is not CollectionCodec)
         {
-            foreach (var read in getter.Read.Where(f => Stem(f).Equals(property.Name, StringComparison.OrdinalIgnoreCase)))
-                if (Resembles(read.FieldType, property.PropertyType)) _exposedAs[read] = name;
-            if (_catalog.Options.IgnoreReadOnlyProperties && _catalog.For(property.PropertyType) is not CollectionCodec) return null;
+            return null;
         }
 
         return new StoredMember(_catalog, name, property.PropertyType, property, contract)
@@ -171,16 +181,41 @@ sealed class MemberDiscovery
     {
         var property = field.Name[0] == '<' ? field.DeclaringType!.GetProperty(SourceName(field), Declared) : null;
         var source = (MemberInfo?)property ?? field;
-        var name = property is not null && !_exposedAs.ContainsKey(field) ? JsonName(property, property.Name) : JsonName(field, null);
+        var isComputed = property?.GetMethod?.IsPublic == true && IgnoredNames.Contains(JsonName(property, property.Name));
+        var name = property is not null && !isComputed ? JsonName(property, property.Name) : JsonName(field, null);
         if (IsTaken(name)) name = HiddenName(field);
         if (IsTaken(name)) name = $"{field.DeclaringType!.Name}.{SourceName(field)}";
         if (FieldMember(field, name, source, null) is not { } member) return;
-        member.FallbackName = _exposedAs.GetValueOrDefault(field);
+        (member.IsHidden, member.FieldName) = (true, name);
         member.OmitsInitial = _overridden.Contains(field);
         if (name == HiddenName(field) && !member.OmitsInitial && Stem(field) is [var first, .. var rest] && _catalog.Purpose != Purpose.Message)
             member.ExposedName = JsonName(field, char.ToUpperInvariant(first) + rest);
         member.IsIgnoredByJsonSerializer = true;
         Members.Add(member);
+    }
+
+    void NameField(StoredMember member, FieldInfo field)
+    {
+        if (member.Source is FieldInfo) member.FieldName = member.Name;
+        else if (member.FieldName is { } own && own != member.Name && IsTaken(own)) member.FieldName = null;
+        if (member.FieldName is null) return;
+        IgnoredNames.AddRange([member.FieldName, .. field.GetCustomAttributes<WireAliasAttribute>().Select(alias => alias.Name)]);
+        new FieldViews(Members, _fields, _catalog.Purpose).Link(member, field);
+    }
+
+    void AddUnwrittenFields(Type type)
+    {
+        var excluded = ExcludedFields.ValuesOf(type);
+        IgnoredNames.AddRange(ExcludedFields.BookkeepingOf(type, excluded).Select(HiddenName));
+        if (_catalog.Purpose == Purpose.Message) return;
+        foreach (var field in excluded.Where(AmbiguousFields.MayHoldData).Concat(_restoredBy.Keys))
+        {
+            var name = JsonName(field, null);
+            if (field.Name[0] == '<' || IsTaken(name) || FieldMember(field, name, field, null, mustBeStored: true) is not { } member) continue;
+            member.FallbackName = _restoredBy.GetValueOrDefault(field);
+            Unwritten.Add(member);
+            IgnoredNames.Add(name);
+        }
     }
 
     /// <summary>
@@ -212,11 +247,6 @@ sealed class MemberDiscovery
     FieldInfo? BackingField(PropertyInfo property) => FieldUsage.BackingFieldOf(property, _fields);
 
     static string HiddenName(FieldInfo field) => "_" + Stem(field);
-
-    /// <summary>Returns whether the JSON of a property can be read as the value of a field.</summary>
-    static bool Resembles(Type field, Type property) => (Nullable.GetUnderlyingType(field) ?? field).IsAssignableTo(property)
-        || (field != typeof(string) && property != typeof(string) && TypeRules.ArgumentsOf(field, typeof(IEnumerable<>)) is [var element]
-            && TypeRules.ArgumentsOf(property, typeof(IEnumerable<>))?[0] == element && !TypeRules.Is(element, typeof(KeyValuePair<,>)));
 
     /// <summary>Returns whether a field is declared as a lock commonly is. Its value decides whether it is one.</summary>
     public static bool MayBeLock(FieldInfo field) =>

@@ -43,10 +43,14 @@ sealed class ObjectContract
         foreach (var (position, index) in Factory.Parameters.Index())
         {
             Members[index].IsIgnoredByJsonSerializer = false;
+            // No field of an opaque type is stored, so a property that only its constructor receives is data instead of being computed.
+            if (IsOpaque) Members[index].Set ??= static (_, _) => { };
             if (Factory.Prototype is null) (Members[index].Initial, Members[index].HasInitial) = (Factory.NewArguments()[position], true);
         }
 
         FindViews();
+        Edits = new EditedGetters(this, catalog, [.. found.Unwritten]);
+        Hash = CachedHash.FilledByConstructor(type, found.Members);
         if (!IsOpaque) AmbiguousFields.Check(type);
         (Caches, Events) = (CachedField.Of(type), Subscriptions.EventsOf(type));
         Subscribed = Array.FindAll(Members, IsSubscribed);
@@ -98,6 +102,10 @@ sealed class ObjectContract
     public StoredMember[] Subscribed { get; }
 
     public InitialAliases? Aliases { get; }
+
+    public EditedGetters Edits { get; }
+
+    public CachedHash? Hash { get; }
 
     /// <summary>Gets whether only the public members are stored, so that instances must be verified as a whole.</summary>
     public bool IsOpaque { get; }

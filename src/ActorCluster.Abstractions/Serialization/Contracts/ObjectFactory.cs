@@ -24,7 +24,7 @@ sealed class ObjectFactory
         var usual = Array.Find(all, c => c.IsDefined(typeof(JsonConstructorAttribute)))
             ?? Array.Find(all, c => c.IsPublic && c.GetParameters().Length == 0)
             ?? (!type.IsValueType && Array.FindAll(all, c => c.IsPublic) is [var only] ? only : null);
-        if (usual is not null && Array.ConvertAll(usual.GetParameters(), p => Bind(p, members)) is var bound && !bound.Contains(-1))
+        if (usual is not null && BindAll(usual, members) is var bound && !bound.Contains(-1))
         {
             (_constructor, _defaults, Parameters) = (ConstructorInvoker.Create(usual), DefaultsOf(usual), bound);
             Constructor = usual;
@@ -58,7 +58,8 @@ sealed class ObjectFactory
 
     public object Create(object?[] arguments) => _constructor?.Invoke(arguments.AsSpan()) ?? RuntimeHelpers.GetUninitializedObject(_type);
 
-    static int Bind(ParameterInfo parameter, List<StoredMember> members)
+    /// <summary>Returns the index of the member that supplies a parameter, or -1.</summary>
+    public static int Bind(ParameterInfo parameter, List<StoredMember> members)
     {
         var stored = members.FindIndex(m => m.Set is not null && Fits(m));
         return stored >= 0 ? stored : members.FindIndex(Fits);
@@ -68,15 +69,24 @@ sealed class ObjectFactory
             .Equals(parameter.Name?.TrimStart('_'), StringComparison.OrdinalIgnoreCase);
     }
 
+    /// <summary>Only its constructor can fill the private fields of a framework class, so it runs even without its optional arguments.</summary>
+    static int[] BindAll(ConstructorInfo constructor, List<StoredMember> members)
+    {
+        var parameters = constructor.GetParameters();
+        var bound = Array.ConvertAll(parameters, parameter => Bind(parameter, members));
+        var unbound = Array.IndexOf(bound, -1);
+        return unbound > 0 && parameters[unbound].IsOptional && TypeRules.IsFramework(constructor.DeclaringType!) ? bound[..unbound] : bound;
+    }
+
     static object?[] DefaultsOf(ConstructorInfo constructor) => Array.ConvertAll(constructor.GetParameters(), parameter =>
         !parameter.HasDefaultValue || parameter.DefaultValue is not { } value ? CodecCatalog.DefaultOf(TypeOf(parameter))
         : Nullable.GetUnderlyingType(TypeOf(parameter)) is { IsEnum: true } enumeration ? Enum.ToObject(enumeration, value)
         : value);
 
-    static Type TypeOf(ParameterInfo parameter) =>
+    public static Type TypeOf(ParameterInfo parameter) =>
         parameter.ParameterType.IsByRef ? parameter.ParameterType.GetElementType()! : parameter.ParameterType;
 
-    static object? TryInvoke(ConstructorInvoker constructor, object?[] arguments)
+    public static object? TryInvoke(ConstructorInvoker constructor, object?[] arguments)
     {
         try
         {

@@ -49,7 +49,19 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     /// <summary>Gets whether <see cref="JsonSerializer"/>, and therefore earlier releases, never assigned the member.</summary>
     public bool IsIgnoredByJsonSerializer { get; set; }
 
-    /// <summary>Gets or sets the JSON name that is read if <see cref="Name"/> is absent: that of a property for its field, or the reverse.</summary>
+    /// <summary>Gets or sets whether the member is a field that neither a public member nor an attribute exposes.</summary>
+    public bool IsHidden { get; set; }
+
+    /// <summary>Gets or sets the name of the member's private field in JSON, which no getter affects, or null.</summary>
+    public string? FieldName { get; set; }
+
+    /// <summary>Gets or sets whether a note with the <see cref="FieldName"/> follows the value.</summary>
+    public bool NotesField { get; set; }
+
+    /// <summary>Gets the codec of a value under the <see cref="FieldName"/>, to which the attributes of the property do not apply.</summary>
+    public Codec FieldCodec => field ??= new StoredMember(catalog, name, type, Field, null) { NumberHandling = NumberHandling }.Codec;
+
+    /// <summary>Gets or sets the JSON name of the property that holds the field's value if the data has no other.</summary>
     public string? FallbackName { get; set; }
 
     /// <summary>

@@ -57,7 +57,9 @@ sealed class TypeNames(Type declared)
             .Where(
                 assembly => !assembly.IsDynamic && (TypeRules.IsFramework(declared) ? !IsFramework(assembly) : DependsOn(assembly, home, assemblies)))
             .SelectMany(TypesOf)
-            .Where(type => !type.IsAbstract && !TypeRules.IsFramework(type))
+            .Where(type => !TypeRules.IsFramework(type))
+            .Union(LibraryContracts.Covers(declared) ? TypesOf(declared.Assembly) : [])
+            .Where(type => !type.IsAbstract)
             .Select(type => type.IsGenericTypeDefinition ? Close(type) : type)
             .Where(declared.IsAssignableFrom)
             .ToArray();

@@ -8,6 +8,8 @@ namespace ActorCluster.Serialization;
 /// <summary>Classifies types. The compiler diagnostics repeat these rules for symbols, and a test keeps the two in agreement.</summary>
 static class TypeRules
 {
+    public const string ForeignTypeRemedy = "For a type of a library, call GrainJson.Register.";
+
     static readonly Type[] NeverData =
     [
         typeof(Delegate), typeof(MemberInfo), typeof(Stream), typeof(Exception), typeof(Random), typeof(Regex), typeof(nint), typeof(nuint),
@@ -32,7 +34,8 @@ static class TypeRules
     }
 
     public static string NotData(Type type) =>
-        $"{TypeNames.Display(type)} is not serializable data. Use a type that holds the data, add a JsonConverter, or exclude it with [JsonIgnore].";
+        $"{TypeNames.Display(type)} is not serializable data. Use a type that holds the data, add a JsonConverter, or exclude it with [JsonIgnore]. "
+        + ForeignTypeRemedy;
 
     /// <summary>Returns whether a type holds nothing that must be stored: locks, cancellation tokens and regular expressions.</summary>
     public static bool IsInfrastructure(Type type) => type.Namespace == "System.Threading" || type.IsAssignableTo(typeof(Regex));

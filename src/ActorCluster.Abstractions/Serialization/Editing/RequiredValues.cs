@@ -28,6 +28,6 @@ static class RequiredValues
 
     /// <summary>A reference to another object stands for all members.</summary>
     static bool Names(JsonProperty property, StoredMember member, ObjectContract contract) =>
-        property.Name == "$ref" || property.Name == member.FallbackName || property.Name == member.ExposedName
+        property.Name == "$ref" || property.Name == member.FieldName || property.Name == member.FallbackName || property.Name == member.ExposedName
         || (contract.IndexOf(property.Name) is >= 0 and var index && contract.Members[index] == member);
 }

@@ -21,7 +21,7 @@ sealed class ObjectLayout
     ObjectLayout(Type type)
     {
         _type = type;
-        var isFramework = TypeRules.IsFramework(type);
+        var isFramework = TypeRules.IsFramework(type) && !LibraryContracts.Covers(type);
         var isCollection = type.IsArray || IsIn(type, "System.Collections") || IsIn(type, "Google.Protobuf.Collections");
         IsImmutable = type == typeof(object)
             || Array.Exists(ImmutableTypes, type.IsAssignableTo)

@@ -23,7 +23,8 @@ sealed class ObjectPlan<T> : Plan<T>
         _members = [.. contract.Members.Zip(values, MemberPlan<T>.Create)];
         _isFlat = Array.TrueForAll(values, value => value?.IsImmutable != false);
         IsImmutable = _isFlat && (typeof(T).IsValueType || contract.IsDeclaredImmutable);
-        HasGetters = Array.Exists(values, value => value?.HasGetters != false);
+        // A reply must not copy the notes of a state, so they count as computed properties.
+        HasGetters = Array.Exists(values, value => value?.HasGetters != false) || Array.Exists(contract.Members, member => member.NotesField);
     }
 
     Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);

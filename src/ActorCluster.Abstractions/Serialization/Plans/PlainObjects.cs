@@ -21,7 +21,7 @@ static class PlainObjects
     }
 
     static bool HasBehavior(ObjectContract contract) =>
-        contract is not { IsOpaque: false, ExtensionData: null, StaticInstances: [], Subscribed: [], Caches: [], Events: [] }
+        contract is not { IsOpaque: false, ExtensionData: null, StaticInstances: [], Subscribed: [], Caches: [], Events: [], Hash: null }
         || contract.Info is not { OnSerializing: null, OnSerialized: null, OnDeserializing: null, OnDeserialized: null };
 
     static bool StoresAllFields(ObjectContract contract)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
@@ -69,19 +68,7 @@ class JsonCodec(Type type, Type grain) : ValueCodec
         }
     }
 
-    public bool HasPublicMembersOf(object? value, ByteString bytes)
-    {
-        var options = GrainJsonAttribute.OptionsOf(grain);
-        try
-        {
-            var stored = JsonSerializer.SerializeToUtf8Bytes(Decode(bytes).Value, type, options);
-            return stored.SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(value, type, options));
-        }
-        catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException or ArgumentException)
-        {
-            return false; // JsonSerializer cannot write this value, so there is nothing to compare.
-        }
-    }
+    public bool HasPublicMembersOf(object? value, ByteString bytes) => Serializer.HaveSamePublicMembers(type, Decode(bytes).Value, value);
 
     public static IEnumerable<string> NamesIn(UnknownProperties? unknown)
     {
