@@ -73,7 +73,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     /// <summary>Writes a member of an object, followed by its notes.</summary>
     public void WriteMember(StoredMember member, object owner, Origin? origin)
     {
-        if (IsPublicOnly && member.IsHidden) return;
+        if (IsPublicOnly && member.MayBeCache) return;
         _path.Push(new Step(member.Name));
         var value = member.Get!(owner);
         var outer = (_notes, _notesDepth, _member);

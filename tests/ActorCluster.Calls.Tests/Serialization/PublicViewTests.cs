@@ -15,6 +15,10 @@ public sealed class PublicViewTests
     }
 
     [Fact]
+    public void Another_value_of_a_type_without_public_members_counts() =>
+        Assert.False(LooksSame(account => account.LastSeen = NodaTime.Instant.FromUnixTimeSeconds(1)));
+
+    [Fact]
     public void A_private_cache_does_not_count_even_next_to_a_property_that_varies() => Assert.True(LooksSame(account => account.Price()));
 
     static bool LooksSame(Action<Account> change)
@@ -41,6 +45,8 @@ public sealed class PublicViewTests
         public IReadOnlyList<Plan> History => [.. _history];
 
         public System.Text.StringBuilder Log { get; } = new("a");
+
+        public NodaTime.Instant LastSeen { get; set; }
 
         public Guid Nonce => Guid.NewGuid();
 

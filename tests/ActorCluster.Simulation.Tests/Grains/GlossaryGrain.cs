@@ -11,6 +11,16 @@ public interface IGlossary : IGrain
 
     [ReadOnly]
     Task AddWhileReading(string term);
+
+    [ReadOnly]
+    Task<int> SpendWhileReading();
+}
+
+public class GlossaryPlan;
+
+public sealed class PrepaidPlan : GlossaryPlan
+{
+    public int Credits { get; set; } = 10;
 }
 
 /// <summary>A state whose lookup builds a private index on first use.</summary>
@@ -20,6 +30,8 @@ public sealed class GlossaryState
     HashSet<string>? _index;
 
     public IReadOnlyList<string> Terms => _terms;
+
+    public GlossaryPlan Plan { get; set; } = new PrepaidPlan();
 
     public void Add(string term) => _terms.Add(term);
 
@@ -37,4 +49,6 @@ public sealed class GlossaryGrain : Grain<GlossaryState>, IGlossary
     public Task<bool> Contains(string term) => Task.FromResult(State.Contains(term));
 
     public Task AddWhileReading(string term) => Add(term);
+
+    public Task<int> SpendWhileReading() => Task.FromResult(--((PrepaidPlan)State.Plan).Credits);
 }

@@ -47,6 +47,8 @@ public sealed class RoundTripTests : IDisposable
         Assert.True(await glossary.Contains("other"));
         var error = await Assert.ThrowsAnyAsync<Protocol.RequestFailedException>(() => glossary.AddWhileReading("third"));
         Assert.Contains("read-only", error.Message, StringComparison.Ordinal);
+        var derived = await Assert.ThrowsAnyAsync<Protocol.RequestFailedException>(glossary.SpendWhileReading);
+        Assert.Contains("read-only", derived.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -52,6 +52,9 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     /// <summary>Gets or sets whether the member is a field that neither a public member nor an attribute exposes.</summary>
     public bool IsHidden { get; set; }
 
+    /// <summary>Gets whether a method could fill the member on first use. A read-only scalar changes only if its object is replaced.</summary>
+    public bool MayBeCache => IsHidden && !(Field!.IsInitOnly && (type.IsValueType || type == typeof(string)));
+
     /// <summary>Gets or sets the name of the member's private field in JSON, which no getter affects, or null.</summary>
     public string? FieldName { get; set; }
 
