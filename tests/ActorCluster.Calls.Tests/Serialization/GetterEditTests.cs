@@ -30,6 +30,11 @@ public sealed class GetterEditTests
         ["list with another name"] = List("_orderItems"),
         ["private setter"] = Number("_amount") with { Property = "public int Value { get => BODY; private set => FIELD = value; }" },
         ["two properties"] = Number("_value") with { Property = "public int Value => BODY; public int Raw => FIELD;" },
+        ["renamed or removed property"] = Number("_amount") with
+        {
+            Property = "BODY",
+            Bodies = ["public int Value => FIELD;", "public int Sum => FIELD;", ""],
+        },
         ["converter"] = new(
             "_value", "DayOfWeek FIELD; public void Fill() => FIELD = DayOfWeek.Friday;",
             "[JsonConverter(typeof(JsonStringEnumConverter))] public DayOfWeek Value => BODY;", ["FIELD", "FIELD + 1"]),

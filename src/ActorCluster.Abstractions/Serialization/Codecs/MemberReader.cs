@@ -98,7 +98,7 @@ static class MemberReader
                 (rest.Unknown ??= []).Add(property);
         }
 
-        return rest;
+        return (rest.Shared, rest.Unknown is null ? null : FieldLocations.WithoutKnownFields(contract, rest.Unknown));
     }
 
     static bool Read(GraphReader reader, ObjectContract contract, StoredMember member, JsonElement owner, ref Slot slot)

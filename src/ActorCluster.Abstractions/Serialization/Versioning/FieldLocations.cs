@@ -37,8 +37,11 @@ static class FieldLocations
         var isInPlace = current.Exists && !BelongsToAnother(contract, current, member);
         if (isInPlace && !member.NotesField) return current;
         if (PropertyNoting(owner, name) is { } noted) return In(contract, member, owner, noted);
-        if (isInPlace) return current;
+        return isInPlace ? current : FindUnderOtherName(contract, member, owner);
+    }
 
+    static MemberJson FindUnderOtherName(ObjectContract contract, StoredMember member, JsonElement owner)
+    {
         var aliases = member.Field!.GetCustomAttributes<WireAliasAttribute>().Select(alias => PropertyNoting(owner, alias.Name) ?? alias.Name);
         foreach (var other in aliases.Append(member.FallbackName))
         {
@@ -58,12 +61,15 @@ static class FieldLocations
     }
 
     /// <summary>Returns whether a value is that of another field. The value of a field that was renamed stays with its property.</summary>
-    public static bool BelongsToAnother(ObjectContract contract, MemberJson stored, StoredMember member)
+    public static bool BelongsToAnother(ObjectContract contract, MemberJson stored, StoredMember member) =>
+        MemberIn(contract, stored.Notes) is { } noted && noted != member;
+
+    /// <summary>Removes the unknown properties that are read into a field, because they would become stale. Returns null if none remains.</summary>
+    public static List<JsonProperty>? WithoutKnownFields(ObjectContract contract, List<JsonProperty> unknown)
     {
-        if (FieldIn(stored.Notes) is not { } noted) return false;
-        foreach (var other in contract.Members)
-            if (other.FieldName == noted) return other != member;
-        return false;
+        var notes = unknown.Where(property => MemberIn(contract, property.Value) is not null).Select(property => property.Name).ToHashSet();
+        if (notes.Count > 0) unknown.RemoveAll(property => notes.Contains(property.Name) || notes.Contains(property.Name + Metadata.NotesSuffix));
+        return unknown.Count == 0 ? null : unknown;
     }
 
     /// <summary>Returns the name of the property whose note names a field, or null.</summary>
@@ -75,6 +81,14 @@ static class FieldLocations
                 return property.Name[..^Metadata.NotesSuffix.Length];
         }
 
+        return null;
+    }
+
+    static StoredMember? MemberIn(ObjectContract contract, JsonElement notes)
+    {
+        if (FieldIn(notes) is not { } noted) return null;
+        foreach (var member in contract.Members)
+            if (member.FieldName == noted) return member;
         return null;
     }
 
