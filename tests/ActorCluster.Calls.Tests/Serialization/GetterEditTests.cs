@@ -97,6 +97,8 @@ public sealed class GetterEditTests
     [InlineData("List<int> _orderItems = []; public IReadOnlyList<int> Items => _orderItems.ToList();", """{"Items":[1]}""", "[1]")]
     [InlineData("int _balance; public int Balance => _balance;", """{"Balance":0,"_balance":-5}""", "-5")]
     [InlineData("""[WireAlias("Balance")] int _sum; public int Balance => Math.Max(0, _sum);""", """{"Balance":-5}""", "-5")]
+    [InlineData("[JsonInclude] int count;", """{"_count":3}""", "3")]
+    [InlineData("[JsonInclude] int _count; public int Count => _count;", """{"Count":3}""", "3")]
     [InlineData("""[WireAlias("_old")] int _new;""", """{"_old":3}""", "3")]
     [InlineData("int _count; public int Count { get => _count; set => _count = value; }", """{"_count":3}""", "3")]
     [InlineData("int _count; public int Count { get => _count; set => _count = value; }", """{"Count":4,"_count":3}""", "4")]

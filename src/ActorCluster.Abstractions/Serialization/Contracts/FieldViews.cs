@@ -32,8 +32,7 @@ sealed class FieldViews(List<StoredMember> members, List<FieldInfo> fields, Purp
         var views = members.FindAll(other => HasOwnGetter(other) && Resembles(member.Type, other.Type));
         var namesake = views.Find(view => AreNamesakes(field, view.Source!));
         var hasSetter = namesake is { HasCustomSetter: true, Set: not null };
-        if (member.IsIgnoredByJsonSerializer && !field.IsPublic && namesake is not null && !hasSetter && !MayComputeWithout(namesake, member))
-            member.FallbackName = namesake.Name;
+        if (!field.IsPublic && namesake is not null && !hasSetter && !MayComputeWithout(namesake, member)) member.FallbackName = namesake.Name;
 
         // Other programs read messages and items, and their hashes identify calls, so only a state has these notes.
         if (purpose != Purpose.State || TypeRules.IsFramework(field.DeclaringType!)) return;
@@ -48,7 +47,7 @@ sealed class FieldViews(List<StoredMember> members, List<FieldInfo> fields, Purp
     bool MayComputeWithout(StoredMember property, StoredMember member)
     {
         var mayBeOmitted = !member.IsUnconditional || purpose == Purpose.TableItem;
-        if (mayBeOmitted && !GetterOf(property).Read.Contains(member.Field!)) return true;
+        if (mayBeOmitted && !(member.IsHidden && GetterOf(property).Read.Contains(member.Field!))) return true;
         return Nullable.GetUnderlyingType(member.Type) == property.Type || GetterOf(property).Cache == member.Field;
     }
 

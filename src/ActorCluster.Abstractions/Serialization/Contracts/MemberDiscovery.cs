@@ -199,7 +199,10 @@ sealed class MemberDiscovery
         if (member.Source is FieldInfo) member.FieldName = member.Name;
         else if (member.FieldName is { } own && own != member.Name && IsTaken(own)) member.FieldName = null;
         if (member.FieldName is null) return;
-        IgnoredNames.AddRange([member.FieldName, .. field.GetCustomAttributes<WireAliasAttribute>().Select(alias => alias.Name)]);
+        member.Aliases.AddRange(field.GetCustomAttributes<WireAliasAttribute>().Select(alias => alias.Name));
+        // With [JsonInclude], System.Text.Json names the field, which must still find the value that it had without the attribute.
+        if (field.IsDefined(typeof(JsonIncludeAttribute)) && !IsTaken(HiddenName(field))) member.Aliases.Add(HiddenName(field));
+        IgnoredNames.AddRange([member.FieldName, .. member.Aliases]);
         new FieldViews(Members, _fields, _catalog.Purpose).Link(member, field);
     }
 

@@ -58,6 +58,9 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     /// <summary>Gets or sets the name of the member's private field in JSON, which no getter affects, or null.</summary>
     public string? FieldName { get; set; }
 
+    /// <summary>Gets the names that the field has had in other versions.</summary>
+    public List<string> Aliases { get; } = [];
+
     /// <summary>Gets or sets whether a note with the <see cref="FieldName"/> follows the value.</summary>
     public bool NotesField { get; set; }
 

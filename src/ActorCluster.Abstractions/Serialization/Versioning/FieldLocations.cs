@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.Json;
 
 namespace ActorCluster.Serialization;
@@ -42,7 +41,7 @@ static class FieldLocations
 
     static MemberJson FindUnderOtherName(ObjectContract contract, StoredMember member, JsonElement owner)
     {
-        var aliases = member.Field!.GetCustomAttributes<WireAliasAttribute>().Select(alias => PropertyNoting(owner, alias.Name) ?? alias.Name);
+        var aliases = member.Aliases.Select(alias => PropertyNoting(owner, alias) ?? alias);
         foreach (var other in aliases.Append(member.FallbackName))
         {
             var found = In(contract, member, owner, other);
