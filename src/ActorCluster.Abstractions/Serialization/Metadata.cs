@@ -36,6 +36,9 @@ static class Metadata
     /// <summary>The note that names the comparer of a collection.</summary>
     public const string ComparerNote = "comparer";
 
+    /// <summary>The note that names the comparer of an immutable dictionary's values.</summary>
+    public const string ValueComparerNote = "valueComparer";
+
     /// <summary>The note that numbers a collection or a byte array that occurs more than once.</summary>
     public const string SharedNote = "shared";
 

@@ -13,6 +13,14 @@ namespace ActorCluster.Calls.Tests.Serialization;
 public class ValueTests
 {
     [Fact]
+    public void An_immutable_dictionary_keeps_the_comparer_of_its_values()
+    {
+        var comparer = StringComparer.OrdinalIgnoreCase;
+        Assert.Same(comparer, Copy(ImmutableDictionary.Create<int, string>(null, comparer).Add(1, "a")).ValueComparer);
+        Assert.Same(comparer, Copy(ImmutableSortedDictionary.Create<int, string>(null, comparer).Add(1, "a")).ValueComparer);
+    }
+
+    [Fact]
     public void Stacks_and_queues_keep_their_order()
     {
         Assert.Equal(3, Survives(new Stack<int>([1, 2, 3])).Pop());

@@ -19,6 +19,7 @@ abstract class CollectionCodec : Codec
     readonly ConcurrentDictionary<Type, OwnClass?> _ownClasses = new();
     readonly ComparerNames _hashing;
     readonly ComparerNames _sorting;
+    readonly ValueComparers? _valueComparers;
     readonly Purpose _purpose;
 
     /// <summary>The default value of a struct such as <c>ImmutableArray</c>, which cannot be enumerated and is written as null.</summary>
@@ -29,6 +30,7 @@ abstract class CollectionCodec : Codec
         _purpose = purpose;
         (Family, _usual, _target, IsSet) = (family, usual, ReadOnlyViews.WrappedType(type) ?? type, TypeRules.IsSet(type));
         (_hashing, _sorting) = (new(family.ComparedType, sorts: false), new(family.ComparedType, sorts: true));
+        _valueComparers = family is DictionaryFamily dictionaries ? new(dictionaries) : null;
         _uninitialized = usual.Elements is null && TypeRules.IsFramework(type) ? CodecCatalog.DefaultOf(type) : null;
     }
 
@@ -111,6 +113,7 @@ abstract class CollectionCodec : Codec
         if (kind != expectedKind || (!isInitialClass && OwnClassOf(initial)?.Kind is not null)) writer.Note(Metadata.CollectionNote, kind.Name);
         if (!writer.Findings.IsOutputOnly && !ComparerNames.AreSame(comparer, kind == expectedKind ? expectedComparer : null))
             writer.Note(Metadata.ComparerNote, NamesFor(kind).NameOf(comparer));
+        _valueComparers?.Write(writer, value, initial);
         writer.Findings.HasUnstableOrder |= kind.Has(CollectionTraits.UnstableOrder);
         writer.CheckLimits();
         WriteElements(writer, ElementsOf(value, writer.Findings), writer.Origins?.Match(value, origin));
@@ -125,6 +128,7 @@ abstract class CollectionCodec : Codec
         {
             var elements = ReadElements(reader, json);
             collection = Build(reader, elements, initial);
+            collection = _valueComparers?.Restore(reader, collection, initial) ?? collection;
             // Equal elements of a set differ only in the properties that this version does not know.
             var mayLoseData = Family is DictionaryFamily || (IsSet && reader.FoundUnknown && _purpose != Purpose.Message);
             if (mayLoseData && CountOf(collection) < elements.Count) RequireCount(collection, DistinctEntriesIn(json));

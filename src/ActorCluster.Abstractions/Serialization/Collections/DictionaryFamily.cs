@@ -19,6 +19,11 @@ abstract class DictionaryFamily : CollectionFamily
     public abstract void Add(IList entries, object key, object? value);
 
     public abstract bool TryGetValue(object dictionary, object key, out object? value);
+
+    /// <summary>Returns the comparer of the values if the dictionary is an immutable one, or null.</summary>
+    public abstract object? ValueComparerOf(object? dictionary);
+
+    public abstract object WithValueComparer(object dictionary, object comparer);
 }
 
 /// <inheritdoc cref="DictionaryFamily"/>
@@ -65,6 +70,16 @@ sealed class DictionaryFamily<TKey, TValue> : DictionaryFamily where TKey : notn
         value = typed;
         return found;
     }
+
+    public override object? ValueComparerOf(object? dictionary) =>
+        (dictionary as ImmutableDictionary<TKey, TValue>)?.ValueComparer ?? (dictionary as ImmutableSortedDictionary<TKey, TValue>)?.ValueComparer;
+
+    public override object WithValueComparer(object dictionary, object comparer) => dictionary switch
+    {
+        ImmutableDictionary<TKey, TValue> hashed => hashed.WithComparers(hashed.KeyComparer, (IEqualityComparer<TValue>)comparer),
+        ImmutableSortedDictionary<TKey, TValue> sorted => sorted.WithComparers(sorted.KeyComparer, (IEqualityComparer<TValue>)comparer),
+        _ => dictionary,
+    };
 
     public override CollectionKind? Custom(Type type) =>
         type.IsAssignableTo(typeof(IDictionary<TKey, TValue>))
