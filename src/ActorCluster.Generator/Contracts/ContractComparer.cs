@@ -13,6 +13,7 @@ sealed class ContractComparer(Entry recorded, Entry current)
     {
         foreach (var old in recorded.All("interface")) CompareInterface(old);
         foreach (var old in recorded.All("grain")) CompareGrain(old);
+        foreach (var old in recorded.All("event")) CompareEvent(old);
         return [.. _breaks.Concat(_types.Breaks).GroupBy(found => found.Change, (_, same) => same.First())];
     }
 
@@ -111,12 +112,33 @@ sealed class ContractComparer(Entry recorded, Entry current)
         if (VersionOf(now) < version)
             Report(now, $"The StateVersion of '{old.Name}' decreased from {version} to {VersionOf(now)}", $"Keep StateVersion = {version}");
         else if (VersionOf(now) == version) _types.Compare(old, now, $"the state of '{old.Name}'", Usage.State(old.Name, version));
-        foreach (var collection in old.Children)
+        foreach (var history in old.All("history"))
+        {
+            if (now.Find("history", history.Name) is { } same) _types.Compare(history, same, $"the events of '{old.Name}'", Usage.PastEvent);
+            else Report(now, $"'{old.Name}' is no longer event-sourced, so its history is unreachable", "Keep its base class");
+        }
+
+        foreach (var collection in old.All("collection"))
         {
             var subject = $"collection '{collection.Name}' of '{old.Name}'";
             if (now.Find("collection", collection.Name) is { } same) _types.Compare(collection, same, $"the {subject}", Usage.Item);
             else Report(now, $"The {subject} was removed or renamed, so its items are unreachable", "Keep the name until every grain has cleared it");
         }
+    }
+
+    void CompareEvent(Entry old)
+    {
+        // Two types can have one name, and the other one does not replace this one.
+        var named = current.All("event").Where(other => Accepts(other, old.Name)).ToList();
+        var now = named.Find(other => other.Value == old.Value) ?? named.Find(other => !recorded.Children.Exists(other.HasSameLine));
+        if (now is null)
+        {
+            Report(old, $"The event {old.Name} was removed or renamed", $"Keep it, or add [WireName(\"{old.Name}\")] to the renamed type");
+            return;
+        }
+
+        CompareAliases(old, now, $"the event {old.Name}");
+        _types.Compare(old, now, $"the event {old.Name}", Usage.Event);
     }
 
     void Report(Entry at, string change, string fix) => _breaks.Add(new Break(at.Location, change, fix));

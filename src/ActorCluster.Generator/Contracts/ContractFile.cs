@@ -8,14 +8,17 @@ namespace ActorCluster.Generator.Contracts;
 static class ContractFile
 {
     public const string Name = "GrainContracts.txt";
+    public const string Version = "2";
 
     static readonly Regex Line = new(@"^(?<keyword>\w+)\s+(?<name>[^\s:]+)(\s*:\s*(?<value>[^\s:]+))?(\s+(?<tag>[^\s:]+))*$");
 
     /// <summary>The keywords in the order in which they are written.</summary>
     static readonly List<(string Keyword, string Parent, bool NeedsValue)> Grammar =
     [
+        ("format", "", false),
         ("interface", "", false), ("method", "interface", false), ("parameter", "method", true),
-        ("grain", "", true), ("collection", "grain", true),
+        ("grain", "", true), ("collection", "grain", true), ("history", "grain", true),
+        ("event", "", true),
         ("type", "", false), ("member", "type", true), ("ignored", "type", false), ("removed", "type", true), ("derived", "type", true),
         ("enum", "", false), ("value", "enum", true),
     ];
@@ -40,6 +43,7 @@ static class ContractFile
     [
         "# The grain interfaces and stored types that this project must stay compatible with.",
         $"# Check this file in. To update it, run: {ContractRules.Update}",
+        $"format {Version}",
         .. Sorted(root).SelectMany(entry => Format(entry, "").Prepend("")),
     ];
 
@@ -71,6 +75,8 @@ static class ContractFile
         var rule = Grammar.Find(known => known.Keyword == entry.Keyword);
         if (rule.Keyword is null || (rule.NeedsValue && entry.Value.Length == 0))
             return "is not an entry such as 'member Count: int'. Correct it, or restore the file from version control";
+        if (entry.Keyword == "format" && entry.Name != Version)
+            return $"names the format {entry.Name}; expected {Version}. Upgrade the ActorCluster packages";
         var depth = open.FindIndex(outer => outer.Keyword == rule.Parent) + 1;
         if (depth == 0) return $"must follow a line that begins with '{rule.Parent}'. Move it, or restore the file from version control";
         open.RemoveRange(depth, open.Count - depth);

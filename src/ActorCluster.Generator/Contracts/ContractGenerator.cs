@@ -20,7 +20,9 @@ public sealed class ContractGenerator : IIncrementalGenerator
     {
         if (file is null && mode.Length == 0) return;
         if (ReadRecorded(output, file, mode) is not { } recorded) return;
-        var current = new ContractReader(compilation, output.CancellationToken).Read();
+        var current = new ContractReader(compilation, output.CancellationToken).Read(recorded);
+        var isFirstFormat = recorded.Children.RemoveAll(entry => entry.Keyword == "format") == 0;
+        if (isFirstFormat) FirstFormat.RenameFields(recorded, current);
         var breaks = new ContractComparer(recorded, current).Compare();
         if (breaks.Count > 0 && mode != "accept")
         {
@@ -29,7 +31,7 @@ public sealed class ContractGenerator : IIncrementalGenerator
             return;
         }
 
-        var difference = string.Join(", ", ContractFile.Differences(recorded, current).Distinct());
+        var difference = Difference(recorded, current);
         if (mode.Length > 0)
         {
             // The WriteGrainContracts target removes the prefixes. An empty text leaves the file as it is.
@@ -38,9 +40,18 @@ public sealed class ContractGenerator : IIncrementalGenerator
         }
         else if (difference.Length > 0)
         {
-            output.ReportDiagnostic(Diagnostic.Create(ContractRules.Outdated, Location.Create(file!.Path, default, default), difference));
+            // Many builds make the first warning an error, so upgrading the package must not cause it.
+            var changed = isFirstFormat
+                ? Difference(FirstFormat.CommonPart(recorded, current), FirstFormat.CommonPart(current, recorded))
+                : difference;
+            var location = Location.Create(file!.Path, default, default);
+            output.ReportDiagnostic(changed.Length > 0
+                ? Diagnostic.Create(ContractRules.Outdated, location, changed)
+                : Diagnostic.Create(ContractRules.OldFormat, location, difference));
         }
     }
+
+    static string Difference(Entry recorded, Entry current) => string.Join(", ", ContractFile.Differences(recorded, current).Distinct());
 
     static Entry? ReadRecorded(SourceProductionContext output, AdditionalText? file, string mode)
     {

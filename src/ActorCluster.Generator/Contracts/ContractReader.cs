@@ -13,7 +13,7 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
     readonly TypeCatalog _types = new(compilation, ct);
     readonly GrainUsage _usage = new(compilation, ct);
 
-    public Entry Read()
+    public Entry Read(Entry recorded)
     {
         var declared = TypeCatalog.TypesIn(compilation.Assembly.GlobalNamespace).OrderBy(TypeCatalog.FullName, StringComparer.Ordinal).ToList();
         var registrations = _usage.Registrations().ToList();
@@ -24,6 +24,7 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
         return Entry.Root()
             .With(declared.Where(InterfaceReader.IsGrainInterface).Concat(constructed).Select(ReadInterface))
             .With(classes.SelectMany(type => ReadGrain(type, registrations)))
+            .With(new TopicEvents(compilation, _types, ct).Read(recorded))
             .With(_types.Entries);
     }
 
@@ -64,10 +65,16 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
             var version = registrations.Where(r => (r.Kind ?? (own.Contains(r) ? KindOf(type) : null)) == kind).Max(r => r.StateVersion);
             yield return new Entry("grain", kind, json is null ? "protobuf" : _types.Describe(json.TypeArguments[0], style), type)
                 .With("version", version > 0 ? FormattableString.Invariant($"{version}") : null)
+                .With(ReadHistory(type, style))
                 .With(SymbolRules.Hierarchy(type).SelectMany(_usage.CollectionsOf)
                     .GroupBy(use => use.Name, (name, uses) => ReadCollection(name, uses.First().Call, style)));
         }
     }
+
+    IEnumerable<Entry> ReadHistory(INamedTypeSymbol type, JsonStyle style) =>
+        from level in SymbolRules.Hierarchy(type)
+        where SymbolRules.NameOf(level) == "ActorCluster.Grains.EventSourcedGrain" && level.Arity == 2
+        select new Entry("history", "events", _types.Describe(level.TypeArguments[1], style), type);
 
     Entry ReadCollection(string name, IInvocationOperation call, JsonStyle style)
     {

@@ -17,6 +17,10 @@ static class ContractRules
 
     public static readonly DiagnosticDescriptor Invalid = Rule("ACTOR017", DiagnosticSeverity.Error, "The contract cannot be checked", "{0}");
 
+    public static readonly DiagnosticDescriptor OldFormat = Rule(
+        "ACTOR019", DiagnosticSeverity.Warning, "The contract file has an earlier format",
+        ContractFile.Name + " has an earlier format, and does not record {0}. Run '" + Update + "', and check the file in.");
+
     static DiagnosticDescriptor Rule(string id, DiagnosticSeverity severity, string title, string text) =>
         new(id, title, text, "ActorCluster", severity, isEnabledByDefault: true);
 }

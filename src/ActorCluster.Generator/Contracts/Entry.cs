@@ -23,6 +23,12 @@ sealed class Entry(string keyword, string name, string value = "", ISymbol? symb
     /// <summary>The declaration in the source code, or the line in the file.</summary>
     public Location? Location { get; init; } = symbol?.Locations.FirstOrDefault(location => location.IsInSource);
 
+    /// <summary>For a private field in the source code, the name that it has without attributes. The file does not record it.</summary>
+    public string? FieldName { get; init; }
+
+    /// <summary>For a type in the source code, the JSON names of its public properties. The file does not record them.</summary>
+    public HashSet<string> Getters { get; } = [];
+
     /// <summary>The name and its aliases.</summary>
     public IEnumerable<string> Names => TagValues("alias").Prepend(Name);
 
@@ -62,5 +68,5 @@ sealed class Entry(string keyword, string name, string value = "", ISymbol? symb
 
     public override string ToString() => string.Join(" ", Tags.Prepend(Value.Length == 0 ? $"{Keyword} {Name}" : $"{Keyword} {Name}: {Value}"));
 
-    static string Escape(string text) => text.Length == 0 ? "{}" : Reserved.Replace(text, match => $"{{{(int)match.Value[0]:X}}}");
+    public static string Escape(string text) => text.Length == 0 ? "{}" : Reserved.Replace(text, match => $"{{{(int)match.Value[0]:X}}}");
 }

@@ -29,18 +29,29 @@ sealed class GrainUsage(Compilation compilation, CancellationToken ct)
         where name is not null && SymbolRules.NameOf(call.TargetMethod.ContainingType) == "ActorCluster.Grains.ReplicatedGrain"
         select (name, call);
 
+    public static string? NameOf(InvocationExpressionSyntax call) =>
+        (((call.Expression as MemberAccessExpressionSyntax)?.Name ?? call.Expression) as SimpleNameSyntax)?.Identifier.ValueText;
+
     /// <summary>Reads the version from an initializer, which can be in the declaration of a variable, a property or a method.</summary>
     uint? StateVersionIn(IOperation? options)
     {
-        if (options is null || options.Parent is IArgumentOperation { ArgumentKind: ArgumentKind.DefaultValue }) return null;
         var versions =
-            from scope in DeclarationsOf(options.SemanticModel!.GetSymbolInfo(options.Syntax, ct).Symbol).Prepend(options.Syntax)
+            from scope in ScopesOf(options)
             from assignment in scope.DescendantNodes().OfType<AssignmentExpressionSyntax>()
             where assignment.Left is IdentifierNameSyntax { Identifier.ValueText: "StateVersion" }
             let operation = compilation.GetSemanticModel(scope.SyntaxTree).GetOperation(assignment, ct) as IAssignmentOperation
             select operation?.Value.ConstantValue.Value as uint?;
-        return versions.FirstOrDefault();
+        return versions.Take(1).Append(MigratedVersionIn(options)).Max();
     }
+
+    /// <summary>Returns the version to which the last <c>MigrateFrom</c> step converts.</summary>
+    uint? MigratedVersionIn(IOperation? options) => ScopesOf(options).SelectMany(scope => Calls(scope, "MigrateFrom"))
+        .Max(step => (Argument(step, "version")?.ConstantValue.Value as uint?) + 1);
+
+    IEnumerable<SyntaxNode> ScopesOf(IOperation? options) =>
+        options is null || options.Parent is IArgumentOperation { ArgumentKind: ArgumentKind.DefaultValue }
+            ? []
+            : DeclarationsOf(options.SemanticModel!.GetSymbolInfo(options.Syntax, ct).Symbol).Prepend(options.Syntax);
 
     IEnumerable<SyntaxNode> DeclarationsOf(ISymbol? symbol) => (symbol?.DeclaringSyntaxReferences ?? [])
         .Where(reference => compilation.ContainsSyntaxTree(reference.SyntaxTree)).Select(reference => reference.GetSyntax(ct));
@@ -48,9 +59,8 @@ sealed class GrainUsage(Compilation compilation, CancellationToken ct)
     IEnumerable<IInvocationOperation> Calls(SyntaxNode scope, params string[] names)
     {
         var model = compilation.GetSemanticModel(scope.SyntaxTree);
-        return scope.DescendantNodes().OfType<InvocationExpressionSyntax>()
-            .Where(call => ((call.Expression as MemberAccessExpressionSyntax)?.Name ?? call.Expression) is SimpleNameSyntax name
-                && names.Contains(name.Identifier.ValueText))
+        return scope.DescendantNodesAndSelf().OfType<InvocationExpressionSyntax>()
+            .Where(call => names.Contains(NameOf(call)))
             .Select(call => model.GetOperation(call, ct)).OfType<IInvocationOperation>();
     }
 

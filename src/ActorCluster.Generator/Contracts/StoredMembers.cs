@@ -1,13 +1,25 @@
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace ActorCluster.Generator.Contracts;
 
-/// <summary>A member with its JSON name. The alias is another name under which stored data is read into it.</summary>
-sealed record StoredMember(string Name, ISymbol Symbol, ITypeSymbol Type, string? Alias);
+/// <summary>A member with its JSON name.</summary>
+sealed record StoredMember(string Name, ISymbol Symbol, ITypeSymbol Type)
+{
+    /// <summary>For a private field, the name that it has without attributes.</summary>
+    public string? FieldName { get; init; }
 
-/// <summary>Finds the members that the serializer stores, and their JSON names. A test keeps the two in agreement.</summary>
-sealed class StoredMembers(Compilation compilation, JsonStyle style, CancellationToken ct)
+    /// <summary>For a private field, the property from which it is read if its own name is absent.</summary>
+    public string? Alias { get; init; }
+
+    public INamedTypeSymbol? Converter { get; init; } = JsonStyle.ConverterOn(Symbol);
+}
+
+/// <summary>
+/// Finds the members that can hold stored data, and their JSON names. It reads only declarations, so editing a method or an accessor changes nothing.
+/// </summary>
+sealed class StoredMembers(Compilation compilation, JsonStyle style)
 {
     /// <summary>Returns the members of a type, including those that an attribute excludes.</summary>
     public IEnumerable<StoredMember> Of(INamedTypeSymbol type)
@@ -16,48 +28,57 @@ sealed class StoredMembers(Compilation compilation, JsonStyle style, Cancellatio
         var members = SymbolRules.Hierarchy(type).Where(level => !SymbolRules.IsFramework(level)).SelectMany(level => level.GetMembers())
             .Where(member => !member.IsStatic && (IsOwn(member) || IsPublic(member))).ToList();
         var fields = members.OfType<IFieldSymbol>().ToList();
-        foreach (var property in members.OfType<IPropertySymbol>().Where(p => !p.IsIndexer).OrderByDescending(ShapeChecker.IsSettable))
-        {
-            if (Describe(property, fields) is { } stored) yield return stored;
-        }
+        var properties = members.OfType<IPropertySymbol>().Where(property => !property.IsIndexer).ToList();
+        foreach (var property in properties.Where(property => !IsComputed(property, fields)).OrderByDescending(ShapeChecker.IsSettable))
+            yield return new(NameOf(property, style.Convert(property.Name)), property, property.Type);
 
-        foreach (var field in fields.Where(field => field.AssociatedSymbol is null && !FieldUses.IsLock(field)))
+        var names = new HashSet<string>();
+        foreach (var field in fields.Where(field => field.AssociatedSymbol is null && !IsLock(field)))
         {
-            var isNamed = IsPublic(field) || SymbolRules.JsonAttribute(field, "JsonInclude") is not null;
-            var stem = Stem(field.Name);
-            var name = NameOf(field, isNamed ? style.Convert(field.Name) : "_" + stem);
-            var getter = !isNamed && stem.Length > 0 && name == "_" + stem ? style.Convert(char.ToUpperInvariant(stem[0]) + stem.Substring(1)) : null;
-            yield return new(name, field, field.Type, getter);
+            var member = IsPublic(field) ? new(NameOf(field, style.Convert(field.Name)), field, field.Type) : DescribePrivate(field, properties);
+
+            // A base class can have a field with the same name.
+            yield return names.Add(member.Name) ? member : member with { Name = $"{field.ContainingType.Name}.{SourceName(field)}" };
         }
     }
 
-    /// <summary>Returns the name of a field without its prefix. The field of a captured constructor parameter is named &lt;name&gt;P.</summary>
-    static string Stem(string name) => name.StartsWith("<", StringComparison.Ordinal) ? Stem(name.Substring(1, name.LastIndexOf('>') - 1))
-        : name.StartsWith("m_", StringComparison.Ordinal) ? name.Substring(2)
-        : name.TrimStart('_');
+    public IEnumerable<string> GettersOf(INamedTypeSymbol type) =>
+        from property in SymbolRules.Hierarchy(type).SelectMany(level => level.GetMembers()).OfType<IPropertySymbol>()
+        where IsPublic(property) && !SymbolRules.IsIgnored(property)
+        select NameOf(property, style.Convert(property.Name));
 
-    /// <summary>Returns what a property stores, or null if it is computed. Removes the fields that it accounts for.</summary>
-    StoredMember? Describe(IPropertySymbol property, List<IFieldSymbol> fields)
+    StoredMember DescribePrivate(IFieldSymbol field, List<IPropertySymbol> properties)
     {
-        var member = new StoredMember(NameOf(property, style.Convert(property.Name)), property, property.Type, Alias: null);
-        if (!IsOwn(property) || fields.Exists(field => Same(field.AssociatedSymbol, property))) return member;
-        var getter = GetterFields.Of(property, compilation, ct);
-        if (getter.Cache is { } cache && SymbolRules.JsonAttribute(cache, "JsonInclude") is null) fields.RemoveAll(field => Same(field, cache));
-        var returned = GetterFields.ReturnedBy(property, compilation, ct);
-        var exposed = fields.Find(field => !IsPublic(field)
-            && (returned is IParameterSymbol ? field.Name == $"<{returned.Name}>P" : Same(field, returned)));
-        if (ShapeChecker.IsSettable(property) || SymbolRules.IsIgnored(property))
+        var stem = Stem(SourceName(field));
+        var fieldName = "_" + stem;
+        var propertyName = stem.Length == 0 ? "" : char.ToUpperInvariant(stem[0]) + stem.Substring(1);
+        var isIncluded = SymbolRules.JsonAttribute(field, "JsonInclude") is not null;
+        var name = NameOf(field, isIncluded ? style.Convert(field.Name) : fieldName);
+        var view = properties.Find(property => property.Name == propertyName && Same(property.Type, field.Type));
+        return new(name, field, field.Type)
         {
-            if (exposed is not null) fields.Remove(exposed);
-            return member;
-        }
-
-        return IsPublic(property) && exposed is not null && !SymbolRules.IsIgnored(exposed) && fields.Remove(exposed)
-            ? member with { Type = exposed.Type, Alias = "_" + Stem(exposed.Name) }
-            : null;
+            FieldName = fieldName,
+            Alias = !isIncluded && stem.Length > 0 && name == fieldName ? style.Convert(propertyName) : null,
+            Converter = JsonStyle.ConverterOn(field) ?? (view is null ? null : JsonStyle.ConverterOn(view)),
+        };
     }
+
+    bool IsComputed(IPropertySymbol property, List<IFieldSymbol> fields) =>
+        IsOwn(property) && !ShapeChecker.IsSettable(property) && !SymbolRules.IsIgnored(property)
+        && !fields.Exists(field => Same(field.AssociatedSymbol, property));
 
     bool IsOwn(ISymbol member) => Same(member.ContainingAssembly, compilation.Assembly);
+
+    /// <summary>Returns whether a field is declared as in <c>readonly object _gate = new()</c>.</summary>
+    static bool IsLock(IFieldSymbol field) => field.IsReadOnly && field.Type.SpecialType == SpecialType.System_Object
+        && field.DeclaringSyntaxReferences.Select(reference => reference.GetSyntax()).OfType<VariableDeclaratorSyntax>()
+            .Any(declaration => declaration.Initializer?.Value is BaseObjectCreationExpressionSyntax);
+
+    /// <summary>The field of a captured constructor parameter is named &lt;name&gt;P.</summary>
+    static string SourceName(IFieldSymbol field) =>
+        field.Name.StartsWith("<", StringComparison.Ordinal) ? field.Name.Substring(1, field.Name.LastIndexOf('>') - 1) : field.Name;
+
+    static string Stem(string name) => name.StartsWith("m_", StringComparison.Ordinal) ? name.Substring(2) : name.TrimStart('_');
 
     static string NameOf(ISymbol member, string otherwise) => JsonStyle.NameIn(member, "JsonPropertyName") ?? otherwise;
 

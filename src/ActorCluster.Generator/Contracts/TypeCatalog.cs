@@ -48,6 +48,12 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
         };
     }
 
+    /// <summary>Returns the concrete types that derive from a type, in this project and in the type's own.</summary>
+    public IEnumerable<INamedTypeSymbol> SubtypesOf(INamedTypeSymbol type) => SubtypesIn(compilation.Assembly)[type.OriginalDefinition]
+        .Concat(SubtypesIn(type.ContainingAssembly)[type.OriginalDefinition].Where(other => other.DeclaredAccessibility == Accessibility.Public))
+        .Select(other => other.Arity > 0 && other.Arity == type.Arity ? other.Construct([.. type.TypeArguments]) : other)
+        .Where(other => BasesOf(other).Contains(type, SymbolEqualityComparer.Default));
+
     string DescribeNamed(INamedTypeSymbol type, JsonStyle style)
     {
         if (SyntaxFacts.GetKeywordKind(FullName(type)) != SyntaxKind.None) return FullName(type);
@@ -57,11 +63,20 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
         if (!SymbolRules.IsFramework(type) && !SymbolRules.IsCustomCollection(type)) return DescribeObject(type, style);
         if (IsExpanded(type) && !SymbolRules.IsFramework(type)) return type.Name;
         _path.Push(type.OriginalDefinition);
-        var name = (ArgumentsOf(type, "IDictionary") ?? ArgumentsOf(type, "IReadOnlyDictionary")) is { } pair ? Generic("map", pair, style)
+        var name = (ArgumentsOf(type, "IDictionary") ?? ArgumentsOf(type, "IReadOnlyDictionary")) is { } pair ? DescribeMap(pair, style)
             : ArgumentsOf(type, "IEnumerable") is { } element ? Generic(SequenceName(type), element, style)
             : Generic(type.Name, type.TypeArguments, style);
         _path.Pop();
         return name;
+    }
+
+    string DescribeMap(IReadOnlyList<ITypeSymbol> pair, JsonStyle style)
+    {
+        var key = Describe(pair[0], style);
+
+        // As the key of a dictionary, an enum is always written by name.
+        if (_entries.TryGetValue(key, out var entry)) entry.With("key", entry.Tag("by") == "number");
+        return $"map<{key},{Describe(pair[1], style)}>";
     }
 
     string DescribeEnum(INamedTypeSymbol type, bool isByName)
@@ -85,6 +100,7 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
             .FirstOrDefault(option => option.Key == "TypeDiscriminatorPropertyName").Value.Value as string;
         var entry = _entries[name] = new Entry("type", name, symbol: type).With("abstract", type.IsAbstract)
             .With("discriminator", discriminator == "$type" ? null : discriminator);
+        entry.Getters.UnionWith(new StoredMembers(compilation, style).GettersOf(type).Select(Entry.Escape));
         _path.Push(type.OriginalDefinition);
         // An abstract type has no instances, and each derived type lists the members that it inherits.
         if (!type.IsAbstract) entry.With(MembersOf(type, style));
@@ -95,16 +111,18 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
 
     IEnumerable<Entry> MembersOf(INamedTypeSymbol owner, JsonStyle style)
     {
-        var members = new StoredMembers(compilation, style, ct).Of(owner).GroupBy(member => member.Name, (_, overrides) => overrides.First());
-        foreach (var (name, member, type, alias) in members)
+        var members = new StoredMembers(compilation, style).Of(owner).GroupBy(member => member.Name, (_, overrides) => overrides.First());
+        foreach (var stored in members)
         {
-            var converter = JsonStyle.ConverterOn(member);
+            var (name, member, type) = stored;
+            var converter = stored.Converter;
             var isData = (converter ?? style.ConverterOf(type)) is not null || SymbolRules.WhyUnsupported(type) is null;
             if (!isData || SymbolRules.JsonAttribute(member, "JsonExtensionData") is not null) continue;
             var isRequired = member is IPropertySymbol { IsRequired: true } || SymbolRules.JsonAttribute(member, "JsonRequired") is not null;
             yield return SymbolRules.IsIgnored(member)
-                ? new Entry("ignored", name)
-                : new Entry("member", name, Describe(type, style, converter), member).With("required", isRequired).With("alias", alias);
+                ? new Entry("ignored", name) { FieldName = stored.FieldName }
+                : new Entry("member", name, Describe(type, style, converter), member) { FieldName = stored.FieldName }
+                    .With("required", isRequired).With("alias", stored.Alias).With("was", WireNames.Values(member, "WireAlias"));
         }
     }
 
@@ -112,10 +130,7 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
     {
         var listed = type.GetAttributes().Where(a => a is { AttributeClass.Name: "JsonDerivedTypeAttribute", ConstructorArguments.Length: 2 })
             .ToLookup(a => a.ConstructorArguments[0].Value as ISymbol, a => a.ConstructorArguments[1].Value, SymbolEqualityComparer.Default);
-        var found = SubtypesIn(compilation.Assembly)[type.OriginalDefinition]
-            .Concat(SubtypesIn(type.ContainingAssembly)[type.OriginalDefinition].Where(other => other.DeclaredAccessibility == Accessibility.Public))
-            .Select(other => other.Arity > 0 && other.Arity == type.Arity ? other.Construct([.. type.TypeArguments]) : other)
-            .Where(other => BasesOf(other).Contains(type, SymbolEqualityComparer.Default));
+        var found = SubtypesOf(type);
         return
             from derived in found.Union<ISymbol?>(listed.Select(same => same.Key), SymbolEqualityComparer.Default).OfType<INamedTypeSymbol>()
             select new Entry("derived", derived.Name, Describe(derived, style), derived)

@@ -61,6 +61,10 @@ sealed class TypeComparer(Entry recorded, Entry current)
                 if (same is null)
                     Report(value, now, usage, $"{name} was removed or renamed", $"Keep the name with [JsonStringEnumMemberName(\"{value.Name}\")]");
             }
+            else if (same is null && old.Tags.Contains("key"))
+            {
+                Report(value, now, usage, $"{name} was removed or renamed, but the keys of dictionaries are written by name", "Keep the name");
+            }
             else if (same is not null && same.Value != value.Value)
             {
                 Report(value, same, usage, $"{name} changed from {value.Value} to {same.Value}", $"Declare it as {value.Name} = {value.Value}");
@@ -91,16 +95,18 @@ sealed class TypeComparer(Entry recorded, Entry current)
 
     void CompareMembers(Entry old, Entry now, Usage usage)
     {
-        var added = now.All("member").Where(member => MemberOf(old, member.Name, usage) is null).ToList();
-        foreach (var member in now.All("member").Where(member => IsRequired(member) && !IsRequired(MemberOf(old, member.Name, usage))))
+        var successors = old.All("member").ToLookup(member => SuccessorOf(member, now, usage));
+        var added = now.All("member").Where(member => !successors.Contains(member)).ToList();
+        foreach (var member in now.All("member").Where(member => IsRequired(member) && !successors[member].Any(IsRequired)))
             Report(old, member, usage, $"{now.Name}.{member.Name} is now required, but old data can lack it", "Give it an initial value instead");
 
         foreach (var member in old.All("member").Concat(usage.IsStored ? old.All("removed") : []))
         {
             var name = $"{old.Name}.{member.Name}";
-            if (MemberOf(now, member.Name, usage) is { } same)
+            if (SuccessorOf(member, now, usage) is { } same)
             {
                 Compare(member, same, name, usage);
+                CompareEarlierNames(member, same, now, usage);
                 continue;
             }
 
@@ -115,14 +121,29 @@ sealed class TypeComparer(Entry recorded, Entry current)
         }
     }
 
+    void CompareEarlierNames(Entry old, Entry now, Entry type, Usage usage)
+    {
+        foreach (var name in old.TagValues("was").Where(name => usage.IsStored && !Reads(now, name))) ReportLost(name, "Keep");
+
+        // Release 0.5.0 wrote some fields only under the name of a getter, through which that data is still read.
+        if (old.Tag("getter") is not { } getter || (usage.IsStored && Reads(now, getter))) return;
+        if (type.Getters.Contains(getter)) now.With("getter", getter);
+        else if (!now.TagValues("was").Contains(getter)) ReportLost(getter, "Keep that property, or give the field");
+
+        void ReportLost(string name, string fix) =>
+            Report(old, now, usage, $"{type.Name}.{now.Name} no longer reads '{name}', which old data can have", $"{fix} [WireAlias(\"{name}\")]");
+    }
+
     void Report(Entry old, Entry now, Usage usage, string change, string fix) =>
         Breaks.Add(new Break(now.Location ?? old.Location, change, $"{fix}, or {usage.Alternative}"));
 
-    /// <summary>Finds a member. In stored data, a field <c>_points</c> and its getter <c>Points</c> are the same member.</summary>
-    static Entry? MemberOf(Entry type, string name, Usage usage) =>
-        type.Find("member", name) ?? type.All("member").FirstOrDefault(member => usage.IsStored && member.Names.Contains(name));
+    /// <summary>Finds the member of a current type that gets the value of a recorded one.</summary>
+    static Entry? SuccessorOf(Entry member, Entry type, Usage usage) =>
+        type.Find("member", member.Name) ?? type.All("member").FirstOrDefault(other => usage.IsStored && Reads(other, member.Name));
 
-    static bool IsRequired(Entry? member) => member?.Tags.Contains("required") == true;
+    static bool Reads(Entry member, string name) => member.Names.Concat(member.TagValues("was")).Contains(name);
+
+    static bool IsRequired(Entry member) => member.Tags.Contains("required");
 
     static ILookup<string, Entry> TypesOf(Entry root) => root.All("type").Concat(root.All("enum")).ToLookup(entry => entry.Name);
 

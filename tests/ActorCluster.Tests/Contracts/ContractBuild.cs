@@ -13,7 +13,7 @@ namespace ActorCluster.Tests.Contracts;
 sealed record ContractBuild(IReadOnlyList<Diagnostic> Diagnostics, string Written)
 {
     const string Usings = "using System; using System.Collections.Generic; using System.Text.Json.Serialization; using System.Threading.Tasks; "
-        + "using ActorCluster; using ActorCluster.Grains; using Microsoft.Extensions.DependencyInjection; ";
+        + "using System.Linq; using ActorCluster; using ActorCluster.Grains; using Microsoft.Extensions.DependencyInjection; ";
 
     static readonly MetadataReference[] References =
     [
@@ -31,6 +31,14 @@ sealed record ContractBuild(IReadOnlyList<Diagnostic> Diagnostics, string Writte
         var build = Run(source, file, "update");
         Assert.Empty(build.Diagnostics);
         return build.Written.Length > 0 ? build.Written : file ?? "";
+    }
+
+    /// <summary>Returns the message of the only diagnostic, which must report an incompatible change.</summary>
+    public static string Error(string source, string file)
+    {
+        var error = Assert.Single(Run(source, file).Diagnostics);
+        Assert.Equal("ACTOR015", error.Id);
+        return error.GetMessage();
     }
 
     public static ContractBuild Run(string source, string? file, string mode = "", params MetadataReference[] libraries)

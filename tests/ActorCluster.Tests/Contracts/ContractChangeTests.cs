@@ -90,6 +90,9 @@ public class ContractChangeTests
     [InlineData("Red, Blue", "Red, [JsonStringEnumMemberName(\"Blue\")] Navy")]
     [InlineData("List<Line>", "Line[]")]
     [InlineData("Twice", "Double")]
+    [InlineData("int _points;", "int _points; public int Points => _points;")]
+    [InlineData("_points", "m_points")]
+    [InlineData("{ StateVersion = 2 }", "().MigrateFrom<Card, Total>(0, _ => null!).MigrateFrom<Total, Stored>(1, _ => new())")]
     [InlineData("OrderGrain", "PurchaseGrain")]
     [InlineData("(new GrainKindOptions { StateVersion = 2 });", "(O); const uint V = 2; static GrainKindOptions O = new() { StateVersion = V };")]
     public void A_change_that_leaves_the_contract_as_it_is_needs_no_update(string from, string to) =>
@@ -107,7 +110,6 @@ public class ContractChangeTests
     [InlineData("Circle", "Disk")]
     [InlineData("int Units, ", "")]
     [InlineData("int Units", "long Units, string Name")]
-    [InlineData("int _points;", "int _points; public int Points => _points;")]
     [InlineData("Open, Paid", "Open, Settled, Held")]
     [InlineData("Red, Blue", "Blue, Red")]
     public void A_compatible_change_is_a_warning_until_it_is_recorded(string from, string to)

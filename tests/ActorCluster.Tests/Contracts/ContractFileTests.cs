@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Generator.Contracts;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Text;
 
 namespace ActorCluster.Tests.Contracts;
 
@@ -46,6 +47,7 @@ public class ContractFileTests
 
     [Theory]
     [InlineData("<<<<<<< HEAD", "is a merge conflict marker")]
+    [InlineData("format 3", "names the format 3")]
     [InlineData("membr Count: int", "is not an entry")]
     [InlineData("member Count", "is not an entry")]
     [InlineData("parameter count: int", "must follow a line that begins with 'method'")]
@@ -76,13 +78,13 @@ public class ContractFileTests
     }
 
     [Fact]
-    public void The_recorded_members_are_those_that_the_serializer_writes()
+    public void The_serializer_writes_each_recorded_member_under_its_name_or_its_alias()
     {
         const string State = """
             public class Base { protected int Level { get; set; } }
             public class S(int seed, int shown) : Base
             {
-                readonly List<int> _notes = [], _viewed = [];
+                readonly List<int> _notes = [], _view = [];
                 readonly object _gate = new();
                 int m_old, plain, _wrapped;
                 [JsonInclude] int included;
@@ -92,7 +94,7 @@ public class ContractFileTests
                 public S() : this(1, 2) { }
                 public event Action? Changed;
                 public IReadOnlyList<int> Notes => _notes;
-                public IReadOnlyList<int> View => _viewed.AsReadOnly();
+                public IReadOnlyList<int> View => _view.AsReadOnly();
                 public int Shown => shown;
                 public int Edits { get; private set; }
                 public int Wrapped { get { return _wrapped; } set { _wrapped = value; } }
@@ -101,9 +103,20 @@ public class ContractFileTests
             }
             """;
         var json = (string)Assembly.Load(Emit(State)).GetType("S")!.GetMethod("Json")!.Invoke(null, null)!;
-        Assert.Equal(
-            JsonElement.Parse(json).EnumerateObject().Select(property => property.Name).Order(StringComparer.Ordinal),
-            ContractBuild.Record(Grain + State).Split("  member ").Skip(1).Select(line => line.Split(':')[0]));
+        var written = JsonElement.Parse(json).EnumerateObject().Select(property => property.Name).ToList();
+        var recorded = ContractFile.Parse("", SourceText.From(ContractBuild.Record(Grain + State)), _ => { })!.Find("type", "S")!.All("member");
+        Assert.All(recorded, member => Assert.NotEmpty(member.Names.Intersect(written)));
+        Assert.Empty(written.Except(recorded.SelectMany(member => member.Names)));
+    }
+
+    [Fact]
+    public void The_template_has_the_file_of_its_code()
+    {
+        var source = string.Concat(Read("ICart.cs").Split("\n\n", 2)[1], Read("CartGrain.cs").Split("\n\n", 3)[2]);
+        Assert.Equal(ContractBuild.Record(source), Read(ContractFile.Name));
+
+        static string Read(string name) =>
+            File.ReadAllText(Path.Combine(ArchitectureTests.Root, "src", "ActorCluster.Templates", "content", "ClusterApp.1", name));
     }
 
     [Theory]
