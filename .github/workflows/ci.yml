@@ -15,7 +15,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -23,4 +23,8 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/actorcluster/releases
+          key: releases-${{ runner.os }}-${{ hashFiles('.ci/release', 'tests/ActorCluster.Rollout.Tests/ReleaseUpgradeTests.cs') }}
       - run: .ci/run

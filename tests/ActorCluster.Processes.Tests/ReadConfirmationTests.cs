@@ -16,7 +16,6 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     const int ShortDeadlineMs = 300;
 
     readonly TestNetwork _network = new(Hosts);
-    readonly DirectoryInfo _release = Directory.CreateTempSubdirectory("actorcluster-release-");
 
     enum Fault
     {
@@ -36,7 +35,7 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     [NetworkFact(isLong: true)]
     public async Task C10_No_stage_of_an_upgrade_from_a9154996_serves_a_stale_read()
     {
-        var release = await Checkout.BuildReleaseAsync("a9154996", _release.FullName);
+        var release = await Checkout.BuildReleaseAsync("a9154996");
         var dll = Path.Combine(release.Root, "src", "ActorCluster.Node", "bin", release.Configuration, "net10.0", "ActorCluster.Node.dll");
         using var cluster = await ProcessCluster.StartAsync(_network, Hosts, partitions: Hosts, OptionsOf, nodeDll: dll);
         for (var upgraded = 1; upgraded <= Hosts; upgraded++)
@@ -53,11 +52,7 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
         }
     }
 
-    public void Dispose()
-    {
-        _network.Dispose();
-        _release.Delete(recursive: true);
-    }
+    public void Dispose() => _network.Dispose();
 
     /// <summary>
     /// Doubles the first node's election timeout, so that it still considers itself the leader after it was replaced. With equal timeouts it would

@@ -32,6 +32,13 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact(FullSuite.Variable)]
+    public async Task An_a1344b6e_cluster_upgrades_node_by_node_under_load()
+    {
+        var result = await UpgradeAsync("a1344b6e", capability: 8, version: 4, operationsPerStep: 100);
+        AssertServed(result, LoanMethods);
+    }
+
+    [LongFact("ROLLOUTS")]
     public async Task An_a9154996_cluster_upgrades_node_by_node_also_under_workflows_keyed_topics_and_placed_and_in_memory_grains()
     {
         var result = await UpgradeAsync("a9154996", capability: 7, version: 4, operationsPerStep: 100);
@@ -41,7 +48,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     [LongFact("ROLLOUTS")]
     public async Task An_a9154996_cluster_upgrades_and_migrates_to_application_nodes_and_back_under_load()
     {
-        var release = await Checkout.BuildReleaseAsync("a9154996", Folder("release"));
+        var release = await Checkout.BuildReleaseAsync("a9154996");
         var released = release.Install(await release.CompileAsync(version: 4, Folder("compiled-by-release")), Folder("released"));
         var upgraded = await Checkout.Current.BuildAsync(version: 4, _directory);
         await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = 100 };
@@ -76,7 +83,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     [LongFact("ROLLOUTS")]
     public async Task G12_An_a9154996_cluster_upgrades_under_nested_calls_and_then_repeats_none()
     {
-        var release = await Checkout.BuildReleaseAsync("a9154996", Folder("release"));
+        var release = await Checkout.BuildReleaseAsync("a9154996");
         var compiled = await release.CompileAsync(version: 5, Folder("compiled"));
         var (released, upgraded) = (release.Install(compiled, Folder("released")), Checkout.Current.Install(compiled, Folder("upgraded")));
         await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = 100 };
@@ -120,7 +127,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 
     async Task<Reconciliation> UpgradeAsync(string commit, uint capability, int version, int operationsPerStep)
     {
-        var release = await Checkout.BuildReleaseAsync(commit, Folder("release"));
+        var release = await Checkout.BuildReleaseAsync(commit);
         var compiledByRelease = await release.CompileAsync(version, Folder("compiled-by-release"));
         var released = release.Install(compiledByRelease, Folder("released"));
         var newLibraries = Checkout.Current.Install(compiledByRelease, Folder("new-libraries"));

@@ -12,12 +12,12 @@ sealed record Checkout(string Root, string Configuration)
     /// <summary>The assembly of the standalone node, which has no grains of any application.</summary>
     public string StandaloneNode => Path.Combine(OutputOf("Node"), "ActorCluster.Node.dll");
 
-    /// <summary>Builds a release from the repository's history, unless <c>RELEASE_BUILD</c> names a built checkout of it.</summary>
-    public static async Task<Checkout> BuildReleaseAsync(string commit, string folder)
+    /// <summary>Returns the cached build of a release, unless <c>RELEASE_BUILD</c> names a built checkout of it.</summary>
+    public static async Task<Checkout> BuildReleaseAsync(string commit)
     {
         if (Environment.GetEnvironmentVariable("RELEASE_BUILD") is { Length: > 0 } built) return new(built, "Release");
-        await RunAsync(Path.Combine(Current.Root, ".ci", "release"), commit, folder);
-        return new(folder, "Release");
+        var folder = await RunAsync(Path.Combine(Current.Root, ".ci", "release"), commit);
+        return new(folder.TrimEnd(), "Release");
     }
 
     /// <summary>Compiles a version of the application against this checkout, and returns the folder that holds it without any library.</summary>
@@ -53,12 +53,13 @@ sealed record Checkout(string Root, string Configuration)
         return Path.Combine(folder, "Application.dll");
     }
 
-    static async Task RunAsync(string program, params string[] arguments)
+    static async Task<string> RunAsync(string program, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
         Assert.True(process.ExitCode == 0, $"{program} {string.Join(' ', arguments)} exited with {process.ExitCode}:\n{string.Concat(output)}");
+        return output[0];
     }
 
     string OutputOf(string project) => Path.Combine(Root, "src", $"ActorCluster.{project}", "bin", Configuration, "net10.0");
