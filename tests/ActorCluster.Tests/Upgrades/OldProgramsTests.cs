@@ -11,6 +11,7 @@ public class OldProgramsTests
     [InlineData("982f35f")]
     [InlineData("ca740df6")]
     [InlineData("a9154996")]
+    [InlineData("a1344b6e")]
     public void Every_flag_and_variable_that_a_release_offered_is_still_there(string release)
     {
         var now = ActorClusterSettings.All.Select(s => $"{s.Field} {s.Option} {s.Variable}");

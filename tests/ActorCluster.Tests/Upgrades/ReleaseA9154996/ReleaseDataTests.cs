@@ -4,13 +4,17 @@ using ActorCluster.Workflows;
 
 namespace ActorCluster.Tests.Upgrades.ReleaseA9154996;
 
-/// <summary>Opens the data directories and restores the continuous backup that a9154996 wrote (Data/a9154996/make).</summary>
-public sealed class ReleaseDataTests : IAsyncLifetime
+public sealed class A9154996DataTests() : ReleaseDataTests("a9154996");
+
+public sealed class A1344b6eDataTests() : ReleaseDataTests("a1344b6e");
+
+/// <summary>Opens the data directories and restores the continuous backup that a release wrote with Data/a9154996/Write.cs.</summary>
+public abstract class ReleaseDataTests : IAsyncLifetime
 {
     readonly UpgradedCluster _cluster = new(StoredKinds.All);
     readonly StoredContents _contents;
 
-    public ReleaseDataTests() => _contents = ReleaseData.Extract<StoredContents>("a9154996", "three", _cluster.Folder);
+    protected ReleaseDataTests(string release) => _contents = ReleaseData.Extract<StoredContents>(release, "three", _cluster.Folder);
 
     BackupFolder Archive => new(Path.Combine(_cluster.Folder, "archive"));
 
