@@ -106,7 +106,8 @@ sealed class GrainFeatures
         States = new GrainStateReader(node, kinds, hosts, locks, conversions);
         States.Serve();
 
-        NamedCalls = new NamedCalls(node, execution, kinds, hosts, Hosting.Attachments, new JsonCalls(kinds, client, system));
+        var jsonCalls = new JsonCalls(kinds, client, system, node.Options.StrictJson);
+        NamedCalls = new NamedCalls(node, execution, kinds, hosts, Hosting.Attachments, jsonCalls);
         Deployment = new DeploymentMonitor(node, kinds, hosts, Hosting.Guests, DeadLetters.LocalSummary);
         new DeploymentService(node, kinds, hosts, Hosting.Placer, calls, NamedCalls, Deployment).Serve(handlers);
         _stops.Push(Deployment.StopAsync);

@@ -30,7 +30,7 @@ public sealed class TopicCommandsTests
         await RunAsync(ActorCtl.Done, "skip", "amounts", "picky", "ann", "1");
         await UntilAsync(async () => (await grains.CallAsync<CounterValue>("picky", "ann", new CounterGet())).Value == 5);
 
-        foreach (var time in (string[])["01/02/2020", "2020-01-01 10:00"])
+        foreach (var time in (string[])["01/02/2020", "10:00"])
             Assert.Contains($"--from '{time}' is ambiguous", await RunAsync(ActorCtl.Failed, "rewind", "amounts", "picky", "--from", time));
         await RunAsync(ActorCtl.Done, "rewind", "amounts", "picky", "--from", "2020-01-01T00:00:00Z");
         await PickyGrain.UntilParkedAsync(grains);
@@ -50,6 +50,12 @@ public sealed class TopicCommandsTests
                 ("rewind topic 'amounts' for kind 'picky' to 2020-01-01T00:00:00.000Z", ""),
             ],
             log.Select(entry => (entry.What, entry.Outcome)));
+
+        foreach (var time in (string[])["2020-01-01", "2020-01-01 00:00", "Jan 1 2020"])
+        {
+            var midnight = new DateTime(2020, 1, 1, 0, 0, 0, DateTimeKind.Local).ToUniversalTime();
+            Assert.Contains($"local time: {midnight:s}", await RunAsync(ActorCtl.Done, "rewind", "amounts", "picky", "--from", time));
+        }
 
         var feed = new KeyedTopic("feed") { Shards = 2 };
         await (await TopicSource.OpenAsync(grains, feed, "broker", "first")).PublishAsync([(7, new KeyedEvent("ann", new CounterAdd()))]);

@@ -26,7 +26,7 @@ public sealed class ConfigurationInputTests : IDisposable
     [InlineData("""{"ActorCluster":{"Tokns":true}}""", "Tokens")]
     [InlineData("""{"ActorCluster":{"Tokens":{"Http":{"Required":true}}}}""", "Tokens")]
     [InlineData("""{"ActorCluster":{"Roles":["a",{"Name":"b"}]}}""", "Roles")]
-    [InlineData("""{"ActorCluster":{"BackupInterval":"5:00"}}""", "ambiguous: 00:05:00 for minutes and seconds, or 05:00:00 for hours")]
+    [InlineData("""{"ActorCluster":{"BackupInterval":"30:00"}}""", "ambiguous: 00:30:00 for minutes and seconds")]
     [InlineData("""{"Logging":{"LogLevel":{"Default":"Loud"}}}""", "Logging:LogLevel:Default")]
     public void A_file_whose_settings_would_be_ignored_is_rejected(string json, string named) =>
         Assert.Contains(Read(json).Problems, problem => problem.Contains(named, StringComparison.Ordinal));
@@ -50,6 +50,15 @@ public sealed class ConfigurationInputTests : IDisposable
         var settings = Read("""{"ActorCluster":{"LeaseReads":"yes","Metrics":0},"Shop":{"Name":"x"}}""", Encoding.GetEncoding(encoding));
         Assert.Empty(settings.Problems);
         Assert.Equal((true, false), (settings.Options.LeaseReads, settings.Options.Metrics));
+    }
+
+    [Fact]
+    public void A_duration_with_one_colon_is_read_as_hours_and_minutes_and_reported()
+    {
+        var settings = Read("""{"ActorCluster":{"GrainIdle":"00:30"}}""");
+        Assert.Empty(settings.Problems);
+        Assert.Equal(TimeSpan.FromMinutes(30), settings.Options.GrainIdle);
+        Assert.Contains(settings.Warnings, warning => warning.Contains("hours and minutes: 30 minutes", StringComparison.Ordinal));
     }
 
     [Fact]

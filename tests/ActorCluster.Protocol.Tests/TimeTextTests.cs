@@ -16,9 +16,9 @@ public class TimeTextTests
     [InlineData("1.05:00", 29 * 3600)]
     [InlineData("5:00:00", 5 * 3600)]
     [InlineData("00:00", 0)]
-    [InlineData("5:00", null)]
-    [InlineData("00:30", null)]
+    [InlineData("5:00", 5 * 3600)]
+    [InlineData("00:30", 30 * 60)]
     [InlineData("24:00:00", null)]
-    public void A_duration_needs_one_meaning(string text, int? seconds) =>
+    public void A_duration_with_colons_begins_with_its_days_or_hours(string text, int? seconds) =>
         Assert.Equal(seconds, TimeText.TryRead(text, out var time) ? (int)time.TotalSeconds : null);
 }

@@ -147,11 +147,14 @@ public sealed class ChangedCodeTests : WorkflowTest
     }
 
     [Fact]
-    public async Task A_restart_rejects_a_name_that_several_operations_have()
+    public async Task A_restart_begins_at_the_last_operation_that_has_the_name()
     {
         await ResultOfAsync(async (flow, _) => await Note(flow, "ship") + await Note(flow, "bill") + await Note(flow, "ship"));
 
-        await AssertRefusedAsync("has 2 operations with that name; choose one by its number: 1, 3", () => Run.RestartAsync("ship"));
+        await Run.RestartAsync("ship");
+
+        await Run.GetResultAsync();
+        Assert.Equal(["ship", "bill", "ship", "ship"], Effects);
     }
 
     [Fact]

@@ -53,12 +53,14 @@ public static class GrainFormat
             : throw new InvalidDataException($"{read.Renamed}. Keep the name of a renamed property with [JsonPropertyName]."),
     };
 
-    /// <summary>
-    /// Reads JSON that a user has written. It accepts the names of enum members, and rejects unknown properties, invalid nulls, and a missing
-    /// constructor parameter that is neither optional nor nullable.
-    /// </summary>
+    /// <summary>Reads JSON that a user has written. It accepts the names of enum members, and rejects unknown properties and invalid nulls.</summary>
     /// <exception cref="InvalidDataException">The text is not valid JSON of the type.</exception>
-    public static T ParseJson<T>(string json)
+    public static T ParseJson<T>(string json) => ParseJson<T>(json, isStrict: false);
+
+    /// <inheritdoc cref="ParseJson{T}(string)"/>
+    /// <param name="json">The text.</param>
+    /// <param name="isStrict">Whether it must have each constructor parameter of a non-nullable value type that has no default.</param>
+    public static T ParseJson<T>(string json, bool isStrict)
     {
         var serializer = GrainJsonAttribute.SerializerOf(null);
         try
@@ -68,7 +70,7 @@ public static class GrainFormat
             using var document = JsonDocument.Parse(stored);
             var unknown = JsonMembers.FindUnknown(typeof(T), document.RootElement, GrainJsonAttribute.OptionsOf(typeof(object)));
             if (unknown is not null) throw new InvalidDataException(unknown);
-            editable.CheckComplete(stored);
+            if (isStrict) editable.CheckComplete(stored);
             var value = (T)serializer.Read(typeof(T), stored)!;
 
             // A missing property without an initializer has become null.

@@ -21,6 +21,9 @@ static partial class TimeLiterals
     /// <summary>Returns whether a text is a time that <see cref="Time"/> rejects only because it has several meanings.</summary>
     public static bool IsAmbiguous(string text) => Time(text) is null && Guess(text) is not null;
 
+    public static bool LacksZone(string text) =>
+        DateTime.TryParse(text, Invariant, DateTimeStyles.RoundtripKind, out var time) && time.Kind == DateTimeKind.Unspecified;
+
     public static DateOnly? Date(string text) => Time(text) is { TimeOfDay.Ticks: 0 } midnight ? DateOnly.FromDateTime(midnight.Date) : null;
 
     public static TimeSpan? Duration(string text)

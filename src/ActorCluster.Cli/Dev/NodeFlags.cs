@@ -18,7 +18,7 @@ static class NodeFlags
         "ReplicaCheckInterval", "LeaveTimeout", "LeaderBalanceAfter", "SplitMegabytes", "SplitRequestsPerSecond", "MergeMegabytes", "MergeAfter",
         "SnapshotMegabytesPerSecond", "PlacementInterval", "GracePeriod", "Removal", "Tick", "HeartbeatTicks", "ElectionTicksMin", "LeaseReads",
         "MaxClockDriftPercent", "LeaderPriority", "ProbeInterval", "ProbeMisses", "GossipInterval", "Quarantine", "Metrics", "RequestTimeout",
-        "GrainIdle", "MaxActivations", "BackgroundTimeout", "OriginalExceptions",
+        "GrainIdle", "MaxActivations", "BackgroundTimeout", "OriginalExceptions", "StrictJson",
         "DeadLetterAfter", "DeploymentWait", "DeadLetterMegabytes", "BacklogMegabytes", "ShutdownTimeout", "OnStop",
         "StopDelay", "ExitAfterLeave", "BackupTo", "BackupInterval", "BackupRetention", "BackupTokens",
     ];

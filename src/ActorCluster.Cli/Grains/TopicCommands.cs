@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
+using ActorCluster.Indexes;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using static System.FormattableString;
@@ -63,8 +64,21 @@ sealed class TopicCommands
         }
     }
 
-    DateTimeOffset? FromOf(ParseResult parsed) =>
-        parsed.GetValue(_from) is { } text ? PointInTime.Parse(text, TimeProvider.System.GetUtcNow(), _from.Name) : null;
+    DateTimeOffset? FromOf(ParseResult parsed)
+    {
+        if (parsed.GetValue(_from) is not { } text) return null;
+
+        // Unlike the other options, this one was released with .NET's rule that a time without a zone is local.
+        if (TimeLiterals.Time(text) is { } time)
+        {
+            var isLocal = TimeLiterals.LacksZone(text);
+            if (isLocal) time = new DateTimeOffset(time.DateTime, TimeZoneInfo.Local.GetUtcOffset(time.DateTime));
+            text = PointInTime.Format(time);
+            if (isLocal) _ctl.Errors.WriteLine($"{_from.Name} is read as local time: {text}");
+        }
+
+        return PointInTime.Parse(text, TimeProvider.System.GetUtcNow(), _from.Name);
+    }
 
     async Task<int> ListAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {

@@ -21,7 +21,7 @@ sealed class WorkflowCommands
     readonly Option<string?> _businessKey = WorkflowArguments.NonEmpty("--business-key", "KEY", "key by which lists can find the instance");
     readonly Option<bool> _reuseId = new("--reuse-id") { Description = "replace an instance with this ID that has ended" };
     readonly Option<string?> _reason = new("--reason") { Description = "reason, which the history records", HelpName = "TEXT" };
-    readonly Option<string?> _step = new("--step") { Description = "begin at the only operation with this name", HelpName = "NAME" };
+    readonly Option<string?> _step = new("--step") { Description = "begin at the last operation with this name", HelpName = "NAME" };
     readonly Option<int> _operation = new("--operation") { Description = "begin at the operation with this # in the history", HelpName = "NUMBER" };
 
     public WorkflowCommands(ActorCtl ctl)

@@ -23,7 +23,7 @@ public static class ActorClusterClientServices
         this IServiceCollection services, IEnumerable<string> seeds, ActorClusterClientOptions? options = null)
     {
         string[] places = [.. seeds];
-        return services.Add(() => (places, options ?? new()));
+        return services.Add(_ => (places, options ?? new()));
     }
 
     /// <inheritdoc cref="AddActorClusterClient(IServiceCollection, IEnumerable{string}, ActorClusterClientOptions?)"/>
@@ -33,7 +33,8 @@ public static class ActorClusterClientServices
     /// <see cref="ActorClusterClientOptions"/> by name. Invalid settings fail the startup with an error that lists all of them.
     /// </param>
     public static IServiceCollection AddActorClusterClient(this IServiceCollection services, IConfiguration section) =>
-        services.Add(() => ClientSection.Read(section));
+        services.Add(provider =>
+            new ClientSection(section, provider.GetRequiredService<ILoggerFactory>().CreateLogger<ActorClusterClient>()).Read());
 
     /// <inheritdoc cref="AddActorClusterClient(IServiceCollection, IEnumerable{string}, ActorClusterClientOptions?)"/>
     /// <param name="services">The application's services.</param>
@@ -51,13 +52,14 @@ public static class ActorClusterClientServices
                 "the connection string is missing; expected cluster addresses (host:port), separated by commas", nameof(connectionString)))
             : services.AddActorClusterClient(SeedSource.Split(connectionString), options);
 
-    static IServiceCollection Add(this IServiceCollection services, Func<(IReadOnlyList<string> Seeds, ActorClusterClientOptions Options)> read)
+    static IServiceCollection Add(
+        this IServiceCollection services, Func<IServiceProvider, (IReadOnlyList<string> Seeds, ActorClusterClientOptions Options)> read)
     {
         HostStartLogger.AddTo(services);
         services.TryAddSingleton<HostClock>();
         services.AddSingleton(provider =>
         {
-            var (seeds, options) = StartErrors.Guard(read);
+            var (seeds, options) = StartErrors.Guard(() => read(provider));
             var loggers = ReferenceEquals(options.Logs, NullLoggerFactory.Instance) ? provider.GetRequiredService<ILoggerFactory>() : options.Logs;
             var time = options.Time == TimeProvider.System ? provider.GetRequiredService<HostClock>().Time : options.Time;
             options = options with { Logs = loggers, Time = time, Filters = [.. options.Filters, .. provider.GetServices<IOutgoingGrainFilter>()] };

@@ -1,20 +1,19 @@
 using System.Globalization;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 using Proto.Remote.GrpcNet;
 
 namespace ActorCluster.Client.Hosting;
 
 /// <summary>Reads a client's settings from a configuration section, and reports all problems in a single error.</summary>
-sealed class ClientSection(IConfiguration section)
+sealed class ClientSection(IConfiguration section, ILogger logger)
 {
     readonly List<string> _problems = [];
     readonly HashSet<string> _known = new(StringComparer.OrdinalIgnoreCase);
 
     /// <exception cref="ArgumentException">Settings are missing, invalid or unknown.</exception>
-    public static (IReadOnlyList<string> Seeds, ActorClusterClientOptions Options) Read(IConfiguration section) => new ClientSection(section).Read();
-
-    (IReadOnlyList<string> Seeds, ActorClusterClientOptions Options) Read()
+    public (IReadOnlyList<string> Seeds, ActorClusterClientOptions Options) Read()
     {
         var defaults = new ActorClusterClientOptions();
         var seeds = Seeds("Seeds");
@@ -83,6 +82,7 @@ sealed class ClientSection(IConfiguration section)
     TimeSpan Time(string name, TimeSpan byDefault)
     {
         if (Text(name) is not { } text) return byDefault;
+        if (TimeText.Interpretation(name, text) is { } interpretation) SettingsLog.Write(logger, [interpretation]);
         if (TimeText.TryRead(text, out var time)) return time;
         _problems.Add($"{name} is \"{Printable.Of(text)}\"; expected {TimeText.ShapeFor(text)}");
         return byDefault;

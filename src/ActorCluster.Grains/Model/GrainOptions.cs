@@ -68,6 +68,12 @@ public sealed record GrainOptions
     /// </summary>
     public bool OriginalExceptions { get; init; }
 
+    /// <summary>
+    /// Gets whether JSON from HTTP, gRPC or actorctl is rejected if it lacks a constructor parameter of a non-nullable value type that has no
+    /// default. Otherwise, the parameter is zero or false, as in ASP.NET Core. The default is false.
+    /// </summary>
+    public bool StrictJson { get; init; }
+
     /// <summary>Gets whether in-memory grains outlast a leader. A unit test turns it off, because there a new term stands for a lost node.</summary>
     internal bool KeepsSurvivors { get; init; } = true;
 

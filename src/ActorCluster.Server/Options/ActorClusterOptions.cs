@@ -500,6 +500,13 @@ public sealed class ActorClusterOptions
         set => Grains = Grains with { OriginalExceptions = value };
     }
 
+    /// <inheritdoc cref="GrainOptions.StrictJson"/>
+    public bool StrictJson
+    {
+        get => Grains.StrictJson;
+        set => Grains = Grains with { StrictJson = value };
+    }
+
     /// <summary>Gets or sets how long a message or a reminder whose handler fails is retried before it becomes a dead letter.</summary>
     public TimeSpan DeadLetterAfter
     {

@@ -315,6 +315,8 @@ public static class ActorClusterSettings
             "how long the handler of a reminder, a timer, a sent message or a one-way call may run", (o, v) => o.BackgroundTimeout = v),
         Flag("OriginalExceptions", "--original-exceptions", Defaults.OriginalExceptions,
             "whether this node's grain calls throw framework exceptions and cancellation as themselves", (o, v) => o.OriginalExceptions = v),
+        Flag("StrictJson", "--strict-json", Defaults.StrictJson,
+            "reject JSON input that lacks a constructor parameter of a value type, instead of using zero or false", (o, v) => o.StrictJson = v),
         Duration("DeadLetterAfter", "--dead-letter-after", Defaults.DeadLetterAfter,
             "how long a message or a reminder whose handler fails is retried before it becomes a dead letter", (o, v) => o.DeadLetterAfter = v),
         Duration("DeploymentWait", "--deployment-wait", Defaults.DeploymentWait,
@@ -401,6 +403,12 @@ public static class ActorClusterSettings
 
         return unread;
     }
+
+    /// <summary>Says how each duration was read that users could understand in two ways.</summary>
+    internal static IEnumerable<string> Interpretations(Func<ActorClusterSetting, string?> read) => All
+        .Where(setting => setting.Shape == TimeText.Shape)
+        .Select(setting => TimeText.Interpretation(setting.Field, read(setting)))
+        .OfType<string>();
 
     /// <summary>Returns the parse errors and the validation errors, in the order of the settings.</summary>
     internal static IReadOnlyList<OptionProblem> Problems(ActorClusterOptions options, IReadOnlyList<OptionProblem> unread, TimeProvider? time = null)

@@ -169,6 +169,6 @@ static class WorkflowRoutes
     sealed record WorkflowTermination(string? Reason = null);
 
     sealed record WorkflowRestart(
-        [property: Description("Selects the only operation with this name.")] string? Step = null,
+        [property: Description("Selects the last operation with this name.")] string? Step = null,
         [property: Description("Selects the operation with this number instead.")] int? Operation = null);
 }

@@ -25,7 +25,7 @@ public interface IWorkflowHandle
     /// <summary>Runs a paused instance again. It pauses again if the cause remains.</summary>
     Task ResumeAsync(CancellationToken ct = default);
 
-    /// <summary>Runs a paused or ended instance again from the only operation that has a name. Nothing is undone.</summary>
+    /// <summary>Runs a paused or ended instance again from the last operation that has a name. Nothing is undone.</summary>
     Task RestartAsync(string step, CancellationToken ct = default);
 
     /// <summary>Runs a paused or ended instance again from the operation that has a number. Nothing is undone.</summary>

@@ -46,6 +46,7 @@ sealed class WorkflowHost
 
         Options = options.Value.Checked();
         Services = services;
+        StrictJson = services.GetService<IOptions<ActorClusterOptions>>()?.Value.StrictJson ?? false;
         Runners = new Slots(Options.MaxRunners);
         Memory = new RunnerMemory(Options.MaxRunnerBytes);
         Steps = new Slots(Options.MaxSteps);
@@ -57,6 +58,8 @@ sealed class WorkflowHost
     public static IServiceProvider NoServices { get; } = new ServiceCollection().BuildServiceProvider();
 
     public WorkflowOptions Options { get; }
+
+    public bool StrictJson { get; }
 
     public bool IsInTest { get; init; }
 

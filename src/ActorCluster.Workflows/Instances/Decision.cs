@@ -8,11 +8,13 @@ sealed class Decision
 {
     readonly Execution _execution;
     readonly long _nowMs;
+    readonly bool _isJsonStrict;
     readonly List<Entry> _entries = [];
     int _bytes;
 
     public Decision(Execution execution, WorkflowGrain grain)
     {
+        _isJsonStrict = grain.Host.StrictJson;
         _execution = execution;
         _nowMs = grain.NowMs;
         if (execution.Ending is not null)
@@ -106,7 +108,7 @@ sealed class Decision
         ? new Entry(operation.NewEntry(EntryType.CancelSent)) { Child = scheduled.Child.Clone() }
         : null;
 
-    static Entry Deliver(SignalWorkflow signal, string name, Operation wait, Type type)
+    Entry Deliver(SignalWorkflow signal, string name, Operation wait, Type type)
     {
         var entry = new Entry(wait.NewEntry(EntryType.OperationCompleted)) { Name = name, Value = SignalTypes.JsonOf(signal) };
 
@@ -114,7 +116,7 @@ sealed class Decision
         if (signal.IsSerialized) return entry;
         try
         {
-            entry.Value = Payload.Of(type).Normalize(signal.Value, "signal");
+            entry.Value = Payload.Of(type).Normalize(signal.Value, "signal", _isJsonStrict);
         }
         catch (Exception e) when (!MemoryShortage.Caused(e))
         {

@@ -11,7 +11,6 @@ namespace ActorCluster.Workflows;
 sealed class InstanceRequests(WorkflowGrain grain)
 {
     const int HashBytes = 16;
-    const int ListedNumbers = 20;
 
     InstanceState State => grain.State;
 
@@ -102,23 +101,14 @@ sealed class InstanceRequests(WorkflowGrain grain)
         if (isByName == (restart.Step.Length == 0)) throw Rejections.Invalid("restart", "specify either a step or an operation");
         var selected = grain.Journal.All()
             .Where(entry => entry.Type == EntryType.Scheduled && !State.Discards(entry))
-            .Where(entry => isByName ? entry.Name == restart.Step : entry.Operation == restart.Operation)
-            .ToList();
-        if (selected.Count == 0) throw grain.Conflict($"has no operation with that {(isByName ? "name" : "number")}; see its history");
-        if (selected.Count > 1)
-        {
-            var numbers = string.Join(", ", selected.Take(ListedNumbers).Select(entry => entry.Operation));
-            throw grain.Conflict(
-                $"has {selected.Count} operations with that name; choose one by its number: {numbers}. To run only the failed ones again, retry it");
-        }
-
-        grain.Lifecycle.Restart(selected[0]);
+            .LastOrDefault(entry => isByName ? entry.Name == restart.Step : entry.Operation == restart.Operation);
+        grain.Lifecycle.Restart(selected ?? throw grain.Conflict($"has no operation with that {(isByName ? "name" : "number")}; see its history"));
     }
 
     Empty Start(StartWorkflow start, StartWithOptions options, WorkflowType type, bool isSerialized)
     {
         var input = Rejections.Valid("input", () => WorkflowLimits.CheckedValue(start.Input, "input"));
-        if (!isSerialized) input = Rejections.Valid("input", () => type.Input.Normalize(input, "input"));
+        if (!isSerialized) input = Rejections.Valid("input", () => type.Input.Normalize(input, "input", grain.Host.StrictJson));
         var request = options.BusinessKey.Length == 0 ? input : $"{options.BusinessKey}\n{input}";
         var hash = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(request)), 0, HashBytes);
         if (options.ReusesId && State.HasEnded) grain.Lifecycle.Reset();

@@ -22,13 +22,13 @@ abstract class Payload
     public string WriteValue(object? value, string what) => WorkflowLimits.CheckedValue(Serialize(value), what);
 
     /// <summary>Verifies JSON that a user has written, and returns it as <see cref="WriteValue"/> would.</summary>
-    public string Normalize(string json, string what) => WriteValue(Parse(json), what);
+    public string Normalize(string json, string what, bool isStrict = true) => WriteValue(Parse(json, isStrict), what);
 
     public abstract object? Read(string json);
 
     protected abstract string Serialize(object? value);
 
-    protected abstract object? Parse(string json);
+    protected abstract object? Parse(string json, bool isStrict);
 
     static Payload Create(Type type) => type.IsAssignableTo(typeof(IMessage)) && Activator.CreateInstance(type) is IMessage message
         ? new OfProtobuf(message.Descriptor)
@@ -44,7 +44,7 @@ abstract class Payload
 
         protected override string Serialize(object? value) => _format.Write((T)value!).ToStringUtf8();
 
-        protected override object? Parse(string json) => GrainFormat.ParseJson<T>(json);
+        protected override object? Parse(string json, bool isStrict) => GrainFormat.ParseJson<T>(json, isStrict);
     }
 
     /// <summary>JSON names the fields, so an unknown one is an error: it may be a field that was renamed.</summary>
@@ -58,6 +58,6 @@ abstract class Payload
 
         protected override string Serialize(object? value) => value is IMessage message ? JsonFormatter.Default.Format(message) : Null;
 
-        protected override object? Parse(string json) => Read(json.Trim());
+        protected override object? Parse(string json, bool isStrict) => Read(json.Trim());
     }
 }

@@ -150,6 +150,7 @@ public sealed class HandWrittenCallTests(HandWrittenCallTests.Application applic
                 ["ActorCluster:DataDirectory"] = ActorClusterOptions.InMemory,
                 ["ActorCluster:Partitions"] = "1",
                 ["ActorCluster:RequestTimeout"] = "00:00:30",
+                ["ActorCluster:StrictJson"] = "true",
             });
             builder.Logging.ClearProviders();
             builder.Services.AddSingleton<IIncomingGrainFilter>(this);

@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Tests.Typed;
 
-/// <summary>JSON that a user wrote must have every value that C# code would have to pass.</summary>
+/// <summary>Strict JSON must have every value that C# code would have to pass.</summary>
 public sealed class MissingValueTests
 {
     [Theory]
@@ -15,17 +15,26 @@ public sealed class MissingValueTests
     [InlineData("""{"Payment":{"$type":"card"}}""", "Basket.Payment.expires is missing")]
     [InlineData("""{"Slot":{}}""", "Basket.Slot.Day")]
     [InlineData("""{"First":{"Sku":"a","cents":1}}""", "has no property 'cents'")]
-    public void A_missing_value_is_rejected_by_name(string json, string text) =>
-        Assert.Contains(text, Assert.Throws<InvalidDataException>(() => GrainFormat.ParseJson<Basket>(json)).Message, StringComparison.Ordinal);
+    public void A_missing_value_is_rejected_by_name(string json, string text) => Assert.Contains(
+        text, Assert.Throws<InvalidDataException>(() => GrainFormat.ParseJson<Basket>(json, isStrict: true)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void A_missing_value_of_the_root_is_rejected() => Assert.Contains(
         "Purchase.Cents is missing",
-        Assert.Throws<InvalidDataException>(() => GrainFormat.ParseJson<Purchase>("""{"Sku":"a"}""")).Message,
+        Assert.Throws<InvalidDataException>(() => GrainFormat.ParseJson<Purchase>("""{"Sku":"a"}""", isStrict: true)).Message,
         StringComparison.Ordinal);
 
     [Fact]
-    public void A_value_that_is_optional_can_be_missing() => Assert.Equal(new Optional(null, 0), GrainFormat.ParseJson<Optional>("{}"));
+    public void A_value_that_is_optional_can_be_missing() =>
+        Assert.Equal(new Optional(null, 0), GrainFormat.ParseJson<Optional>("{}", isStrict: true));
+
+    [Fact]
+    public void By_default_only_a_required_member_must_be_present()
+    {
+        Assert.Equal(new Purchase("a", 0), GrainFormat.ParseJson<Purchase>("""{"Sku":"a"}"""));
+        Assert.Equal(new Size(1, 0), GrainFormat.ParseJson<Basket>("""{"Size":{"Width":1}}""").Size);
+        Assert.Contains("Slot.Day", Assert.Throws<InvalidDataException>(() => GrainFormat.ParseJson<Basket>("""{"Slot":{}}""")).Message);
+    }
 
     [Fact]
     public void What_another_version_wrote_can_lack_a_value()

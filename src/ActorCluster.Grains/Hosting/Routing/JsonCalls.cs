@@ -14,7 +14,8 @@ namespace ActorCluster.Grains.Actors;
 /// <param name="kinds">The kinds that this node hosts.</param>
 /// <param name="grains">The client that executes the calls.</param>
 /// <param name="system">The node's actor system.</param>
-sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system)
+/// <param name="isStrict">The setting <see cref="GrainOptions.StrictJson"/>.</param>
+sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system, bool isStrict)
 {
     readonly ConcurrentDictionary<string, JsonMethod[]> _methods = new(StringComparer.Ordinal);
     byte[]? _description;
@@ -108,8 +109,9 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system)
         return null;
     }
 
-    JsonMethod[] MethodsOf(string kind) =>
-        _methods.GetOrAdd(kind, static (kind, kinds) => [.. kinds.MethodsOf(kind).Select(m => new JsonMethod(m, kinds.Types))], kinds);
+    JsonMethod[] MethodsOf(string kind) => _methods.GetOrAdd(kind, static (kind, calls) => calls.CreateMethods(kind), this);
+
+    JsonMethod[] CreateMethods(string kind) => [.. kinds.MethodsOf(kind).Select(method => new JsonMethod(method, kinds.Types, isStrict))];
 
     /// <summary>Returns the methods that match a name. Wire names come first, then aliases and C# names, then names in another case.</summary>
     static JsonMethod[] Match(JsonMethod[] methods, string name)

@@ -32,7 +32,7 @@ static class EventHandlers
     {
         public MethodContract Method { get; } = new(typeof(ISubscriber<>).MakeGenericType(type.Type), nameof(ISubscriber<>.OnEvent));
 
-        public (object? Message, ByteString Bytes) ReadHandWritten(ByteString json)
+        public (object? Message, ByteString Bytes) ReadHandWritten(ByteString json, bool isStrict)
         {
             try
             {

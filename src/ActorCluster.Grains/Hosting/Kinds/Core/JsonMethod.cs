@@ -13,7 +13,8 @@ namespace ActorCluster.Grains;
 /// </summary>
 /// <param name="method">The method.</param>
 /// <param name="types">The message types that an <c>Any</c> may contain.</param>
-sealed class JsonMethod(NamedMethod method, TypeRegistry types)
+/// <param name="isStrict">The setting <c>StrictJson</c>.</param>
+sealed class JsonMethod(NamedMethod method, TypeRegistry types, bool isStrict)
 {
     static readonly JsonSchemaExporterOptions ReferencesAsStrings = new()
     {
@@ -36,7 +37,7 @@ sealed class JsonMethod(NamedMethod method, TypeRegistry types)
     /// <exception cref="JsonException">The input is not valid JSON.</exception>
     public (object? Message, ByteString Bytes) Read(ByteString json)
     {
-        if (method.Shape.Arguments is { } arguments) return arguments.ReadHandWritten(json);
+        if (method.Shape.Arguments is { } arguments) return arguments.ReadHandWritten(json, isStrict);
         try
         {
             var descriptor = MethodShape.DescriptorOf(method.Shape.Message)!;
