@@ -25,4 +25,24 @@ public class ContractFileTests(Installation installed)
         Assert.Equal(1, code);
         Assert.Matches("""error ACTOR015: .*\[WireName\("Add"\)\]""", output);
     }
+
+    [Fact]
+    public async Task The_template_records_a_new_field_in_a_local_build_and_then_rejects_its_rename()
+    {
+        await installed.NewAsync("actorcluster", "--name", "web-shop", "--no-update-check");
+        var folder = installed.Folder("web-shop/web-shop");
+        var source = Path.Combine(folder, "CartGrain.cs");
+        var grain = await File.ReadAllTextAsync(source);
+
+        Assert.Contains("warning ACTOR016", await BuildAsync("_visits", "CI=true"), StringComparison.Ordinal);
+        Assert.DoesNotContain("ACTOR0", await BuildAsync("_visits", "CI=false"), StringComparison.Ordinal);
+        Assert.Contains("error ACTOR015", await BuildAsync("_views", "CI=false"), StringComparison.Ordinal);
+
+        async Task<string> BuildAsync(string field, string property)
+        {
+            await File.WriteAllTextAsync(source, grain.Replace("= [];", $"= []; int {field}; public int Visit() => ++{field};"));
+            var (_, output) = await Command.TryAsync(folder, "dotnet", "build", $"-p:{property}");
+            return output;
+        }
+    }
 }
