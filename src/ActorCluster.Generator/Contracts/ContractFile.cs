@@ -20,6 +20,7 @@ static class ContractFile
         ("grain", "", true), ("collection", "grain", true), ("history", "grain", true),
         ("event", "", true),
         ("type", "", false), ("member", "type", true), ("ignored", "type", false), ("removed", "type", true), ("derived", "type", true),
+        ("case", "type", true),
         ("enum", "", false), ("value", "enum", true),
     ];
 

@@ -47,7 +47,7 @@ static class FirstFormat
 
         // The first format also lacks a version that only MigrateFrom gives.
         common.Tags.UnionWith(entry.Tags.Where(tag => tag != "key" && !tag.StartsWith("version=", StringComparison.Ordinal)));
-        return common.With(entry.Children.Where(line => line.Keyword is not ("history" or "removed") && !fields.Contains(line.Name)));
+        return common.With(entry.Children.Where(line => line.Keyword is not ("history" or "case" or "removed") && !fields.Contains(line.Name)));
     }
 
     static bool IsFieldName(string name) => name.StartsWith("_", StringComparison.Ordinal);

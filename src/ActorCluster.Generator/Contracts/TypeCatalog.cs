@@ -15,6 +15,8 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
         .WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Omitted)
         .AddMiscellaneousOptions(SymbolDisplayMiscellaneousOptions.ExpandValueTuple);
 
+    static readonly SymbolDisplayFormat Unqualified = new(genericsOptions: SymbolDisplayGenericsOptions.IncludeTypeParameters);
+
     readonly Dictionary<string, Entry> _entries = [];
     readonly Dictionary<ISymbol, ILookup<ISymbol?, INamedTypeSymbol>> _subtypes = new(SymbolEqualityComparer.Default);
     readonly Stack<ISymbol> _path = new();
@@ -105,6 +107,7 @@ sealed class TypeCatalog(Compilation compilation, CancellationToken ct)
         // An abstract type has no instances, and each derived type lists the members that it inherits.
         if (!type.IsAbstract) entry.With(MembersOf(type, style));
         if (!type.IsSealed) entry.With(DerivedFrom(type, style));
+        entry.With(SymbolRules.CasesOf(type).Select(one => new Entry("case", one.ToDisplayString(Unqualified), Describe(one, style), one)));
         _path.Pop();
         return name;
     }

@@ -83,6 +83,12 @@ sealed class TypeComparer(Entry recorded, Entry current)
         if (!now.Tags.Contains("abstract")) CompareMembers(old, now, usage);
         else if (!old.Tags.Contains("abstract")) Report(old, now, usage, $"{old.Name} became abstract", "Keep it concrete");
 
+        foreach (var one in old.All("case"))
+        {
+            if (now.Find("case", one.Name) is { } same) Compare(one, same, one.Name, usage);
+            else Report(one, now, usage, $"The case {one.Name} of {old.Name} was removed or renamed", "Keep the type and its name");
+        }
+
         foreach (var derived in old.All("derived"))
         {
             var tag = derived.Tag("discriminator");

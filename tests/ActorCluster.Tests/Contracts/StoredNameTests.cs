@@ -43,6 +43,20 @@ public sealed class StoredNameTests
         Assert.Contains("S.Sum was removed or renamed", ContractBuild.Error(Grain + "class S { int _total; public int Sum => _total; }", file));
     }
 
+    [Theory]
+    [InlineData("Card", "The case Card of Payment was removed or renamed")]
+    [InlineData("Number", "Card.Number was removed or renamed")]
+    public void The_cases_of_a_union_keep_their_names_and_members(string name, string error)
+    {
+        const string Source = Grain + """
+            namespace System.Runtime.CompilerServices { class UnionAttribute : Attribute; }
+            [System.Runtime.CompilerServices.Union] struct Payment(Card value) { public object Value { get; } = value; }
+            record Card(string Number);
+            class S { public Payment Paid; }
+            """;
+        Assert.Contains(error, ContractBuild.Error(Source.Replace(name, "Other"), ContractBuild.Record(Source)));
+    }
+
     [Fact]
     public void An_enum_that_is_the_key_of_a_dictionary_keeps_its_names()
     {
