@@ -88,12 +88,13 @@ public partial class ArchitectureTests
             assembly => assembly.Name is "ActorCluster.DiskStore" or "ActorCluster.DynamoDb");
 
     [Fact]
-    public void Workflows_use_only_the_public_API_and_the_engine_does_not_mention_them()
+    public void Workflows_use_only_the_public_API_and_the_serializer_and_the_engine_does_not_mention_them()
     {
         var projects = Directory.GetDirectories(Path.Combine(Root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"));
-        var friends = projects.SelectMany(project => XDocument.Load(project).Descendants("InternalsVisibleTo"));
+        var opened = projects.Where(project => XDocument.Load(project).Descendants("InternalsVisibleTo")
+            .Any(friend => friend.Attribute("Include")?.Value == "ActorCluster.Workflows"));
 
-        Assert.DoesNotContain("ActorCluster.Workflows", friends.Select(friend => friend.Attribute("Include")?.Value));
+        Assert.Equal(["ActorCluster.Abstractions"], opened.Select(Path.GetFileNameWithoutExtension));
         Assert.DoesNotContain(Lines("src/ActorCluster.Grains"), line => line.Text.Contains("workflow", StringComparison.OrdinalIgnoreCase));
     }
 

@@ -66,15 +66,15 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Another_reference_to_a_replaced_object_lacks_the_step_s_change_and_causes_a_warning()
+    public async Task Another_reference_to_a_replaced_object_lacks_an_unrecorded_change_and_causes_a_warning()
     {
         using var host = await StartAsync(async (flow, _) =>
         {
-            List<int> lines = [];
+            Queue<int> lines = [];
             var alias = lines;
             lines = await flow.Step("add", _ =>
             {
-                lines.Add(1);
+                lines.Enqueue(1);
                 return Task.FromResult(lines);
             });
             return await flow.Step("count", _ => Task.FromResult($"{lines.Count} {alias.Count}"));

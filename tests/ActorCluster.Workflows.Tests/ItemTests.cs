@@ -35,7 +35,7 @@ public sealed class ItemTests : WorkflowTest
         _order = [2, 5, 6, 1, 3, 4];
         Test.Restart();
 
-        await AssertStopsAsync(WorkflowStatus.Paused, "with other values");
+        await AssertStopsAsync(WorkflowStatus.Paused, "in another order");
         Assert.Equal(["p1", "p2", "p3"], shape == Shape.Calls ? await Test.Ledger("paid").Lines() : Effects.Order());
     }
 

@@ -65,11 +65,11 @@ public sealed class LimitTests : WorkflowTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_result_beyond_the_limit_fails_without_a_retry(bool isOfStep)
+    public async Task A_result_beyond_the_limit_pauses_without_a_retry(bool isOfStep)
     {
         await StartAsync((flow, _) => isOfStep ? flow.Step("load", _ => NoteAsync(Largest + "x")) : NoteAsync(Largest + "x"));
 
-        await AssertStopsAsync(WorkflowStatus.Failed, "The result has 262145 bytes; the limit is 262144");
+        await AssertStopsAsync(WorkflowStatus.Paused, "The result has 262145 bytes; the limit is 262144");
         Assert.Single(Effects);
     }
 

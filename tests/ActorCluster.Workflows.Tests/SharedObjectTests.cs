@@ -6,7 +6,7 @@ public sealed class SharedObjectTests : WorkflowTest
     Action? _threadOfStep;
 
     [Fact]
-    public async Task A_late_approval_pauses_instead_of_shipping_an_order_without_its_number()
+    public async Task A_late_approval_ships_the_order_with_the_number_that_a_step_has_set()
     {
         await StartAsync(async (flow, _) =>
         {
@@ -19,21 +19,7 @@ public sealed class SharedObjectTests : WorkflowTest
 
         await Run.SignalAsync(new Approved("ann"));
 
-        await AssertStopsAsync(WorkflowStatus.Paused, "the step 'save' has changed 'order'");
-        Assert.Empty(Effects);
-    }
-
-    [Fact]
-    public async Task A_test_finds_such_a_step_without_any_wait()
-    {
-        await StartAsync(async (flow, _) =>
-        {
-            var lines = new List<Order> { new() };
-            await flow.Step("save", _ => SaveAsync(lines[0]));
-            return $"{lines[0].Number}";
-        });
-
-        await AssertStopsAsync(WorkflowStatus.Paused, "the step 'save' has changed 'lines'");
+        Assert.Equal("4711", await Run.GetResultAsync());
     }
 
     [Theory]
@@ -163,7 +149,7 @@ public sealed class SharedObjectTests : WorkflowTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_change_that_a_step_makes_while_workflow_code_runs_is_found(bool codeChangesIt)
+    public async Task A_change_that_a_step_makes_while_workflow_code_runs_is_kept(bool codeChangesIt)
     {
         Options.ReplaysAfterEveryOperation = false;
         await StartAsync(async (flow, _) =>
@@ -182,7 +168,7 @@ public sealed class SharedObjectTests : WorkflowTest
             return $"{order.Number}";
         });
 
-        await AssertStopsAsync(WorkflowStatus.Paused, "the step 'save' has changed 'order'");
+        Assert.Equal("4711", await Run.GetResultAsync());
     }
 
     [Fact]

@@ -19,7 +19,7 @@ static class StepCaptures
         if (operation is ILocalReferenceOperation { Local: var local } && LaterChanges.ChangesBefore(step, local))
             return $"runs later, when the workflow has changed '{local.Name}'. Give it a copy that does not change.";
         if (ChangedBy(operation, code).FirstOrDefault(variable => !reached.Contains(variable.ContainingSymbol)) is { } captured)
-            return $"changes '{captured.Name}', but a replay skips that change. Return a result, and make the change after the await.";
+            return $"changes '{captured.Name}', but a replay cannot reproduce every change. Return a result, and make the change after the await.";
         return null;
     }
 

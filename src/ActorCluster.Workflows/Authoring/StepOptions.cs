@@ -44,7 +44,7 @@ public sealed record StepOptions
     } = [];
 
     /// <summary>
-    /// Gets whether no later code needs what the step changes in the workflow's variables. Otherwise, a replay of such a step pauses the instance.
+    /// Gets whether no later code needs what the step changes in the workflow's variables. Otherwise, the history records the changes.
     /// </summary>
     public bool DiscardsChanges { get; init; }
 

@@ -8,7 +8,7 @@ public abstract class Workflow
     }
 
     /// <summary>Runs the workflow, and returns its serialized result.</summary>
-    internal abstract Task<string> InvokeAsync(WorkflowContext flow, object? input);
+    internal abstract Task<string> InvokeAsync(WorkflowContext flow, object? input, Action<Exception> onUnstorableResult);
 }
 
 /// <summary>The base class of a durable workflow. The derived class needs a <see cref="WorkflowAttribute"/>, and can inject services.</summary>
@@ -22,6 +22,17 @@ public abstract class Workflow<TInput, TResult> : Workflow
     /// </summary>
     public abstract Task<TResult> RunAsync(WorkflowContext flow, TInput input);
 
-    internal sealed override async Task<string> InvokeAsync(WorkflowContext flow, object? input) =>
-        Payload.Write(await RunAsync(flow, (TInput)input!), "result");
+    internal sealed override async Task<string> InvokeAsync(WorkflowContext flow, object? input, Action<Exception> onUnstorableResult)
+    {
+        var result = await RunAsync(flow, (TInput)input!);
+        try
+        {
+            return Payload.Write(result, "result");
+        }
+        catch (Exception e) when (!MemoryShortage.Caused(e))
+        {
+            onUnstorableResult(e);
+            throw;
+        }
+    }
 }

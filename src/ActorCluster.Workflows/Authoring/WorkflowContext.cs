@@ -43,7 +43,7 @@ public sealed partial class WorkflowContext
     /// <param name="step">The code. It runs later, on another thread, and not during a replay.</param>
     /// <param name="options">The retry policy and the timeout.</param>
     /// <param name="cancellation">Cancels the step's own token. The operation ends when the step has returned.</param>
-    /// <exception cref="WorkflowOperationException">The last attempt has failed, or the result cannot be stored.</exception>
+    /// <exception cref="WorkflowOperationException">The last attempt has failed.</exception>
     public Task<T> Step<T>(string name, Func<StepContext, Task<T>> step, StepOptions? options = null, CancellationToken? cancellation = null)
     {
         var body = new OperationBody(step, async (attempt, _) => await step(attempt), typeof(T), options ?? StepOptions.Default);

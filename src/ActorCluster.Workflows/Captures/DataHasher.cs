@@ -1,14 +1,16 @@
 using System.Collections;
+using System.Runtime.CompilerServices;
 using ActorCluster.Protocol;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// Computes hashes of data that are the same in every process. It reads each object once, so it is valid only until the data changes.
+/// Computes the hash of a whole value. It reads each object once, so it is valid only until the data changes.
 /// </summary>
 /// <param name="foreign">The objects that are not the workflow's data.</param>
-/// <param name="classes">The classes that are data, although they look like services.</param>
-sealed class DataHasher(ForeignObjects foreign, DataClasses classes)
+/// <param name="isOfRelease">Whether the hashes are compared with the items that release 0.5.0 has recorded.</param>
+sealed class DataHasher(ForeignObjects foreign, bool isOfRelease)
 {
     const int MaxDepth = 128;
 
@@ -24,28 +26,36 @@ sealed class DataHasher(ForeignObjects foreign, DataClasses classes)
         return mixed ^ (mixed >> 31);
     }
 
+    /// <summary>Adds the hash of an element to that of its collection.</summary>
+    public static ulong Add(ulong collection, ulong element, bool isOrdered) =>
+        isOrdered ? Combine(collection, element) : collection + Combine(1, element);
+
     /// <returns>0 for null, and for an object that is not data.</returns>
     public ulong Of(object? value, int depth = 0)
     {
         if (value is null || depth > MaxDepth) return 0;
         var shape = DataShape.Of(value.GetType());
         if (shape.Kind == DataKind.Value) return StableHash.Of(DataShape.TextOf(value));
-        if (shape.Kind == DataKind.Opaque || foreign.Contains(value)) return 0;
-        if (shape.IsLikeService && !classes.Contains(value.GetType())) return 0;
+        if (shape.Kind == DataKind.Opaque || foreign.IsInjected(value) || foreign.IsService(value)) return 0;
+        if (isOfRelease && (foreign.Contains(value) || (shape.Kind == DataKind.Object && WasOpaque(value)))) return 0;
 
         // An object that contains itself finds the 0.
         if (!_known.TryAdd(value, 0)) return _known[value];
+        var fields = isOfRelease ? shape.ReleasedFields : shape.Fields;
         return _known[value] = shape.Kind == DataKind.Object
-            ? shape.Fields.Aggregate(1UL, (hash, field) => Combine(hash, Of(field.GetValue(value), depth + 1)))
+            ? fields.Aggregate(1UL, (hash, field) => Combine(hash, Of(field.GetValue(value), depth + 1)))
             : OfElements((IEnumerable)value, isOrdered: shape.Kind == DataKind.Sequence, depth + 1);
     }
+
+    static bool WasOpaque(object value) =>
+        DataShape.IsOfMicrosoft(value.GetType()) && value is not ITuple && !TypeRules.Is(value.GetType(), typeof(KeyValuePair<,>));
 
     ulong OfElements(IEnumerable elements, bool isOrdered, int depth)
     {
         var hash = 1UL;
         try
         {
-            foreach (var element in elements) hash = isOrdered ? Combine(hash, Of(element, depth)) : hash + Combine(1, Of(element, depth));
+            foreach (var element in elements) hash = Add(hash, Of(element, depth), isOrdered);
             return hash;
         }
         catch (InvalidOperationException)

@@ -4,16 +4,16 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Numerics;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows;
 
 enum DataKind
 {
-    /// <summary>It is a service or a part of the framework, whose state is not the workflow's.</summary>
+    /// <summary>It is a resource or a part of the framework, whose state is not the workflow's.</summary>
     Opaque,
     Value,
     Sequence,
@@ -23,18 +23,19 @@ enum DataKind
     Object,
 }
 
-/// <summary>Describes how the objects of one type hold data.</summary>
-sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
+/// <summary>Describes how to read the objects of one type. The serializer decides which types and fields are data.</summary>
+sealed class DataShape(Type type)
 {
-    static readonly ConcurrentDictionary<Type, DataShape> Known = new();
-    static readonly ConcurrentDictionary<Type, bool> InFramework = new();
+    static readonly TypeCache<DataShape> Known = new(static type => new DataShape(type));
 
-    static readonly Type[] ValueTypes =
+    /// <summary>Recorded hashes depend on these three lists.</summary>
+    static readonly Type[] Scalars =
     [
         typeof(string), typeof(decimal), typeof(Guid), typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan),
-        typeof(Uri), typeof(Version), typeof(BigInteger), typeof(Int128), typeof(UInt128), typeof(Half), typeof(StringBuilder), typeof(JsonElement),
-        typeof(byte[]), typeof(ReadOnlyMemory<byte>), typeof(Memory<byte>),
+        typeof(Uri), typeof(Version), typeof(BigInteger), typeof(Int128), typeof(UInt128), typeof(Half), typeof(JsonElement), typeof(JsonValue),
     ];
+
+    static readonly Type[] Buffers = [typeof(StringBuilder), typeof(JsonNode), typeof(byte[]), typeof(ReadOnlyMemory<byte>), typeof(Memory<byte>)];
 
     static readonly Type[] Sequences =
     [
@@ -42,23 +43,31 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
         typeof(ImmutableStack<>),
     ];
 
-    /// <summary>Gets whether it is disposable or has asynchronous methods, so that it is data only among the <see cref="DataClasses"/>.</summary>
-    public bool IsLikeService { get; private init; }
+    public DataKind Kind { get; } = KindOf(type);
 
-    public static DataShape Of(Type type) => Known.GetOrAdd(type, static type =>
-    {
-        var kind = KindOf(type);
-        var fields = kind == DataKind.Object ? UsedMembers.AllFields(type).Where(field => !field.IsDefined(typeof(NonSerializedAttribute))) : [];
-        return new DataShape(kind, [.. fields.OrderBy(field => field.Name, StringComparer.Ordinal)])
-        {
-            IsLikeService = kind != DataKind.Value && HasServiceMethods(type),
-        };
-    });
+    /// <summary>Gets whether it is a single value, which no code can change.</summary>
+    public bool IsScalar { get; } = IsScalarType(type);
 
-    public static bool IsOfFramework(Type type) =>
-        InFramework.GetOrAdd(type, static type => type.Namespace?.Split('.')[0] is "System" or "Microsoft");
+    /// <summary>Gets whether it is disposable or has asynchronous methods.</summary>
+    public bool HasServiceMethods { get; } = IsLikeService(type);
 
-    /// <summary>Returns a <see cref="DataKind.Value"/> as a text that depends on neither the culture nor the time zone.</summary>
+    /// <summary>Gets whether the serializer cannot store it.</summary>
+    public bool IsResource => Kind == DataKind.Opaque && (HasServiceMethods || !HasCodec());
+
+    /// <summary>Gets the fields of a <see cref="DataKind.Object"/> that are data.</summary>
+    public FieldInfo[] Fields => field ??= Sorted(MemberDiscovery.DataFields);
+
+    /// <summary>Gets the fields that release 0.5.0 has hashed, which include caches and ignored members.</summary>
+    public FieldInfo[] ReleasedFields =>
+        field ??= Sorted(owner => MemberDiscovery.FieldsOf(owner).Where(one => !one.IsDefined(typeof(NonSerializedAttribute))));
+
+    public static DataShape Of(Type type) => Known.Of(type);
+
+    public static bool IsOfMicrosoft(Type type) => IsIn(type, "Microsoft.") || TypeRules.IsFramework(type);
+
+    public static bool IsIn(Type type, string prefix) => type.Namespace?.StartsWith(prefix, StringComparison.Ordinal) == true;
+
+    /// <summary>Returns a <see cref="DataKind.Value"/> as a text that does not depend on the culture.</summary>
     public static string TextOf(object value) => value switch
     {
         DateTime time => time.Ticks.ToString(CultureInfo.InvariantCulture),
@@ -70,42 +79,44 @@ sealed record DataShape(DataKind Kind, FieldInfo[] Fields)
         _ => value.ToString() ?? "",
     };
 
+    public static bool IsScalarType(Type type) => Nullable.GetUnderlyingType(type) is { } underlying
+        ? IsScalarType(underlying)
+        : type.IsPrimitive || type.IsEnum || Array.Exists(Scalars, type.IsAssignableTo);
+
     static DataKind KindOf(Type type)
     {
-        if (type == typeof(nint) || type == typeof(nuint)) return DataKind.Opaque;
-        if (type.IsPrimitive || type.IsEnum || ValueTypes.Contains(type) || type.IsAssignableTo(typeof(JsonNode))) return DataKind.Value;
+        if (TypeRules.WhyUnsupported(type) is not null || type.Assembly == typeof(Workflow).Assembly) return DataKind.Opaque;
+        if (IsScalarType(type) || Array.Exists(Buffers, type.IsAssignableTo)) return DataKind.Value;
         if (type.IsArray) return DataKind.Sequence;
-        if (IsService(type)) return DataKind.Opaque;
-        var isPair = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>);
-        if (isPair || type.IsAssignableTo(typeof(ITuple))) return DataKind.Object;
-        if (IsCollection(type)) return IsOrdered(type) ? DataKind.Sequence : DataKind.Set;
-        return IsOfFramework(type) ? DataKind.Opaque : DataKind.Object;
+
+        // The application's class is no more data than its base class, such as TimeProvider or DbContext.
+        var levels = TypeRules.Hierarchy(type).ToList();
+        var isOpaque = levels.Exists(level => !ObjectLayout.OfType(level).IsData || (IsOfMicrosoft(level) && IsLikeService(level)));
+        if (isOpaque || type.IsAssignableTo(typeof(IEnumerator)) || type == typeof(object)) return DataKind.Opaque;
+
+        // Enumerating another type could run a query, or consume its elements.
+        if (!type.IsAssignableTo(typeof(IEnumerable)) || !levels.Exists(level => IsIn(level, "System.Collections"))) return DataKind.Object;
+        var isOrdered = type.IsAssignableTo(typeof(IList)) || levels.Exists(level => Array.Exists(Sequences, open => TypeRules.Is(level, open)));
+        return isOrdered ? DataKind.Sequence : DataKind.Set;
     }
 
-    /// <summary>Enumerating another type could run a query, or consume its elements.</summary>
-    static bool IsCollection(Type? type) => type is not null
-        && type.IsAssignableTo(typeof(IEnumerable))
-        && (type.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true || IsCollection(type.BaseType));
-
-    /// <summary>Another collection, such as the keys of a dictionary, may have the order of a hash table.</summary>
-    static bool IsOrdered(Type? type) => type is not null
-        && (type.IsAssignableTo(typeof(IList)) || (type.IsGenericType && Sequences.Contains(type.GetGenericTypeDefinition()))
-            || IsOrdered(type.BaseType));
-
-    static bool IsService(Type type) =>
-        type.Assembly == typeof(Workflow).Assembly
-        || (type.BaseType is { } parent && parent.Assembly != type.Assembly && IsServiceBase(parent))
-        || (IsOfFramework(type) && HasServiceMethods(type));
-
-    static bool HasServiceMethods(Type type) =>
+    static bool IsLikeService(Type type) =>
         type.IsAssignableTo(typeof(IDisposable))
         || type.IsAssignableTo(typeof(IAsyncDisposable))
-        || Array.Exists(type.GetMethods(BindingFlags.Instance | BindingFlags.Public), method => IsTask(method.ReturnType));
+        || Array.Exists(type.GetMethods(BindingFlags.Instance | BindingFlags.Public), method => IsIn(method.ReturnType, "System.Threading.Tasks"));
 
-    static bool IsServiceBase(Type type) => type == typeof(TimeProvider) || type == typeof(MulticastDelegate) || type == typeof(Exception);
+    bool HasCodec()
+    {
+        try
+        {
+            return Payload.Serializer.Catalog.For(type).IsData;
+        }
+        catch (Exception e) when (!MemoryShortage.Caused(e))
+        {
+            return false; // Its JSON contract is invalid.
+        }
+    }
 
-    static bool IsTask(Type type) =>
-        type.IsAssignableTo(typeof(Task))
-        || type == typeof(ValueTask)
-        || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ValueTask<>));
+    FieldInfo[] Sorted(Func<Type, IEnumerable<FieldInfo>> fieldsOf) =>
+        Kind == DataKind.Object ? [.. fieldsOf(type).OrderBy(field => field.Name, StringComparer.Ordinal)] : [];
 }

@@ -1,14 +1,13 @@
-using System.Reflection;
+using System.Text.Json;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Workflows;
 
 /// <summary>
 /// Identifies each operation by the values that it uses, so that a replay cannot give it the outcome of another one with the same name.
-/// The same build must use the same values. A deployment may change them, but not exchange them between operations.
+/// A deployment or a setting may change the values, but not exchange them between operations.
 /// </summary>
-/// <param name="build">Identifies the application's code.</param>
-sealed class Items(ulong build)
+sealed class Items
 {
     const int MaxValues = 3;
     const int MaxValueLength = 40;
@@ -17,7 +16,7 @@ sealed class Items(ulong build)
     readonly HashSet<(string Name, ulong Item)> _displaced = [];
     readonly HashSet<(string Name, ulong Item)> _substitutes = [];
 
-    /// <summary>For each name whose values a deployment has changed, a recorded text. It names the values that both builds may have.</summary>
+    /// <summary>For each name whose values have changed, a recorded text. It names the values that both executions may have.</summary>
     readonly Dictionary<string, string> _samples = new(StringComparer.Ordinal);
 
     /// <summary>Those of these names for which a recorded text differs from the replay's, or is missing.</summary>
@@ -26,6 +25,10 @@ sealed class Items(ulong build)
     string _input = "";
     string _longestResult = "";
     string _lastResult = "";
+    bool _hasDisplacedReleasedItem;
+
+    /// <summary>Gets the name of an operation that the replay has begun with other values, or null.</summary>
+    public string? Different { get; private set; }
 
     /// <summary>Gets the name of several operations whose entries do not show whether the replay has kept their order, or null.</summary>
     public string? Unverified { get; private set; }
@@ -39,35 +42,30 @@ sealed class Items(ulong build)
     }
 
     /// <summary>Sets the item of an operation that the code has begun, and returns why it must not run, or null.</summary>
-    public string? Identify(Operation operation, DataHasher hasher)
+    public string? Identify(Operation operation, ForeignObjects foreign)
     {
-        foreach (var (name, value) in ValuesOf(operation))
-        {
-            if (hasher.Of(value) is > 0 and var hash) operation.ItemHash += DataHasher.Combine(StableHash.Of(name), hash);
-        }
-
-        operation.CodeHash = (uint)DataHasher.Combine(build, SiteOf(operation.Body?.Code.Method));
+        var hasher = new ItemHasher(foreign);
+        operation.ItemHash = HashOf(operation, value => hasher.Of(value));
         if (!_samples.TryGetValue(operation.Name, out var sample)) return null;
         var text = TextLike(sample, operation);
 
         // Only texts that match, and that differ between the operations, confirm their order.
         if (_unconfirmed.Contains(operation.Name) || text == sample) Unverified = operation.Name;
-        var isDisplaced = _displaced.Contains((operation.Name, operation.ItemHash)) || _displaced.Contains((operation.Name, StableHash.Of(text)));
+        var isDisplaced = _displaced.Contains((operation.Name, operation.ItemHash))
+            || _displaced.Contains((operation.Name, HashWithoutNumbers(text, operation)))
+            || (_hasDisplacedReleasedItem && _displaced.Contains((operation.Name, ReleasedHashOf(operation, foreign))));
         return isDisplaced ? Reordered(operation) : null;
     }
 
     /// <summary>Returns why a replayed operation is not the recorded one, or null.</summary>
-    public string? Compare(Operation operation, Entry scheduled)
+    public string? Compare(Operation operation, Entry scheduled, ForeignObjects foreign)
     {
-        if (scheduled.ItemHash == operation.ItemHash) return null;
-        if (scheduled.ItemHash != 0 && scheduled.CodeHash == operation.CodeHash)
-        {
-            var recorded = scheduled.Item.Length > 0 ? $" ({scheduled.Item})" : "";
-            return $"operation {operation.Number} of the history is the {operation}{recorded}, but the same code begins it with other values. Sort "
-                + "a collection before you loop over it, and read clocks, settings and random values in steps";
-        }
-
-        if (operation.ItemHash == 0) return null;
+        operation.HasUnrecordedItem = false;
+        if (scheduled.ItemHash == operation.ItemHash || operation.ItemHash == 0) return null;
+        var isReleased = scheduled.CodeHash != 0;
+        var hash = isReleased ? ReleasedHashOf(operation, foreign) : operation.ItemHash;
+        if (scheduled.ItemHash == hash) return null;
+        _hasDisplacedReleasedItem |= isReleased;
         var text = TextLike(scheduled.Item, operation);
 
         if (text.Length == 0 || text != scheduled.Item) _unconfirmed.Add(operation.Name);
@@ -75,10 +73,12 @@ sealed class Items(ulong build)
         if (!isConfirmed && operation.Occurrence > 1) Unverified = operation.Name;
         _samples[operation.Name] = scheduled.Item;
         if (scheduled.ItemHash == 0) return null;
+        Different = operation.Name;
+        operation.HasUnrecordedItem = true;
 
-        // A deployment that captures more values changes every hash, but not the values that the text names.
-        var isExchanged = IsExchanged(operation.Name, scheduled.ItemHash, operation.ItemHash)
-            || (NamesString(scheduled.Item, operation) && IsExchanged(operation.Name, StableHash.Of(scheduled.Item), StableHash.Of(text)));
+        // An index or an added variable changes every hash, but not the other values that the text names.
+        var isExchanged = IsExchanged(operation.Name, scheduled.ItemHash, hash)
+            || IsExchanged(operation.Name, HashWithoutNumbers(scheduled.Item, operation), HashWithoutNumbers(text, operation));
         return isExchanged ? Reordered(operation) : null;
     }
 
@@ -88,9 +88,30 @@ sealed class Items(ulong build)
     /// <summary>Returns the text of those values of an operation that a recorded text names.</summary>
     static string TextLike(string recorded, Operation operation) => TextOf(operation, (name, _, _) => Names(recorded, name));
 
-    /// <summary>Numbers alone identify no item, because a deployment may count differently.</summary>
-    static bool NamesString(string recorded, Operation operation) =>
-        TextOf(operation, (name, value, _) => value is string && Names(recorded, name)).Length > 0;
+    static ulong HashOf(Operation operation, Func<object?, ulong> hashOf)
+    {
+        var item = 0UL;
+        foreach (var (name, value) in ValuesOf(operation))
+        {
+            if (hashOf(value) is > 0 and var hash) item += DataHasher.Combine(StableHash.Of(name), hash);
+        }
+
+        return item;
+    }
+
+    static ulong ReleasedHashOf(Operation operation, ForeignObjects foreign)
+    {
+        var hasher = new DataHasher(foreign, isOfRelease: true);
+        return HashOf(operation, value => hasher.Of(value));
+    }
+
+    /// <summary>Numbers identify no item, because they may count the operations. Returns 0 if a text has nothing else.</summary>
+    static ulong HashWithoutNumbers(string text, Operation operation)
+    {
+        var others = ValuesOf(operation).SelectMany(one => PartsOf(one.Name, one.Value)).Where(part => part.Value is not (string or Guid)).ToList();
+        var rest = string.Join(", ", text.Split(", ").Where(shown => !others.Exists(part => Names(shown, part.Name))));
+        return rest.Length == 0 ? 0 : StableHash.Of(rest);
+    }
 
     static bool Names(string recorded, string name) => $", {recorded}".Contains($", {name} = ", StringComparison.Ordinal);
 
@@ -112,29 +133,29 @@ sealed class Items(ulong build)
 
     static IEnumerable<(string Name, object? Value)> ValuesOf(Operation operation) => operation.Kind == OperationKind.Child
         ? [("input", operation.Argument)]
-        : operation.Variables.Select(variable => (variable.Name, variable.Value));
+        : operation.Variables.Where(variable => !variable.IsInitial).Select(variable => (variable.Name, variable.Value));
 
     static IEnumerable<(string Name, object Value)> PartsOf(string name, object? value)
     {
         if (value is null) return [];
         var shape = DataShape.Of(value.GetType());
-        if (shape.Kind == DataKind.Value) return [(name, value)];
-        if (shape.IsLikeService) return [];
+        if (IsShort(value)) return [(name, value)];
+        if (shape.HasServiceMethods) return [];
         return shape.Fields.OrderBy(field => field.MetadataToken)
             .Select(field => new Variable(value, field))
-            .Where(field => field.Value is { } part && DataShape.Of(part.GetType()).Kind == DataKind.Value)
+            .Where(field => field.Value is { } part && IsShort(part))
             .Select(field => ($"{name}.{field.Name}", field.Value!));
     }
 
-    /// <summary>A dynamic method has no token.</summary>
-    static ulong SiteOf(MethodInfo? method) => method?.DeclaringType is null ? 0 : (ulong)method.MetadataToken;
+    static bool IsShort(object value) => DataShape.Of(value.GetType()).IsScalar && value is not JsonElement;
 
     static string Reordered(Operation operation) =>
-        $"the code begins operation {operation.Number}, the {operation}, in another order than the history, which would mix up their outcomes";
+        $"the code begins operation {operation.Number}, the {operation}, in another order than the history, which would mix up their outcomes. "
+        + "Sort a collection before you loop over it";
 
     bool IsExchanged(string name, ulong recorded, ulong replayed)
     {
-        if (recorded == replayed) return false;
+        if (recorded == replayed || recorded == 0 || replayed == 0) return false;
         _displaced.Add((name, recorded));
         _substitutes.Add((name, replayed));
         return _displaced.Contains((name, replayed)) || _substitutes.Contains((name, recorded));

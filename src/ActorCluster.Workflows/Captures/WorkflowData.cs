@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows;
 
@@ -11,23 +12,44 @@ sealed record Variable(object Owner, FieldInfo Field)
 
     public object? Value => Field.GetValue(Owner);
 
+    /// <summary>Gets whether it is a field that has the value from the constructor, which is the same for every operation.</summary>
+    public bool IsInitial { get; init; }
+
+    /// <summary>Gets or sets whether the code reads nothing but scalars from it.</summary>
+    public bool IsOnlyRead { get; set; }
+
+    public bool Is(Variable other) => Owner == other.Owner && Field == other.Field;
+
     /// <summary>Returns whether a variable has not been assigned. Equality would not suffice for a record that was replaced by its copy.</summary>
     public static bool IsSame(object? one, object? other) => one is ValueType or string ? one.Equals(other) : one == other;
 }
 
 /// <summary>Finds the data that the code of one execution shares with its steps and calls.</summary>
 /// <param name="workflow">The workflow, before its code has run.</param>
-sealed class WorkflowData(Workflow workflow)
+/// <param name="create">Creates another object of the workflow.</param>
+sealed class WorkflowData(Workflow workflow, Func<Workflow> create)
 {
-    readonly ForeignObjects _foreign = new(workflow);
-
-    /// <summary>A field that still has the value from the constructor is a service or a setting.</summary>
     readonly (FieldInfo Field, object? Value)[] _constructed =
-        [.. UsedMembers.AllFields(workflow.GetType()).Select(field => (field, field.GetValue(workflow)))];
+        Array.ConvertAll(ObjectLayout.Of(workflow).Fields, field => (field, field.GetValue(workflow)));
 
-    public DataClasses Classes { get; } = new();
+    public ForeignObjects Foreign { get; } = new(workflow);
 
-    public DataHasher NewHasher() => new(_foreign, Classes);
+    ForeignObjects OfTwin => field ??= new(create());
+
+    public DataHasher NewHasher() => new(Foreign, isOfRelease: false);
+
+    /// <summary>Returns whether an object is not the workflow's own. A second workflow shows what the constructor has not created.</summary>
+    public bool IsExternal(object value) => Foreign.IsInjected(value) || (Foreign.Contains(value) && OfTwin.Contains(value));
+
+    /// <summary>A small object is watched even if the step only reads it, because a service such as a unit of work may still refer to it.</summary>
+    public bool NeedsWatch(Variable variable)
+    {
+        if (!variable.IsOnlyRead) return true;
+        if (DataShape.Of(variable.Field.FieldType).IsScalar) return false;
+        var hasher = new ItemHasher(Foreign);
+        hasher.Of(variable.Value);
+        return !hasher.HasOmitted;
+    }
 
     public List<Variable> VariablesOf(Delegate code)
     {
@@ -41,16 +63,25 @@ sealed class WorkflowData(Workflow workflow)
 
     void Collect(object? owner, MethodInfo method, List<Variable> variables, HashSet<(int Owner, MethodInfo)> visited)
     {
-        if (owner is null || _foreign.Contains(owner) || !visited.Add((RuntimeHelpers.GetHashCode(owner), method))) return;
-        if (DataShape.IsOfFramework(owner.GetType())) return;
-        foreach (var field in UsedMembers.FieldsOf(method, owner.GetType()))
+        if (owner is null || Foreign.IsInjected(owner) || !visited.Add((RuntimeHelpers.GetHashCode(owner), method))) return;
+        if (DataShape.IsOfMicrosoft(owner.GetType())) return;
+        foreach (var (field, isOnlyRead) in UsedMembers.FieldsOf(method, owner.GetType()))
         {
             var value = field.GetValue(owner);
-            if (owner == workflow && Array.Exists(_constructed, first => first.Field == field && Equals(first.Value, value))) continue;
+            var isInitial = owner == workflow ? HasInitialValue(field, value) : Foreign.Contains(owner);
+            if (isInitial && value is not null && Foreign.IsInjected(value)) continue;
             if (IsScope(field)) Collect(value, method, variables, visited);
             else if (field.Name.StartsWith("<>", StringComparison.Ordinal)) continue; // The compiler caches a nested lambda here.
             else if (value is Delegate inner) Collect(inner.Target, inner.Method, variables, visited);
-            else if (!variables.Exists(known => known.Owner == owner && known.Field == field)) variables.Add(new Variable(owner, field));
+            else Add(variables, new Variable(owner, field) { IsInitial = isInitial, IsOnlyRead = isOnlyRead });
         }
     }
+
+    static void Add(List<Variable> variables, Variable used)
+    {
+        if (variables.Find(used.Is) is { } known) known.IsOnlyRead &= used.IsOnlyRead;
+        else variables.Add(used);
+    }
+
+    bool HasInitialValue(FieldInfo field, object? value) => Array.Exists(_constructed, first => first.Field == field && Equals(first.Value, value));
 }

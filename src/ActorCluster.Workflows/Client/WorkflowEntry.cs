@@ -33,7 +33,7 @@ public enum WorkflowEntryType
     /// <summary>The code has taken the new branch of a patch.</summary>
     Patched,
 
-    /// <summary>The instance has lost its node while it had work in progress.</summary>
+    /// <summary>The instance has lost its node while it had work in progress, or an operation continues with other values.</summary>
     Recovered,
 
     /// <summary>The instance was paused.</summary>

@@ -46,7 +46,7 @@ public sealed record WorkflowInfo
     /// <summary>Gets the status.</summary>
     public WorkflowStatus Status => (WorkflowStatus)_state.Status;
 
-    /// <summary>Gets why the instance is paused, has failed or was terminated, or null.</summary>
+    /// <summary>Gets why the instance is paused, has failed, was terminated or continues after a cancellation, or null.</summary>
     public string? Reason => _state.Reason.Length > 0 ? _state.Reason : null;
 
     /// <summary>Gets the version of the current run, or 0 before the start.</summary>

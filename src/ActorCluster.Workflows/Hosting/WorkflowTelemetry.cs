@@ -29,8 +29,8 @@ sealed partial class WorkflowTelemetry(ILogger logger)
     static readonly Histogram<double> AttemptDuration = Meter.CreateHistogram<double>(
         "actorcluster.workflows.attempt.duration", "s", "Attempts of steps and calls, by `workflow` and `outcome`", advice: DurationBuckets.Advice);
 
-    /// <summary>The workflows whose unverified order was logged. A deployment affects all of their instances alike.</summary>
-    readonly ConcurrentDictionary<string, bool> _unverified = new(StringComparer.Ordinal);
+    /// <summary>What was logged for each workflow. A deployment or a setting affects all of its instances alike.</summary>
+    readonly ConcurrentDictionary<(string Workflow, string Topic), bool> _logged = new();
 
     public static bool IsReported(Entry entry) =>
         entry.Type is EntryType.Started or EntryType.Ended or EntryType.WorkflowPaused or EntryType.Resumed or EntryType.Restarted
@@ -79,10 +79,19 @@ sealed partial class WorkflowTelemetry(ILogger logger)
         LogEntry(level, workflow, Printable(id), what, Printable(entry.Error?.Message ?? ""));
     }
 
-    public void ReportUnverified(string workflow, string id, string operation)
+    /// <summary>Logs what an execution has accepted, although it could be a mistake.</summary>
+    public void ReportDoubts(string workflow, string id, Execution execution)
     {
-        if (_unverified.TryAdd(workflow, true)) LogUnverified(workflow, Printable(id), Printable(operation));
+        var items = execution.Items;
+        if (items.Unverified is { } repeated && IsFirst(nameof(items.Unverified))) LogUnverified(workflow, Printable(id), Printable(repeated));
+        if (items.Different is { } changed && IsFirst(nameof(items.Different))) LogDifferent(workflow, Printable(id), Printable(changed));
+        if (execution.DroppedCache is { } cache && IsFirst(cache)) LogDroppedCache(workflow, Printable(id), cache);
+
+        bool IsFirst(string topic) => _logged.TryAdd((workflow, topic), true);
     }
+
+    public void ReportIgnoredCancellation(string workflow, string id, string reason) =>
+        LogEntry(LogLevel.Warning, workflow, Printable(id), nameof(EntryType.CancelRequested), reason);
 
     public void ReportUnconsumed(string workflow, string id, int signals)
     {
@@ -113,6 +122,18 @@ sealed partial class WorkflowTelemetry(ILogger logger)
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Workflow {Workflow}/{WorkflowId} and possibly others: the replay cannot verify the order of the operations '{Operation}', because "
-            + "an earlier build has recorded other values or none. Check their outcomes if the order has changed, or comes from a hashed collection")]
+            + "the history has other values or none. Check their outcomes if the order has changed, or comes from a hashed collection")]
     partial void LogUnverified(string workflow, string workflowId, string operation);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Workflow {Workflow}/{WorkflowId} and possibly others: the replay begins '{Operation}' with other values than the history, as "
+            + "after a change of code or settings. A recorded outcome still applies")]
+    partial void LogDifferent(string workflow, string workflowId, string operation);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Workflow {Workflow}/{WorkflowId} and possibly others: a step has changed {Field}, which cannot be recorded and affects no public "
+            + "member. It is treated as a cache, which a replay lacks")]
+    partial void LogDroppedCache(string workflow, string workflowId, string field);
 }

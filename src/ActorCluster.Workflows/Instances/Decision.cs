@@ -26,6 +26,7 @@ sealed class Decision
         foreach (var operation in Open)
         {
             if (operation.Scheduled is null && !IsFull) Add(Schedule(operation));
+            if (operation.HasUnrecordedItem && operation.Attempt is null && operation.IsActive(_nowMs)) Add(WithItem(operation, EntryType.Recovered));
         }
 
         if (IsFull) return;
@@ -131,16 +132,21 @@ sealed class Decision
 
     bool NeedsRunner(Operation operation) => operation.IsActive(_nowMs) || operation is { IsCanceled: true, IsCancelSent: false };
 
-    Entry Schedule(Operation operation) => new(operation.NewEntry(EntryType.Scheduled))
+    Entry Schedule(Operation operation) => new(WithItem(operation, EntryType.Scheduled))
     {
         DueMs = operation.DeadlineMs(_nowMs) ?? 0,
         IsShielded = operation.IsShielded,
         Child = operation.Child?.Clone(),
         Value = operation.Input,
-        Item = _execution.Items.Describe(operation),
-        ItemHash = operation.ItemHash,
-        CodeHash = operation.ItemHash == 0 ? 0 : operation.CodeHash,
     };
+
+    Entry WithItem(Operation operation, EntryType type)
+    {
+        var entry = operation.NewEntry(type);
+        entry.Item = _execution.Items.Describe(operation);
+        entry.ItemHash = operation.ItemHash;
+        return entry;
+    }
 
     /// <summary>Their times decide, so that a late runner gives the same result as a prompt one.</summary>
     void AddRequestOrTimers(WorkflowGrain grain)

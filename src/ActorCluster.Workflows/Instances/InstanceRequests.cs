@@ -57,7 +57,9 @@ sealed class InstanceRequests(WorkflowGrain grain)
     public void Cancel()
     {
         if (State.Status == Status.NotStarted) throw grain.NotFound();
-        if (State.HasEnded || State.IsCancelRequested) return;
+        if (State.HasEnded) return;
+        if (State.CancelPosition > 0 && !grain.Journal.At(State.CancelPosition).StaysCanceled) grain.Lifecycle.ReportIgnoredCancellation();
+        if (State.IsCancelRequested) return;
         State.IsCancelRequested = true;
         grain.Wake();
     }
@@ -109,13 +111,13 @@ sealed class InstanceRequests(WorkflowGrain grain)
     {
         var input = Rejections.Valid("input", () => WorkflowLimits.CheckedValue(start.Input, "input"));
         if (!isSerialized) input = Rejections.Valid("input", () => type.Input.Normalize(input, "input", grain.Host.StrictJson));
-        var request = options.BusinessKey.Length == 0 ? input : $"{options.BusinessKey}\n{input}";
-        var hash = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(request)), 0, HashBytes);
+        var hash = HashOf(input, options.BusinessKey);
         if (options.ReusesId && State.HasEnded) grain.Lifecycle.Reset();
-        if (hash == State.InputHash) return new Empty();
+        if (hash == State.InputHash || IsReordered(input, options.BusinessKey, type.Input.Declared)) return new Empty();
         if (State.Status != Status.NotStarted) throw grain.Conflict("already exists with another input or business key; choose another ID");
 
         State.InputHash = hash;
+        State.InputIdentity = InputIdentity.Of(type.Input.Declared, input, options.BusinessKey, hash);
         State.StartedMs = grain.NowMs;
         State.BusinessKey = options.BusinessKey;
         State.HasExpired = false;
@@ -125,6 +127,20 @@ sealed class InstanceRequests(WorkflowGrain grain)
         foreach (var (key, value) in RequestContext.Entries) started.Context.Add(new Pair { Key = key, Value = value });
         grain.Lifecycle.BeginRun(started, type.Version);
         return new Empty();
+    }
+
+    static ByteString HashOf(string input, string businessKey) =>
+        ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(businessKey.Length == 0 ? input : $"{businessKey}\n{input}")), 0, HashBytes);
+
+    bool IsReordered(string input, string businessKey, System.Type type)
+    {
+        var identity = State.InputHash.IsEmpty ? 0 : InputIdentity.Of(type, input, businessKey, State.InputHash);
+        if (identity == 0) return false;
+        if (identity == State.InputIdentity) return true;
+
+        // An earlier release has stored no identity, but the journal has the input until the instance continues as new.
+        var first = grain.Journal.At(1).Value;
+        return HashOf(first, businessKey) == State.InputHash && identity == InputIdentity.Of(type, first, businessKey, State.InputHash);
     }
 
     void Buffer(SignalWorkflow signal, string key)

@@ -7,6 +7,10 @@ sealed class Lifecycle(WorkflowGrain grain)
 {
     const long FirstCodeCheckMs = 10_000;
     const long LongestCodeCheckMs = 15 * 60_000;
+    const string AwaitsOperator = "operator";
+
+    const string IgnoredCancellation = "The instance was canceled, but its code continues, and another cancellation has no effect. Terminate it to "
+        + $"stop it, and set {nameof(WorkflowAttribute.StaysCanceled)} on its class so that a cancellation also stops later operations";
 
     InstanceState State => grain.State;
 
@@ -34,11 +38,26 @@ sealed class Lifecycle(WorkflowGrain grain)
         ScheduleCodeCheck();
     }
 
+    /// <summary>No deployment resumes such an instance, because that repeats the effect of a step.</summary>
+    public void PauseForResult(Entry attempt)
+    {
+        Pause($"The {attempt.Describe()} has returned a result that cannot be stored. After you deploy a fix, resume the instance, which runs it "
+            + $"again with the same idempotency key. {attempt.Error.Message}");
+        State.PausedCode = AwaitsOperator;
+    }
+
+    public void ReportIgnoredCancellation()
+    {
+        if (State.Reason.Length > 0) return;
+        State.Reason = IgnoredCancellation;
+        grain.AfterCommit(() => grain.Host.Telemetry.ReportIgnoredCancellation(grain.Name, grain.Identity, IgnoredCancellation));
+    }
+
     public void Resume() => Run(new Entry { Type = EntryType.Resumed });
 
     public void ResumeIfCodeChanged()
     {
-        if (grain.Code?.Type.Code == State.PausedCode) ScheduleCodeCheck();
+        if (State.PausedCode == AwaitsOperator || grain.Code?.Type.Code == State.PausedCode) ScheduleCodeCheck();
         else Resume();
     }
 

@@ -61,6 +61,13 @@ sealed class RunnerTurns(WorkflowGrain grain)
             return ProgressOf([]);
         }
 
+        if (FindLatePoll(execution) is { } poll)
+        {
+            grain.Lifecycle.Restart(poll);
+            return ProgressOf([]);
+        }
+
+        if (execution.RepeatsCanceledWork) grain.Lifecycle.ReportIgnoredCancellation();
         var entries = execution.NewPatches.ConvertAll(name => new Entry { Type = EntryType.Patched, Name = name });
         foreach (var patch in entries) grain.Journal.Append(patch);
         if (execution.CustomStatus is { } status) State.CustomStatus = status;
@@ -86,6 +93,13 @@ sealed class RunnerTurns(WorkflowGrain grain)
         {
             Error = operation.Scheduled is null ? WorkflowError.Of("It has not started, because the code has ended without awaiting it.") : null,
         });
+
+    /// <summary>Returns the first entry of the last poll that has missed a signal, if the instance would complete without that signal.</summary>
+    Entry? FindLatePoll(Execution execution)
+    {
+        if (execution.Ending?.Status != Status.Completed || State.IsCancelPending || State.Restarts.Count == WorkflowLimits.Restarts) return null;
+        return execution.Polls.Empty.FindLast(poll => !poll.HasLostRace && grain.Inbox.FindOldest([poll]) is not null)?.Scheduled;
+    }
 
     /// <summary>Updates what the instance keeps about an operation outside its entries.</summary>
     void Track(Entry entry, Entry scheduled)
@@ -124,6 +138,7 @@ sealed class RunnerTurns(WorkflowGrain grain)
             grain.WakeAt(due);
         }
 
+        if (decision.Entries.Find(entry => entry.IsResultUnstored) is { } unstored) grain.Lifecycle.PauseForResult(unstored);
         return decision.Entries;
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
@@ -8,6 +9,8 @@ namespace ActorCluster.Workflows;
 abstract class Payload
 {
     static readonly ConcurrentDictionary<Type, Payload> Known = new();
+
+    public static GraphSerializer Serializer { get; } = GrainJsonAttribute.SerializerOf(null);
 
     public abstract Type Declared { get; }
 

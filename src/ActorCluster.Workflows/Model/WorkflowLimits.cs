@@ -11,6 +11,9 @@ static class WorkflowLimits
     /// <summary>A commit or a page ends with the entry that exceeds this size. A child's input is in both its entry and a message.</summary>
     public const int BatchBytes = 128 * 1024;
 
+    /// <summary>The size of the changes that an outcome records.</summary>
+    public const int ChangeBytes = 128 * 1024;
+
     public const int BatchEntries = 256;
     public const int NameLength = 200;
     public const int Patches = 100;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reflection;
-using ActorCluster.Protocol;
 
 namespace ActorCluster.Workflows;
 
@@ -11,11 +10,6 @@ sealed record WorkflowType(Type Class, string Name, int Version, Payload Input, 
     const int MaxNameLength = 50;
 
     static readonly ConcurrentDictionary<Type, WorkflowType> Known = new();
-
-    readonly Lazy<ulong> _build = new(() => BuildOf(Class.Assembly));
-
-    /// <summary>Gets a number that changes with the class's assembly, and with the libraries that it references.</summary>
-    public ulong Build => _build.Value;
 
     /// <summary>Gets a text that changes when the class is deployed with other code.</summary>
     public string Code => $"{Class.FullName} {Class.Module.ModuleVersionId} {Assembly.GetEntryAssembly()?.ManifestModule.ModuleVersionId}";
@@ -36,24 +30,6 @@ sealed record WorkflowType(Type Class, string Name, int Version, Payload Input, 
 
     /// <summary>Returns whether two types are nested alike in versions of one workflow, as they are after its class was copied.</summary>
     public static bool AreCopies(Type one, Type other) => PathOf(one) is { } path && path == PathOf(other);
-
-    static ulong BuildOf(Assembly assembly) => assembly.GetReferencedAssemblies()
-        .Where(name => name.Name?.Split('.')[0] is not ("System" or "Microsoft"))
-        .Select(LoadIfDeployed)
-        .Append(assembly)
-        .Aggregate(0UL, (hash, part) => DataHasher.Combine(hash, StableHash.Of($"{part?.ManifestModule.ModuleVersionId}")));
-
-    static Assembly? LoadIfDeployed(AssemblyName name)
-    {
-        try
-        {
-            return Assembly.Load(name);
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-    }
 
     static string? PathOf(Type type)
     {

@@ -7,7 +7,6 @@ sealed partial class Execution
 {
     /// <summary>Whether a query or a validator runs, which the journal does not record.</summary>
     bool _isReading;
-    bool _hasValidatorChanged;
     int _runningUpdates;
 
     public Handlers Queries => field ??= new Handlers("query");
@@ -71,8 +70,9 @@ sealed partial class Execution
         finally
         {
             NowMs = beforeMs;
-            changes.Update();
-            _hasValidatorChanged |= changes.Changed.Count > 0;
+            Shared.Compare();
+            changes?.End();
+            _hasUnrecordedChanges |= changes?.Changed.Count > 0;
         }
     }
 

@@ -30,7 +30,10 @@ sealed partial class Execution
     SharedData? _shared;
     Task<string>? _main;
     int _operations;
+    int _runs;
+    bool _hasUnrecordedChanges;
     bool _staysCanceled;
+    HashSet<string>? _canceledWork;
     Entry? _lastOutcome;
     volatile string? _fault;
 
@@ -42,7 +45,6 @@ sealed partial class Execution
     public Execution(WorkflowType type, Func<Workflow> create, string id, InstanceState state, ILogger logger)
     {
         Type = type;
-        Items = new Items(type.Build);
         _create = create;
         _state = state;
         _logger = logger;
@@ -53,7 +55,12 @@ sealed partial class Execution
 
     public WorkflowType Type { get; }
 
-    public Items Items { get; }
+    public Items Items { get; } = new();
+
+    public Polls Polls { get; } = new();
+
+    /// <summary>Gets whether the code has begun an operation again that the cancellation of the instance has canceled.</summary>
+    public bool RepeatsCanceledWork { get; private set; }
 
     public SharedData Shared => _shared ?? throw new InvalidOperationException("The code has not started.");
 
@@ -62,6 +69,9 @@ sealed partial class Execution
 
     /// <summary>Gets the action that is called, on another thread, if the code cannot be interrupted.</summary>
     public Action OnStuck { get; init; } = () => { };
+
+    /// <inheritdoc cref="SharedData.DroppedCache"/>
+    public string? DroppedCache => _shared?.DroppedCache;
 
     public string RunId => _state.RunId;
 
@@ -95,7 +105,7 @@ sealed partial class Execution
     public bool HasStopped => Ending is not null || Fault is not null;
 
     /// <summary>Gets whether its next entries could depend on a change by a step or a validator, which a replay would not see.</summary>
-    public bool MustBeReplayed => Fault is null && (_hasValidatorChanged || _shared?.Replaced.NeedReplay(hasEnded: Ending is not null) == true);
+    public bool MustBeReplayed => Fault is null && (_hasUnrecordedChanges || _shared?.Replaced.NeedReplay(hasEnded: Ending is not null) == true);
 
     /// <summary>Returns the open operation with a number, or null.</summary>
     public Operation? Find(int operation) => _open.Find(operation);
@@ -105,7 +115,7 @@ sealed partial class Execution
     {
         Position = entry.Position;
         if (Fault is not null) return;
-        _control.Add(entry);
+        if (!_state.Discards(entry)) Polls.Note(entry, Find(entry.Operation));
         if (entry.Type is EntryType.WorkflowPaused or EntryType.Ended)
         {
             foreach (var operation in Open) operation.LosePermits();
@@ -119,6 +129,7 @@ sealed partial class Execution
         else if (entry.Type == EntryType.Scheduled) Run(entry, () => StartUpdate(entry));
         else if (entry.Type == EntryType.CancelRequested) Run(entry, () => Cancel(entry));
         else if (entry.Operation > 0 && entry.Type != EntryType.Abandoned) ApplyToOperation(entry);
+        _control.Add(entry);
     }
 
     /// <summary>Opens an operation, and returns the task of its result.</summary>
@@ -129,13 +140,12 @@ sealed partial class Execution
         if (token.IsCancellationRequested) return Task.FromCanceled<T>(token);
         operation.IsShielded = cancellation is { CanBeCanceled: false };
         if (_staysCanceled && !operation.IsShielded) return Task.FromCanceled<T>(Cancellation);
-
-        Shared.Classes.AddStored(typeof(T));
-        if (operation.Body is { } body) Shared.Classes.AddCreatedNear(body.Code.Method);
+        RepeatsCanceledWork |= !operation.IsShielded && _canceledWork?.Contains(operation.Name) == true;
 
         var result = new TaskCompletionSource<T>();
         var registration = token.UnsafeRegister(_ => Cancel(operation), null);
         operation.Number = ++_operations;
+        operation.BegunInRun = _runs;
         operation.Occurrence = _occurrences[operation.Name] = _occurrences.GetValueOrDefault(operation.Name) + 1;
         operation.Complete = outcome =>
         {
@@ -183,9 +193,14 @@ sealed partial class Execution
     void Start(Entry started)
     {
         var workflow = _create();
-        _shared = new SharedData(workflow);
-        _shared.Classes.AddStored(Type.Input.Declared);
-        _main = workflow.InvokeAsync(_context, Type.Input.Read(started.Value));
+        _shared = new SharedData(new WorkflowData(workflow, _create), _control);
+        _main = workflow.InvokeAsync(_context, Type.Input.Read(started.Value), RejectResult);
+    }
+
+    /// <summary>An instance that an earlier release has failed for this reason must still replay.</summary>
+    void RejectResult(Exception error)
+    {
+        if (_state.Status != Status.Failed) Stop($"the workflow has returned a result that cannot be stored. {error.Message}");
     }
 
     void Skip(Entry discarded)
@@ -205,7 +220,12 @@ sealed partial class Execution
 
         operation.Scheduled = scheduled;
         operation.IsShielded = scheduled.IsShielded;
-        if (Items.Compare(operation, scheduled) is { } difference) Stop(difference);
+        CompareItem(operation, scheduled);
+    }
+
+    void CompareItem(Operation operation, Entry recorded)
+    {
+        if (Items.Compare(operation, recorded, Shared.Data.Foreign) is { } difference) Stop(difference);
     }
 
     void CloseAfterEnding(Entry entry)
@@ -217,6 +237,7 @@ sealed partial class Execution
     {
         if (Find(entry.Operation) is not { } operation) Stop($"the history continues the {entry.Describe()}, which is not open");
         else if (entry.IsOutcome) Complete(operation, entry);
+        else if (entry.Type == EntryType.Recovered) CompareItem(operation, entry);
         else operation.Apply(entry);
     }
 
@@ -230,28 +251,16 @@ sealed partial class Execution
         }
 
         _lastOutcome = outcome;
-        Shared.StopWatching(operation.Number);
-        if (outcome.Changed.Count == 0) Run(outcome, () => operation.Complete?.Invoke(outcome));
-        else CompleteWithChanges(operation, outcome);
-    }
-
-    void CompleteWithChanges(Operation operation, Entry outcome)
-    {
-        var changed = operation.ChangedVariables(outcome).Select(variable => (Variable: variable, variable.Value)).ToList();
-        RunCode(outcome, () => operation.Complete?.Invoke(outcome));
-        var kept = changed.Count == 0 ? [] : Shared.FindKeptChanges(operation, changed);
-        EndRun();
-
-        var stale = operation.HasRunHere ? [] : kept.ConvertAll(variable => $"'{variable.Name}'");
-        if (stale.Count == 0) return;
-        Stop($"the {operation} has changed {string.Join(" and ", stale)}, which a replay cannot reproduce. Return the changed value and assign the "
-            + $"result, or set {nameof(StepOptions)}.{nameof(StepOptions.DiscardsChanges)} if no later code needs the change");
+        var watch = Shared.StopWatching(operation);
+        if (operation.NeedsChangesOf(outcome)) CompleteWithChanges(operation, outcome, watch);
+        else Run(outcome, () => operation.Complete?.Invoke(outcome));
     }
 
     void Cancel(Entry request)
     {
         _staysCanceled = request.StaysCanceled;
         foreach (var operation in Open.Where(operation => !operation.IsShielded)) operation.IsCanceled = true;
+        _canceledWork = [.. Open.Where(open => open.IsCanceled && open.Kind != OperationKind.Delay).Select(open => open.Name)];
         _cancellation.Cancel();
     }
 
@@ -271,7 +280,9 @@ sealed partial class Execution
     {
         NowMs = Math.Max(NowMs, cause.TimeMs);
         Items.NoteVisible(cause);
-        _shared?.SuspendWatches();
+        _runs++;
+        _shared?.Suspend();
+        _control.Add(cause); // Before the suspension, an attempt could have found the control ahead of this execution.
         try
         {
             using var watch = Watch();
@@ -303,16 +314,15 @@ sealed partial class Execution
     /// <summary>It runs after the code has reached its awaits, so it sees the values that the operations will see.</summary>
     void IdentifyBegun(SharedData shared)
     {
-        var hasher = shared.NewHasher();
-        shared.ResumeWatches(hasher, _control);
+        shared.Resume();
         foreach (var operation in _begun)
         {
-            if (operation.Body is { } body) operation.Variables = shared.VariablesOf(body.Code);
-            if (Items.Identify(operation, hasher) is { } problem) Stop(problem);
+            if (operation.Body is { } body) operation.Variables = shared.Data.VariablesOf(body.Code);
+            if (Items.Identify(operation, shared.Data.Foreign) is { } problem) Stop(problem);
         }
 
+        shared.Replaced.Check(_begun, Type.Name, _context.Id, Position > _state.Processed ? _logger : NullLogger.Instance);
         _begun.Clear();
-        shared.Replaced.Check(hasher.Objects, Type.Name, _context.Id, Position > _state.Processed ? _logger : NullLogger.Instance);
     }
 
     Entry EndingOf(Task<string> main)

@@ -72,7 +72,11 @@ sealed class Operation(OperationKind kind, string name)
 
     public ulong ItemHash { get; set; }
 
-    public uint CodeHash { get; set; }
+    /// <summary>Gets or sets whether it has other values than the journal, which must know them before an attempt uses them.</summary>
+    public bool HasUnrecordedItem { get; set; }
+
+    /// <summary>Gets or sets how often the code had been resumed when it began the operation.</summary>
+    public int BegunInRun { get; set; }
 
     public bool WasAwaited { get; set; }
 
@@ -133,11 +137,9 @@ sealed class Operation(OperationKind kind, string name)
         AwaitsPermit = false;
     }
 
-    /// <summary>Returns the variables that a successful attempt has changed, unless the code has declared that it needs no such change.</summary>
-    public IEnumerable<Variable> ChangedVariables(Entry outcome) =>
-        outcome is { Type: EntryType.OperationCompleted, Changed.Count: > 0 } && Body?.Options.DiscardsChanges != true
-            ? Variables.Where(variable => outcome.Changed.Contains(variable.Name))
-            : [];
+    /// <summary>Returns whether a successful attempt has changed variables, and the code has not declared that it needs no such change.</summary>
+    public bool NeedsChangesOf(Entry outcome) =>
+        outcome.Type == EntryType.OperationCompleted && outcome.Changed.Count > 0 && Body?.Options.DiscardsChanges != true;
 
     /// <summary>Returns when a delay or a wait ends, or null if no time ends the operation.</summary>
     public long? DeadlineMs(long nowMs)

@@ -21,6 +21,7 @@ sealed partial class Attempt(
     volatile Entry? _result;
     volatile bool _isDeferred;
     volatile bool _isQueued = true;
+    volatile Exception? _unstorable;
 
     /// <summary>Gets the operation of the execution whose variables the code uses.</summary>
     public Operation Operation => operation;
@@ -44,7 +45,7 @@ sealed partial class Attempt(
     long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Lets the attempt end although the workflow's code has not returned.</summary>
-    public void ReleaseWatch() => watch?.Release();
+    public void ReleaseWatch() => watch?.Shared.Release();
 
     public bool IsLost(long nowMs) => IsDeferred;
 
@@ -71,12 +72,9 @@ sealed partial class Attempt(
         {
             // Code that has timed out and still runs can change any of its variables later.
             var stillRuns = running is { IsCompleted: false };
-            var changed = await ChangesAsync();
-
-            // A result that cannot be stored would be the same again, unless the node has only lacked the memory for it.
-            var hasReturned = running is { IsCompletedSuccessfully: true };
-            var failure = Failed(e, mayRetry: !hasReturned || e is TimeoutException || MemoryShortage.Caused(e));
-            failure.Changed.Add(stillRuns ? operation.Variables.Select(variable => variable.Name) : changed);
+            var failure = _unstorable is { } cause ? Unstored(cause) : Failed(e, mayRetry: true);
+            if (stillRuns) failure.Changed.Add(operation.Variables.Select(variable => variable.Name));
+            else if (watch is not null) await watch.Shared.CollectAsync(watch, failure);
             _result = failure;
         }
 
@@ -161,19 +159,26 @@ sealed partial class Attempt(
             : null;
     }
 
-    async ValueTask<Entry> CompletedAsync(object? result) => new(_outcome)
+    /// <summary>The outcome has the changes so far. The block of a call can run again afterward.</summary>
+    async ValueTask<Entry> CompletedAsync(object? result)
     {
-        Value = Body.Result is { } type ? Payload.Of(type).WriteValue(result, "result") : "",
-        Changed = { await ChangesAsync() },
-    };
-
-    /// <summary>Returns the variables that the attempt has changed so far. The block of a call can run again afterward.</summary>
-    async ValueTask<IReadOnlyList<string>> ChangesAsync()
-    {
-        if (watch is null) return [];
-        await watch.UpdateAsync();
-        return watch.Changed;
+        var outcome = new Entry(_outcome);
+        try
+        {
+            if (Body.Result is { } type) outcome.Value = Payload.Of(type).WriteValue(result, "result");
+            if (watch is not null) await watch.Shared.CollectAsync(watch, outcome);
+            return outcome;
+        }
+        catch (Exception e) when (!MemoryShortage.Caused(e))
+        {
+            _unstorable = e;
+            throw;
+        }
     }
+
+    /// <summary>The code has succeeded, so the workflow must not see a failure, and a retry would only repeat the effect.</summary>
+    Entry Unstored(Exception error) =>
+        new(_outcome) { Type = EntryType.AttemptFailed, DueMs = NowMs, IsResultUnstored = true, Error = WorkflowError.Of(error) };
 
     Entry Failed(Exception error, bool mayRetry)
     {

@@ -23,7 +23,8 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
     /// <summary>Gets whether there are attempts, and all of them wait for the node's capacity.</summary>
     public bool AreQueued => _running.Count > 0 && _running.TrueForAll(running => running.Attempt.IsQueued);
 
-    public Workflow CreateWorkflow() => _scope.CreateWorkflow();
+    /// <summary>Gets the factory for the next execution, whose attempts keep its services alive.</summary>
+    public Func<Workflow> CreateWorkflow => _scope.CreateWorkflow;
 
     /// <summary>Takes the attempts of an execution that is dropped. The next one gets new services.</summary>
     public void TakeFrom(Execution execution)
@@ -93,16 +94,17 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
         var added = new List<Attempt>();
         var calls = execution.Open.Count(operation => operation is { Kind: OperationKind.Call, Attempt: not null });
         var steps = execution.Open.Count(operation => operation is { Kind: OperationKind.Step, Attempt: not null });
-        DataHasher? hasher = null;
         foreach (var operation in execution.Open)
         {
             if (operation is not { Scheduled: not null, Attempt: null, IsCanceled: false } || !operation.IsActive(nowMs)) continue;
+            if (operation.HasUnrecordedItem) continue;
             if (operation.Kind == OperationKind.Step ? ++steps > grain.Host.Options.MaxStepsPerInstance : ++calls > MaxCalls) continue;
-            var watch = execution.Shared.Watch(operation, hasher ??= execution.Shared.NewHasher());
+            var watch = execution.Shared.Watch(operation, execution.Position);
             added.Add(new Attempt(grain, work.Time, execution.RunId, operation, _memory, watch));
             operation.Attempt = added[^1];
         }
 
+        if (added.Count > 0) execution.Shared.Compare();
         return added;
     }
 }

@@ -104,7 +104,7 @@ sealed class Runner(WorkflowGrain grain)
 
             var mustReplay = replays.AreNeededFor(progress, execution);
             foreach (var entry in mustReplay ? [] : progress.Entries) execution.Apply(entry);
-            if (execution.Items.Unverified is { } repeated) grain.Host.Telemetry.ReportUnverified(grain.Name, grain.Identity, repeated);
+            grain.Host.Telemetry.ReportDoubts(grain.Name, grain.Identity, execution);
             if (mustReplay || execution.MustBeReplayed)
             {
                 attempts.TakeFrom(execution);

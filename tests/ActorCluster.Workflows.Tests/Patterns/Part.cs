@@ -2,7 +2,7 @@ using ActorCluster.Raft;
 
 namespace ActorCluster.Workflows.Tests.Patterns;
 
-/// <summary>A way in which people write workflow code. The patterns from <see cref="HashedLoop"/> on are mistakes.</summary>
+/// <summary>A way in which people write workflow code. The patterns from <see cref="HashedLoop"/> on can be mistakes.</summary>
 public enum Pattern
 {
     OrderedLoop,
@@ -26,11 +26,14 @@ public enum Pattern
 /// <param name="IsParallel">Whether a loop begins all its steps before it awaits one.</param>
 public sealed record Part(Pattern Pattern, string Name, int Variant, bool IsParallel)
 {
-    public const int Variants = 6;
+    public const int Variants = 7;
+
+    /// <summary>The variant whose change a history cannot record.</summary>
+    public const int Unrecordable = 6;
 
     public static readonly string[] People = ["ann", "bob", "cy", "di", "ed", "flo", "gus", "hal"];
 
-    public bool MayPause => Pattern >= Pattern.HashedLoop;
+    public bool MayPause => Pattern == Pattern.HashedLoop || (Pattern == Pattern.IgnoredChange && Variant == Unrecordable);
 
     /// <summary>Every other program has one mistake, which is its last part or the one before.</summary>
     public static Part[] Generate(ulong seed)
@@ -41,12 +44,13 @@ public sealed record Part(Pattern Pattern, string Name, int Variant, bool IsPara
         return [.. patterns.Select((pattern, index) => new Part(pattern, $"part{index}", random.Next(Variants), random.Next(2) == 0))];
     }
 
-    /// <summary>Returns the only result with which the part may complete. A step's change reaches the code only as that step's result.</summary>
+    /// <summary>Returns the only result with which the part may complete. An unrecorded change reaches the code only as a result.</summary>
     public string Predict() => Pattern switch
     {
         Pattern.OrderedLoop or Pattern.HashedLoop or Pattern.FanOut => string.Join(' ', People.Select(person => $"{person}={person}")),
         Pattern.ReplacedObject or Pattern.IgnoredChange => "4711",
-        Pattern.DiscardedChange or Pattern.Alias => "0",
+        Pattern.Alias => Variant == Unrecordable ? "0" : "4711",
+        Pattern.DiscardedChange => "0",
         _ => Name,
     };
 }

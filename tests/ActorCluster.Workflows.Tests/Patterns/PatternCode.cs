@@ -98,6 +98,7 @@ sealed class PatternCode(WorkflowContext flow, Surroundings around)
         2 => ChangeAsync(part, new Dictionary<string, int>(), byName => byName["a"] = 4711, byName => byName.GetValueOrDefault("a")),
         3 => ChangeAsync(part, new Invoice([new()]), invoice => invoice.Orders[0].Number = 4711, invoice => invoice.Orders[0].Number),
         4 => ChangeAsync(part, new DisposableOrder(), order => order.Number = 4711, order => order.Number),
+        Part.Unrecordable => ChangeAsync(part, new Queue<int>(), numbers => numbers.Enqueue(4711), numbers => numbers.FirstOrDefault()),
         _ => ChangeAsync(part, new ActiveOrder(), order => order.Number = 4711, order => order.Number),
     };
 

@@ -85,7 +85,11 @@ sealed class PatternRun(ulong seed)
     async Task CheckAsync(WorkflowHistory history)
     {
         var status = history.Info.Status;
-        Assert.True(_witness.Violations.Count == 0, _witness.Violations.FirstOrDefault());
+
+        // An interrupted step can run with another item before the loop reaches the exchanged one. No item may ever get a second key.
+        var mayReuseKey = status != WorkflowStatus.Completed && Parts.Any(part => part.Pattern == Pattern.HashedLoop);
+        var violation = _witness.Violations.Find(text => !mayReuseKey || !text.StartsWith("the effect of", StringComparison.Ordinal));
+        Assert.True(violation is null, violation);
         Assert.True(status != WorkflowStatus.Paused || Parts.Any(part => part.MayPause), $"Correct code has paused: {history.Info.Reason}");
         Assert.True(status is WorkflowStatus.Completed or WorkflowStatus.Paused or WorkflowStatus.Canceled, history.Info.Reason);
 

@@ -30,7 +30,7 @@ public sealed class PatternSeedTests
             .Where(each => each.History.Info.Status == WorkflowStatus.Completed)
             .ToList();
 
-        var results = await OtherProcess.ReplayAsync(runs.Select(each => (each.Seed, each.History)));
+        var results = await OtherProcess.ReplayAsync(runs.Select(each => ($"{each.Seed}", each.History)));
 
         Assert.Equal(runs.Count, results.Length);
         foreach (var (run, result) in runs.Select(each => each.Run).Zip(results))

@@ -50,7 +50,7 @@ static class ShallowEquality
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    static bool Same<T>(T left, T right)
+    internal static bool Same<T>(T left, T right)
     {
         if (!typeof(T).IsValueType) return ReferenceEquals(left, right);
         if (RuntimeHelpers.IsReferenceOrContainsReferences<T>()) return Struct<T>.SameFields(left, right);

@@ -1,0 +1,213 @@
+using System.Collections;
+using System.Reflection;
+using ActorCluster.Serialization;
+using Route = System.Collections.Generic.List<(ActorCluster.Workflows.ObjectCopy Owner, object Key)>;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>Turns the differences of one comparison into the changes of one attempt. The snapshot has just searched its variables.</summary>
+/// <param name="watch">The attempt's watch.</param>
+/// <param name="snapshot">The copies.</param>
+/// <param name="data">The data of the execution.</param>
+/// <param name="control">An execution without the attempt's changes.</param>
+sealed class ChangeRecorder(ChangeWatch watch, Snapshot snapshot, WorkflowData data, ControlReplay control)
+{
+    /// <summary>The new objects that an earlier change contains.</summary>
+    readonly HashSet<ObjectCopy> _written = [];
+    readonly Operation _operation = watch.Operation!;
+    Dictionary<ObjectCopy, bool>? _comparedVariables;
+
+    /// <summary>Gets the private field whose change was left out as a cache, or null.</summary>
+    public string? Cache { get; private set; }
+
+    /// <summary>Returns whether the workflow's own code has caused a difference, because the control has it too.</summary>
+    public bool IsReplayed(Difference difference)
+    {
+        var route = RouteOf(difference);
+        if (InControl(route) is { } slot) return AreEqual(difference.After, slot.Value);
+
+        // The slot has no name, so only its whole variable can be compared.
+        var root = route[0].Owner;
+        _comparedVariables ??= [];
+        if (_comparedVariables.TryGetValue(root, out var isEqual)) return isEqual;
+        return _comparedVariables[root] = InControl(route[..1]) is { } variable && AreEqual(root.Variable!.Value, variable.Value);
+    }
+
+    /// <summary>Adds changes or an obstacle to the watch, and removes the differences that are not the workflow's data.</summary>
+    public void Record(List<Difference> differences, ulong batch)
+    {
+        differences.RemoveAll(difference => AssignsResource(difference) || IsShared(difference));
+        if (watch.Obstacle is not null) return;
+        foreach (var ofOwner in differences.GroupBy(PrivateOwnerOf).ToList())
+        {
+            var count = watch.Changes.Count;
+            try
+            {
+                foreach (var difference in ofOwner) watch.Add(ChangeOf(difference, batch));
+            }
+            catch (Exception e) when (!MemoryShortage.Caused(e))
+            {
+                watch.Changes.RemoveRange(count, watch.Changes.Count - count);
+                if (ofOwner.Key is { } owner && TryDropCache(owner, [.. ofOwner])) differences.RemoveAll(one => PrivateOwnerOf(one) == owner);
+                else watch.Obstacle ??= e.Message;
+            }
+        }
+    }
+
+    static Route RouteTo(ObjectCopy copy)
+    {
+        var route = new Route();
+        for (var at = copy; at.Reached.Owner is { } owner; at = owner) route.Add((owner, owner.KeyOf(at.Reached.Link)));
+        route.Reverse();
+        return route;
+    }
+
+    static Route RouteOf(Difference difference) =>
+        difference.Key is { } key ? [.. RouteTo(difference.Owner), (difference.Owner, key)] : RouteTo(difference.Owner);
+
+    /// <summary>Returns the innermost object that holds a difference in a private field, or null.</summary>
+    static ObjectCopy? PrivateOwnerOf(Difference difference) =>
+        RouteOf(difference).Skip(1).LastOrDefault(hop => hop.Key is FieldInfo field && WatchedType.IsPrivate(field)).Owner;
+
+    /// <summary>Appending to a list is no way to fill a cache.</summary>
+    static bool FillsEmptySlot(Difference difference) => difference.Before == Slot.Absent
+        ? difference.Owner.Value is IDictionary
+        : difference.Before is null || difference.Before.Equals(CodecCatalog.DefaultOf(difference.Before.GetType()));
+
+    static bool IsData(object? value)
+    {
+        try
+        {
+            if (value is not null) Payload.Serializer.Write(value.GetType(), value);
+            return true;
+        }
+        catch (NotSupportedException)
+        {
+            return false;
+        }
+    }
+
+    static bool CanChange(ObjectCopy copy, HashSet<ObjectCopy> visited) => visited.Add(copy)
+        && (WatchedType.Of(copy.Value).CanChange || copy.Links.ToArray().Any(link => link.Target is { } part && CanChange(part, visited)));
+
+    static NotSupportedException Unsupported(object changed) => new($"This change to {TypeNames.Display(changed.GetType())} cannot be recorded.");
+
+    bool AreEqual(object? live, object? replayed) =>
+        (live == Slot.Absent) == (replayed == Slot.Absent) && data.NewHasher().Of(live) == control.HashOf(replayed);
+
+    bool IsResource(object? value) => value is not null && (DataShape.Of(value.GetType()).IsResource || data.Foreign.IsService(value));
+
+    /// <summary>A step may keep a client in a variable, as in <c>_client ??= Connect()</c>, which a replay leaves empty.</summary>
+    bool AssignsResource(Difference difference)
+    {
+        if (difference.Owner.Variable is null || !IsResource(difference.After ?? difference.Before)) return false;
+        snapshot.CopyOf(difference.After)?.IsIgnored = true;
+        return true;
+    }
+
+    /// <summary>An object that the control has too is static or belongs to a service, so a replay must not write to it.</summary>
+    bool IsShared(Difference difference)
+    {
+        var route = RouteTo(difference.Owner);
+        var copies = route.Select(hop => hop.Owner).Append(difference.Owner).ToList();
+        var slot = InControl([(copies[0], copies[0].Variable!.Field)]);
+        if (slot?.Owner == copies[0].Value) return true;
+        for (var depth = 1; depth < copies.Count && slot is { } found; depth++)
+        {
+            if (found.Value == copies[depth].Value) return copies[depth].IsIgnored = true;
+            if (depth < route.Count) slot = InControl(route[..(depth + 1)]);
+        }
+
+        return false;
+    }
+
+    /// <summary>As in a <c>[ReadOnly]</c> call, private fields are a cache if the public members are the same without their changes.</summary>
+    bool TryDropCache(ObjectCopy owner, List<Difference> differences)
+    {
+        var type = owner.Value.GetType();
+
+        // In data, a private queue or text may be all that a method returns. In a library's helper, it is a pool.
+        if (!differences.TrueForAll(FillsEmptySlot) && IsData(InControl(RouteTo(owner)[..1])?.Value)) return false;
+        if (InControl(RouteTo(owner))?.Value is not { } unchanged || unchanged.GetType() != type) return false;
+        var fields = differences.Select(difference => (FieldInfo)RouteOf(difference).Find(hop => hop.Owner == owner).Key).Distinct().ToList();
+        var reverted = ObjectCopy.Clone(owner.Value);
+        foreach (var field in fields) field.SetValue(reverted, field.GetValue(unchanged));
+
+        // An object whose public members cannot be stored, such as a library's parser, has nothing to compare.
+        var isComparable = fields.Exists(WatchedType.IsShown) || Payload.Serializer.HaveSamePublicMembers(type, reverted, reverted);
+        if (isComparable && !Payload.Serializer.HaveSamePublicMembers(type, reverted, ObjectCopy.Clone(owner.Value))) return false;
+
+        // A replay lacks the cached objects, so no later path may lead through them.
+        foreach (var difference in differences)
+        {
+            if (snapshot.CopyOf(difference.After) is { } cached && (cached.IsNew || difference.Key is null)) cached.IsIgnored = true;
+        }
+
+        Cache = $"{TypeNames.Display(type)}.{MemberDiscovery.SourceName(fields[0])}";
+        return true;
+    }
+
+    Change ChangeOf(Difference difference, ulong batch)
+    {
+        var slot = new Slot(difference.Owner.Value, difference.Key ?? throw Unsupported(difference.Owner.Value));
+        var change = new Change { Batch = batch, Number = difference.Number, Before = RecordedChanges.HashOf(difference.Before) };
+        change.Path.Add(Use(RouteOf(difference)));
+        if (difference.After == Slot.Absent) return change;
+        if (IsResource(difference.After)) throw new NotSupportedException(TypeRules.NotData(difference.After!.GetType()));
+
+        var copy = snapshot.CopyOf(difference.After);
+        if (copy is null || !snapshot.HasReached(copy)) change.Value = Payload.Of(slot.Type).WriteValue(difference.After, "changed value");
+        if (copy is null) return change;
+        var parts = new HashSet<ObjectCopy>();
+        AddAliases(change, copy, [], parts);
+        _written.UnionWith(parts);
+        return change;
+    }
+
+    /// <summary>The JSON of a new value has copies of the workflow's other objects, which a replay must replace with its own.</summary>
+    void AddAliases(Change change, ObjectCopy part, Slot[] inside, HashSet<ObjectCopy> parts)
+    {
+        if (part.IsIgnored) return;
+        if (part.IsNew && !_written.Contains(part))
+        {
+            if (!parts.Add(part)) return;
+            if (part.Value is ValueType) part.Refresh(); // The snapshot cannot look up a struct, so this copy is empty.
+            for (var link = 0; link < part.Links.Length; link++)
+            {
+                if (part.Links[link].Target is { } target) AddAliases(change, target, [.. inside, new Slot(part.Value, part.KeyOf(link))], parts);
+            }
+        }
+        else if (snapshot.HasReached(part) && (inside.Length == 0 || inside[^1].IsWritable))
+        {
+            change.Aliases.Add(new Alias { Path = { inside.Select(slot => slot.Name) }, Target = { Use(RouteTo(part)) } });
+        }
+        else if (CanChange(part, visited: []))
+        {
+            throw new NotSupportedException($"Two references to one {TypeNames.Display(part.Value.GetType())} would become separate objects.");
+        }
+    }
+
+    List<string> Use(Route route)
+    {
+        foreach (var (owner, key) in route) watch.Hops.Add((owner, key));
+        return PathOf(route);
+    }
+
+    List<string> PathOf(Route route) =>
+    [
+        Slot.NameOf(_operation.Variables.First(route[0].Owner.Variable!.Is), _operation.Variables),
+        .. route.Skip(1).Select(hop => new Slot(hop.Owner.Value, hop.Key).Name),
+    ];
+
+    Slot? InControl(Route route)
+    {
+        try
+        {
+            return Slot.Find(control.VariablesOf(_operation.Number), PathOf(route));
+        }
+        catch (Exception e) when (e is NotSupportedException or ArgumentException)
+        {
+            return null; // A part of the route has no name.
+        }
+    }
+}

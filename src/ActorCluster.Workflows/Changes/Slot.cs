@@ -1,0 +1,90 @@
+using System.Collections;
+using System.Globalization;
+using System.Reflection;
+using ActorCluster.Serialization;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>A location that holds one value. A path of their names finds the same location in another execution.</summary>
+/// <param name="Owner">The object or the collection.</param>
+/// <param name="Key">A <see cref="FieldInfo"/>, an index, or the <see cref="EntryKey"/> of a dictionary.</param>
+readonly record struct Slot(object Owner, object Key)
+{
+    /// <summary>The value of an element that a collection does not have.</summary>
+    public static readonly object Absent = new();
+
+    public Type Type => Key switch
+    {
+        FieldInfo member => member.FieldType,
+        EntryKey => Layout.Element!.GenericTypeArguments[1],
+        _ => Layout.Element!,
+    };
+
+    public object? Value => Key switch
+    {
+        FieldInfo member => member.GetValue(Owner),
+        EntryKey entry => ((IDictionary)Owner).Contains(entry.Value) ? ((IDictionary)Owner)[entry.Value] : Absent,
+        int index when Owner is IList list => index < list.Count ? list[index] : Absent,
+        _ => ((IEnumerable)Owner).Cast<object?>().Skip((int)Key).FirstOrDefault(Absent),
+    };
+
+    /// <summary>Gets whether its value can be replaced. A struct is only a copy.</summary>
+    public bool IsWritable => Key is FieldInfo ? Owner is not ValueType : Owner is IList { IsReadOnly: false } or IDictionary { IsReadOnly: false };
+
+    /// <exception cref="NotSupportedException">Another process could not find the slot.</exception>
+    public string Name => Key switch
+    {
+        FieldInfo member when Layout.FieldNamed(MemberDiscovery.SourceName(member)) == member => $".{MemberDiscovery.SourceName(member)}",
+        EntryKey entry => $"={KeysOf(Owner).WriteValue(entry.Value, "key")}",
+        int index when Layout.HasStableOrder => index.ToString(CultureInfo.InvariantCulture),
+        _ => throw new NotSupportedException($"A replay cannot find the changed part of {TypeNames.Display(Owner.GetType())}."),
+    };
+
+    WatchedType Layout => WatchedType.Of(Owner);
+
+    /// <summary>Returns the name of a variable. Those of different scopes can have the same name in the source code.</summary>
+    public static string NameOf(Variable variable, IReadOnlyList<Variable> all) =>
+        variable.Name + new string('\'', all.TakeWhile(other => !ReferenceEquals(other, variable)).Count(other => other.Name == variable.Name));
+
+    /// <summary>Returns the slot at a path that begins with a variable, or null if there is none.</summary>
+    public static Slot? Find(IReadOnlyList<Variable> variables, IEnumerable<string> path)
+    {
+        var name = path.First();
+        var variable = variables.FirstOrDefault(one => NameOf(one, variables) == name);
+        return variable is null ? null : new Slot(variable.Owner, variable.Field).Find(path.Skip(1));
+    }
+
+    /// <summary>Returns the slot at a path that begins at this one's value, or null if there is none.</summary>
+    public Slot? Find(IEnumerable<string> path) => path.Aggregate((Slot?)this, (slot, name) => slot?.Find(name));
+
+    /// <summary>Assigns, adds or removes a value. A list grows and shrinks only at its end.</summary>
+    public void Set(object? value)
+    {
+        var removes = value == Absent;
+        if (Key is FieldInfo field) field.SetValue(Owner, value);
+        else if (Key is EntryKey removed && removes) ((IDictionary)Owner).Remove(removed.Value);
+        else if (Key is EntryKey entry) ((IDictionary)Owner)[entry.Value] = value;
+        else if (Owner is not IList list) typeof(ICollection<>).MakeGenericType(Type).GetMethod("Add")!.Invoke(Owner, [value]);
+        else if (removes) list.RemoveAt((int)Key);
+        else if ((int)Key == list.Count) list.Add(value);
+        else list[(int)Key] = value;
+    }
+
+    static Payload KeysOf(object dictionary) => Payload.Of(WatchedType.Of(dictionary).Element!.GenericTypeArguments[0]);
+
+    Slot? Find(string name)
+    {
+        if (Value is not { } owner) return null;
+        var layout = WatchedType.Of(owner);
+        object? key = name[0] switch
+        {
+            '.' => layout.FieldNamed(name[1..]),
+            '=' => layout.HasKeys ? new EntryKey(KeysOf(owner).Read(name[1..])!) : null,
+            _ => layout.HasStableOrder ? int.Parse(name, CultureInfo.InvariantCulture) : null,
+        };
+        return key is null ? null : new Slot(owner, key);
+    }
+}
+
+/// <summary>Distinguishes the key of a dictionary from an index.</summary>
+sealed record EntryKey(object Value);

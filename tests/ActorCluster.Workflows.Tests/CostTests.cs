@@ -1,0 +1,60 @@
+using Mail = ActorCluster.Workflows.Tests.KeptChangeTests.Mail;
+
+namespace ActorCluster.Workflows.Tests;
+
+/// <summary>Compares the bytes that steps allocate with those of steps that capture nothing. A test node runs on the test's thread.</summary>
+public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : WorkflowTest
+{
+    public enum Use { Nothing, Subject, Whole, Saves, Grows, Parallel }
+
+    public static IEnumerable<object[]> Cases =>
+        from use in Enum.GetValues<Use>().Skip(1) from size in (int[])[200, 2_000] select new object[] { use, size };
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task A_step_does_not_pay_for_data_that_it_leaves_alone(Use use, int size)
+    {
+        Options.ReplaysAfterEveryOperation = false;
+        await MeasureAsync(use, size: 20);
+
+        var baseline = await MeasureAsync(Use.Nothing, size: 200);
+        var bytes = await MeasureAsync(use, size);
+
+        output.WriteLine($"{use}, {size} steps: {bytes} bytes each, and {baseline} without captures");
+        Assert.InRange(bytes, 1_000, (use == Use.Saves ? 1.7 : 1.3) * baseline);
+    }
+
+    [Fact]
+    public Task Twenty_thousand_steps_have_the_same_budget() => A_step_does_not_pay_for_data_that_it_leaves_alone(Use.Subject, 20_000);
+
+    static async Task<string> SendAllAsync(WorkflowContext flow, Use use, int size)
+    {
+        var mails = Enumerable.Range(0, size).Select(row => new Mail { Row = row }).ToList();
+        var mailing = new Mailing("News", mails, mails.ToDictionary(mail => $"{mail.Row}"), new byte[10 * size], []);
+        foreach (var batch in mails.Chunk(use == Use.Parallel ? 20 : 1)) await Task.WhenAll(batch.Select(SendAsync));
+        return "sent";
+
+        async Task SendAsync(Mail mail)
+        {
+            if (use == Use.Nothing) await flow.Step("send", _ => Task.FromResult(4));
+            else if (use == Use.Subject) await flow.Step("send", _ => Task.FromResult(mailing.Subject.Length + mail.Row));
+            else await flow.Step("send", _ => mailing.SendAsync(mail, saves: use == Use.Saves));
+            if (use is Use.Grows or Use.Parallel) mailing.Sent.Add(mail);
+        }
+    }
+
+    async Task<long> MeasureAsync(Use use, int size)
+    {
+        Code = (flow, _) => SendAllAsync(flow, use, size);
+        var run = Test.Workflow<Scripted>($"{use} {size}");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        await run.StartAsync("");
+        await run.GetResultAsync();
+        return (GC.GetAllocatedBytesForCurrentThread() - before) / size;
+    }
+
+    sealed record Mailing(string Subject, List<Mail> Mails, Dictionary<string, Mail> ByAddress, byte[] Attachment, List<Mail> Sent)
+    {
+        public Task<int> SendAsync(Mail mail, bool saves) => Task.FromResult(saves ? mail.Row += Mails.Count : 4);
+    }
+}
