@@ -41,6 +41,41 @@ public class PrometheusMetricsTests
         Assert.DoesNotContain("at=\"7\"", metrics.Write(), StringComparison.Ordinal);
     }
 
+    /// <summary>A node that stops disposes its meters at any time. Here the first gauge does so, before the second is read.</summary>
+    [Fact]
+    public void A_meter_may_be_disposed_during_a_scrape()
+    {
+        using var metrics = new PrometheusMetrics(["Disposed.Test"]);
+        using var stopping = new Meter("Disposed.Test");
+        using var running = new Meter("Disposed.Test");
+        stopping.CreateObservableGauge("test.first", () =>
+        {
+            stopping.Dispose();
+            return 1;
+        });
+        stopping.CreateObservableGauge("test.second", () => 2);
+        running.CreateObservableGauge("test.third", () => 3);
+
+        var text = metrics.Write();
+
+        Assert.Contains("test_third 3\n", text, StringComparison.Ordinal);
+        Assert.Contains("actorcluster_metrics_dropped_total 0\n", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_gauge_that_throws_is_counted_and_does_not_hide_the_others()
+    {
+        using var metrics = new PrometheusMetrics(["Throwing.Test"]);
+        using var meter = new Meter("Throwing.Test");
+        meter.CreateObservableGauge("test.broken", int () => throw new InvalidOperationException());
+        meter.CreateObservableGauge("test.working", () => 1);
+
+        var text = metrics.Write();
+
+        Assert.Contains("test_working 1\n", text, StringComparison.Ordinal);
+        Assert.Contains("actorcluster_metrics_dropped_total 1\n", text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Series_are_distinguished_by_the_names_and_values_of_all_tags()
     {

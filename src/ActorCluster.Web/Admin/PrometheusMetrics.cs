@@ -8,7 +8,7 @@ namespace ActorCluster.Web.Admin;
 /// <summary>
 /// Collects this process's metrics and writes them in the Prometheus text format. By default it listens to the ActorCluster and Proto.Actor meters.
 /// </summary>
-public sealed class PrometheusMetrics : IDisposable
+public sealed partial class PrometheusMetrics : IDisposable
 {
     /// <summary>The content type of the text that <see cref="Write"/> returns.</summary>
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
@@ -55,6 +55,8 @@ public sealed class PrometheusMetrics : IDisposable
         _listener.Start();
     }
 
+    internal ILogger? Logger { get; init; }
+
     /// <summary>Stops collecting metrics.</summary>
     public void Dispose() => _listener.Dispose();
 
@@ -66,7 +68,7 @@ public sealed class PrometheusMetrics : IDisposable
             // New observations replace the previous ones, so that a series that no longer exists disappears.
             lock (_gate)
                 foreach (var metric in _metrics.Values.Where(m => m.IsObserved)) metric.Series.Clear();
-            _listener.RecordObservableInstruments();
+            ReadGauges();
             var text = new StringBuilder();
             lock (_gate)
             {
@@ -80,9 +82,27 @@ public sealed class PrometheusMetrics : IDisposable
         }
     }
 
+    /// <summary>The listener reads all gauges before it throws, so a broken one costs only its own series.</summary>
+    void ReadGauges()
+    {
+        try
+        {
+            _listener.RecordObservableInstruments();
+        }
+        catch (AggregateException e)
+        {
+            lock (_gate) _dropped += e.InnerExceptions.Count;
+            if (Logger is not null) LogGaugeFailed(Logger, e);
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A gauge has thrown an exception, so /metrics omits it")]
+    static partial void LogGaugeFailed(ILogger logger, Exception error);
+
     void Listen<T>(Func<T, double> number) where T : struct => _listener.SetMeasurementEventCallback<T>((instrument, value, tags, state) =>
     {
-        var metric = (Metric)state!;
+        // A gauge has no state if it is read while it is being created or disposed, as happens when a node starts or stops.
+        if (state is not Metric metric) return;
         // The series is cached by its tags, so that frequent measurements format their labels only once.
         var isCacheable = !metric.IsObserved && instrument.Meter.Tags is null && TagsComparer.CanKeep(tags);
         if (isCacheable)

@@ -43,7 +43,7 @@ sealed class HttpHandlers : IDisposable
         Deployment = new DeploymentHandler(admin);
         Sessions = new SessionHandler(settings.Guard is not null);
         SignIn = new SignInHandler(settings.Issuer, settings.Origins, logs.CreateLogger("sign-in"));
-        _metrics = settings.Metrics ? new PrometheusMetrics() : null;
+        _metrics = settings.Metrics ? new PrometheusMetrics { Logger = logs.CreateLogger("http") } : null;
     }
 
     public KeysHandler Keys { get; }

@@ -74,12 +74,11 @@ sealed class CallMeter : IDisposable
             {
                 if (instrument.Name is "actorcluster.keyspace.request.duration" or "actorcluster.grains.call.duration"
                     or "actorcluster.grains.call.failures" or "actorcluster.grains.activations")
-                    listener.EnableMeasurementEvents(instrument, this);
+                    listener.EnableMeasurementEvents(instrument);
             };
-            _listener.SetMeasurementEventCallback<double>(
-                static (instrument, seconds, tags, counts) => ((Counts)counts!).Took(instrument, seconds, tags));
-            _listener.SetMeasurementEventCallback<long>(static (_, failures, tags, counts) => ((Counts)counts!).Failed(failures, tags));
-            _listener.SetMeasurementEventCallback<int>(static (_, loaded, tags, counts) => ((Counts)counts!).KindOf(tags).Loaded = loaded);
+            _listener.SetMeasurementEventCallback<double>((instrument, seconds, tags, _) => Took(instrument, seconds, tags));
+            _listener.SetMeasurementEventCallback<long>((_, failures, tags, _) => Failed(failures, tags));
+            _listener.SetMeasurementEventCallback<int>((_, loaded, tags, _) => KindOf(tags).Loaded = loaded);
             _listener.Start();
         }
 
