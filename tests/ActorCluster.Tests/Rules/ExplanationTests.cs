@@ -39,6 +39,8 @@ public sealed class ExplanationTests
     public async Task The_debug_log_follows_a_call_from_its_arrival_to_its_reply()
     {
         await using var app = await StartAsync(new GrainKindOptions());
+        // A node has joined before it leads its partition, so its first call can need several attempts.
+        await app.Grains.Turnstile("first").Pass();
         await app.Grains.Turnstile("a").Pass();
 
         var last = await app.LoggedAsync("turnstile/a has succeeded").WaitAsync(WaitTimeout);
@@ -61,10 +63,13 @@ public sealed class ExplanationTests
         Assert.Equal(warnings, app.Warnings.Count(warning => warning.Contains("[Reentrant] has no effect") && warning.Contains("Linger")));
     }
 
-    Task<TestApplication> StartAsync(GrainKindOptions options) => TestApplication.Of(services => services
-        .AddLogging(logging => logging.AddFilter("ActorCluster.Grains", LogLevel.Debug))
-        .AddSingleton(_signals)
-        .AddGrain<TurnstileGrain>("turnstile", options)).StartAsync();
+    /// <summary>On a busy machine, an attempt with the default timeout would be retried, and the log would show both.</summary>
+    Task<TestApplication> StartAsync(GrainKindOptions options) => TestApplication.Of(
+        services => services
+            .AddLogging(logging => logging.AddFilter("ActorCluster.Grains", LogLevel.Debug))
+            .AddSingleton(_signals)
+            .AddGrain<TurnstileGrain>("turnstile", options),
+        node => node.Keyspace = node.Keyspace with { AttemptTimeout = node.RequestTimeout }).StartAsync();
 
     sealed class Signals
     {
