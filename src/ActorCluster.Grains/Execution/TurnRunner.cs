@@ -116,6 +116,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         {
             if (isFirst) call.Return(default);
             work.Seal();
+            turns.EndWork(work);
             return;
         }
 
@@ -156,7 +157,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
             lock (work) bound = work.ReadOnlyView();
         }
 
-        call.Request.Captured?.CheckBetweenTurns();
+        call.Request.Captured?.BeginTurn();
         bound.Watch(call.Request.Captured);
         call.Turn.Bind(bound, isConfined: call.Segments is not null);
     }

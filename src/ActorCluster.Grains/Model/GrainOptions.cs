@@ -74,6 +74,12 @@ public sealed record GrainOptions
     /// </summary>
     public bool StrictJson { get; init; }
 
+    /// <summary>
+    /// Gets whether every turn searches all that a grain's fields refer to for old copies of stored data, instead of a bounded part. With the
+    /// default, null, it does so in <c>GrainTest</c>, in simulations, on a test node and in the Development environment.
+    /// </summary>
+    public bool? CompleteCopyCheck { get; init; }
+
     /// <summary>Gets whether in-memory grains outlast a leader. A unit test turns it off, because there a new term stands for a lost node.</summary>
     internal bool KeepsSurvivors { get; init; } = true;
 

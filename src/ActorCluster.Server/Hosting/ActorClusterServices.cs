@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Proto.Cluster;
@@ -96,6 +97,9 @@ public static class ActorClusterServices
         development.Complete(options);
         if (ActorClusterSettings.Problems(options, [.. sections.SelectMany(s => s.Problems)], time) is { Count: > 0 } problems)
             throw StartErrors.Mark(new ActorClusterOptionsException(problems, Describe, development.Advice(options)));
+
+        if (provider.GetService<TestNode>() is not null || provider.GetService<IHostEnvironment>()?.IsDevelopment() == true)
+            options.Grains = options.Grains with { CompleteCopyCheck = options.Grains.CompleteCopyCheck ?? true };
 
         var kinds = provider.GetRequiredService<HostedKinds>();
         return new ClusterNode(options, new ClusterNodeSetup

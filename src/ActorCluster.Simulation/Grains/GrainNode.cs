@@ -80,6 +80,7 @@ sealed class GrainNode : IDisposable
         _lookup = new ReplicatedIdentityLookup(_state, options, time);
         _lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random), OutgoingFilters.Of(kinds.OutgoingFilters));
+        options = options with { CompleteCopyCheck = options.CompleteCopyCheck ?? true };
         var node = new NodeContext(_state, _links, options, _time, name) { Scheduler = new CodeScheduler(soon, waits) };
         var caller = SimCaller.Make(_links, _state, new CallOptions(), time, random);
         var observers = new ObserverRegistry(NullLoggerFactory.Instance, time) { Schedule = soon };

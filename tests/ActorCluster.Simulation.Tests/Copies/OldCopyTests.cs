@@ -15,6 +15,9 @@ public sealed class OldCopyTests : WorkshopTest
         ["task"] = (job => Task.FromResult(job), kept => ((Task<Job>)kept).GetAwaiter().GetResult()),
         ["query"] = (job => new[] { job }.Where(one => one is not null), kept => ((IEnumerable<Job>)kept).First()),
         ["memory cache"] = (InMemoryCache, kept => ((IMemoryCache)kept).Get<Job>(1)!),
+        ["structs"] = (job => new (int, (Job, int)?)[] { (1, (job, 2)) }, kept => (((int, (Job Job, int)? Inner)[])kept)[0].Inner!.Value.Job),
+        ["boxed struct"] = (job => KeyValuePair.Create(1, job), kept => ((KeyValuePair<int, Job>)kept).Value),
+        ["grid"] = (job => new[,] { { null, null, null }, { null, job, null } }, kept => ((Job[,])kept)[1, 1]),
         ["long list"] = (job => Enumerable.Range(0, 5000).Select(_ => new Job()).Append(job).ToList(), kept => ((List<Job>)kept)[^1]),
     };
 

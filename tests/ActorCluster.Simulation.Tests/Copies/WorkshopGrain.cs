@@ -14,6 +14,8 @@ public interface IWorkshop : IGrain
     Task Interleaved(int script);
 
     Task Count();
+
+    IAsyncEnumerable<int> Stream();
 }
 
 public sealed class Job
@@ -35,8 +37,12 @@ public sealed class Tool
     public Action? Used { get; set; }
 }
 
+public record Product(string Sku, decimal Price);
+
 public sealed class Workshop
 {
+    public Product? Favorite { get; set; }
+
     public Tool? Tool { get; set; }
 
     public HashSet<Job>? Urgent { get; set; }
@@ -81,7 +87,7 @@ public sealed class WorkshopGrain(IReadOnlyList<Func<WorkshopGrain, Task>> scrip
 
     public void RemindLater(string name) => Remind(name, TimeSpan.FromDays(1), to => to.Workshop(Identity).Count());
 
-    public void StartTicks(Action tick) => StartTimer(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(10), tick);
+    public IDisposable StartTicks(Action tick) => StartTimer(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(10), tick);
 
     public new void RunInBackground(Func<BackgroundWork, Task> work) => base.RunInBackground(work);
 
@@ -90,6 +96,16 @@ public sealed class WorkshopGrain(IReadOnlyList<Func<WorkshopGrain, Task>> scrip
     public Task Reading(int script) => scripts[script](this);
 
     public Task Interleaved(int script) => scripts[script](this);
+
+    public async IAsyncEnumerable<int> Stream()
+    {
+        var kept = Kept;
+        while (kept is not null)
+        {
+            await Task.Yield();
+            yield return State.Messages;
+        }
+    }
 
     public Task Count() => Task.FromResult(State.Messages++);
 }

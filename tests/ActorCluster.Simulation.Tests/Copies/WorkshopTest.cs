@@ -13,6 +13,12 @@ public abstract class WorkshopTest : RuleTest, IDisposable
 
     protected void InWorkshop(Func<Task> scenario) => Run(kinds => kinds.Add("workshop", () => new WorkshopGrain(_scripts)), scenario);
 
+    protected void InWorkshop(bool isComplete, Func<Task> scenario)
+    {
+        Options = Options with { Grains = new() { CompleteCopyCheck = isComplete } };
+        InWorkshop(scenario);
+    }
+
     public void Dispose()
     {
         _log.Dispose();

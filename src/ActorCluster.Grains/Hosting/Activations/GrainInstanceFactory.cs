@@ -96,6 +96,7 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
             if (grain is IIncomingGrainFilter own && own.Covers(kind)) grain.Filters = [.. grain.Filters, own];
             grain.Client = client;
             grain.FaultLog = node.FaultLog;
+            if (node.Options.CompleteCopyCheck == true) grain.SearchLimit = SearchLimit.Complete;
             grain.Scope = _effects;
             grain.LiveBudget = execution.LiveStates;
             topics.Connect(grain, activation);

@@ -17,6 +17,9 @@ public abstract partial class ReplicatedGrain
     /// <summary>The node's log of faults in application code.</summary>
     internal HandlerLog? FaultLog { get; set; }
 
+    /// <summary>How far each field and delegate is searched for old copies.</summary>
+    internal SearchLimit SearchLimit { get; set; } = SearchLimit.Bounded;
+
     /// <summary>Whether the grain's activation accepts messages.</summary>
     internal bool IsActive { get; set; }
 

@@ -107,6 +107,7 @@ public sealed class GrainTurns
     internal UnitOfWork BeginWork(GrainBasis basis, bool isReadOnly = false)
     {
         var work = new UnitOfWork(_grain, basis, isReadOnly);
+        _fields?.BeginTurn(isReadOnly, isAlone: !isReadOnly || !_isWriting);
         if (isReadOnly) return work;
         _isWriting = true;
         if (_shared?.IsClaimed() == false) _shared = null;
@@ -169,8 +170,16 @@ public sealed class GrainTurns
             WatchDroppedCopies(work);
         }
 
-        if (!work.IsReadOnly) _isWriting = false;
+        EndWork(work);
         return result;
+    }
+
+    /// <summary>Notes the end of a turn that has completed or was skipped.</summary>
+    internal void EndWork(UnitOfWork work)
+    {
+        if (work.IsReadOnly) return;
+        _isWriting = false;
+        _fields?.EndWrite();
     }
 
     /// <summary>Ends one call of a transaction. Its next call then finds no object that this one has shared with other code.</summary>
@@ -184,6 +193,7 @@ public sealed class GrainTurns
             CheckKeptObjects(work);
             if (work.SharesCopies) _shared?.DetachInTurn(work);
             else work.ReleaseCopies();
+            _fields?.BeginTurn(work.IsReadOnly, isAlone: false);
             return reply;
         }
         catch (NotSupportedException)
@@ -210,7 +220,7 @@ public sealed class GrainTurns
     void WatchDroppedCopies(UnitOfWork work)
     {
         if (_fields is null && work.Delegates is null) return;
-        var dropped = TurnParts.None.WithOld([.. work.Copies, .. work.RolledBackCopies]);
+        var dropped = TurnParts.OfFailed(work);
         _fields?.AfterFailure(dropped, isAlone: !work.IsReadOnly || !_isWriting);
         foreach (var captured in work.Delegates ?? []) captured.AfterFailure(dropped);
     }

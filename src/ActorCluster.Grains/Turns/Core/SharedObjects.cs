@@ -61,8 +61,8 @@ sealed class ObjectClaim
 /// <param name="fields">Its fields, or null if they hold only services.</param>
 sealed class SharedObjects(ReplicatedGrain grain, GrainFields? fields)
 {
-    /// <summary>The number of references that are followed from the grain's fields. Beyond it, they may refer to any object.</summary>
-    const int MaxSteps = 10_000;
+    /// <summary>A larger field may refer to any object. This decides what is cloned, so it is the same in tests and in production.</summary>
+    static readonly SearchLimit Limit = new(10_000, 10_000);
 
     readonly HashSet<ObjectClaim> _claims = [];
 
@@ -128,7 +128,7 @@ sealed class SharedObjects(ReplicatedGrain grain, GrainFields? fields)
         var copies = work.Copies.Where(copy => copy.Collection is null || values.Contains(copy.Value)).ToList();
         var parts = Detach(work, copies);
         _after = work.Checkpoint(result, values) with { Parts = parts };
-        _signals = SearchFields([])?.Where(ReferenceSearch.IsSignal).ToList();
+        _signals = SearchFields([], ReferenceSearch.IsSignal);
     }
 
     /// <summary>Separates the copies from what one call of a transaction has added to them, before its next call starts.</summary>
@@ -161,19 +161,19 @@ sealed class SharedObjects(ReplicatedGrain grain, GrainFields? fields)
         // The code of a method that continues may refer to anything that it has added.
         var hasReturned = work.Claims is null && !_hasAdoptedChanges;
         if (hasReturned && work == _borrower && (_partsInTurn ?? _before?.Parts) is { } earlier)
-            NewObjects.Detach(copies, earlier, () => _signals is null ? null : SearchFields(_signals));
+            NewObjects.Detach(copies, earlier, added => _signals is null ? null : SearchFields(_signals, added.Contains));
         return copies.SelectMany(copy => copy.Parts).ToHashSet(ReferenceEqualityComparer.Instance);
     }
 
-    /// <summary>Returns what the grain's code can reach from its fields and some other objects, or null if that is too much to list.</summary>
-    HashSet<object>? SearchFields(List<object> others)
+    /// <summary>Selects from what the grain's fields and some other objects refer to, or returns null if that is too much to list.</summary>
+    List<object>? SearchFields(List<object> others, Func<object, bool> selects)
     {
         var values = fields?.Values.ToList() ?? [];
-        var reached = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var steps = GrainFields.SearchOf(grain).Run(others.Concat(values.Select(field => field.Value)), reached, static _ => false, MaxSteps);
-        if (steps >= MaxSteps) return null;
-        reached.ExceptWith(values.Where(field => field.IsReadOnly && !ReferenceSearch.IsSignal(field.Value)).Select(field => field.Value));
-        return reached;
+        object[] roots = [.. others, .. values.Select(field => field.Value)];
+        using var reached = ReachedObjects.Rent();
+        if (!reached.Search(roots, Limit, GrainFields.SearchOf(grain), static (value, reached, search) => search.Follow(value, reached))) return null;
+        var outside = values.Where(field => field.IsReadOnly && !ReferenceSearch.IsSignal(field.Value)).Select(field => field.Value);
+        return [.. reached.Objects.Where(selects).Except<object>(outside, ReferenceEqualityComparer.Instance)];
     }
 
     bool TryUndoLastTurn() => !_hasAdoptedChanges && _before?.TryRestore() == true;

@@ -11,9 +11,6 @@ namespace ActorCluster.Grains;
 /// <param name="services">The types that the grain's constructors take.</param>
 sealed class ReferenceSearch(Type[] services)
 {
-    /// <summary>Skipping an empty element of an array costs far less than following a reference.</summary>
-    const int EmptyItemsPerStep = 32;
-
     /// <summary>The framework types other than collections that hold a value for application code.</summary>
     static readonly string[] HolderPrefixes =
     [
@@ -22,6 +19,9 @@ sealed class ReferenceSearch(Type[] services)
     ];
 
     static readonly TypeCache<bool> Enterable = new(CanEnter);
+    static readonly TypeCache<PropertyInfo?> Results =
+        new(static task => task.GetProperty(nameof(Task<>.Result)) is { } result && ObjectLayout.CanRefer(result.PropertyType) ? result : null);
+
     static readonly TypeCache<bool> InRuntime =
         new(static type => type.Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Any(metadata => metadata.Key == "ActorClusterRuntime"));
 
@@ -36,28 +36,27 @@ sealed class ReferenceSearch(Type[] services)
 
     public static bool IsSignal(Type type) => type.Namespace is "System.Threading.Channels" or "System.Threading.Tasks";
 
-    /// <summary>Searches from some objects, and returns the number of references that it has followed.</summary>
-    /// <param name="roots">The first objects.</param>
-    /// <param name="visited">Receives the objects that it has reached, except those at which it stops.</param>
-    /// <param name="stopsAt">Returns whether the search ends at an object. It can be called several times for one.</param>
-    /// <param name="maxSteps">The number of references after which it stops.</param>
-    public int Run(IEnumerable<object?> roots, HashSet<object> visited, Func<object, bool> stopsAt, int maxSteps = int.MaxValue)
+    /// <summary>Adds the references of an object to a search.</summary>
+    public void Follow(object value, ReachedObjects reached)
     {
-        var pending = new Stack<object?>(roots);
-        var steps = 0;
-        while (steps < maxSteps && pending.TryPop(out var next))
+        var isContainer = ObjectLayout.Of(value).IsContainer;
+        if (!isContainer && (EntersOnlyContainers || IsService(value))) return;
+        if (value is Delegate function)
         {
-            steps++;
-            if (next is null or string) continue;
-            // A boxed struct is a new object each time, so it is neither recorded nor a part of a copy.
-            if (next is not ValueType && (stopsAt(next) || !visited.Add(next))) continue;
-
-            // The search keeps what it visits alive, so it does not continue behind a weak reference.
-            if (WeakTargetOf(next) is { } target) stopsAt(target);
-            steps += PushReferencesOf(next, pending);
+            foreach (var part in Delegate.EnumerateInvocationList(function)) reached.Add(part.Target);
         }
-
-        return steps;
+        else if (value is Task task)
+        {
+            if (task.IsCompletedSuccessfully) reached.Add(Results.Of(task.GetType())?.GetValue(task));
+        }
+        else if (isContainer || Enterable.Of(value.GetType()))
+        {
+            reached.AddLinksOf(value);
+        }
+        else
+        {
+            reached.Add(WeakTargetOf(value));
+        }
     }
 
     static object? WeakTargetOf(object value)
@@ -69,29 +68,11 @@ sealed class ReferenceSearch(Type[] services)
         return target[0];
     }
 
-    bool IsService(object value) => Array.Exists(services, service => service.IsInstanceOfType(value));
-
-    int PushReferencesOf(object value, Stack<object?> pending)
+    bool IsService(object value)
     {
-        var layout = ObjectLayout.Of(value);
-        if (!layout.IsContainer && (EntersOnlyContainers || IsService(value))) return 0;
-        if (value is Delegate function)
-        {
-            foreach (var part in Delegate.EnumerateInvocationList(function)) pending.Push(part.Target);
-        }
-        else if (value is Task task)
-        {
-            if (task.IsCompletedSuccessfully) pending.Push(task.GetType().GetProperty(nameof(Task<>.Result))?.GetValue(task));
-        }
-        else if (layout.IsContainer || Enterable.Of(value.GetType()))
-        {
-            foreach (var link in layout.Links) pending.Push(link.GetValue(value));
-        }
-
-        if (!layout.HasLinkedItems) return 0;
-        foreach (var item in (Array)value)
-            if (item is not null) pending.Push(item);
-        return ((Array)value).Length / EmptyItemsPerStep;
+        foreach (var service in services)
+            if (service.IsInstanceOfType(value)) return true;
+        return false;
     }
 
     static bool CanEnter(Type type)

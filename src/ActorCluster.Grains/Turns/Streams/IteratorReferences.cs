@@ -11,8 +11,8 @@ namespace ActorCluster.Grains.Streams;
 /// </summary>
 sealed class IteratorReferences
 {
-    /// <summary>The number of references that are followed from the iterator's variables. Beyond it, every copy counts as referred to.</summary>
-    const int MaxSteps = 10_000;
+    /// <summary>Larger variables may refer to any copy. This decides what is shared, so it is the same in tests and in production.</summary>
+    static readonly SearchLimit Limit = new(10_000, 2500);
 
     readonly IteratorCopies _kept = new();
     ObjectClaim? _claim;
@@ -35,10 +35,13 @@ sealed class IteratorReferences
         Release();
         HasWritten |= hasChanges;
         if (!work.HasCopies && !_kept.Copies.Any()) return;
-        var variables = new ObjectGraph(enumerator, IsVariable, MaxSteps);
-        var objects = variables.IsComplete ? variables.Objects : null;
+        using var variables = ReachedObjects.Rent();
+        var isComplete = variables.Search(enumerator, Limit, IsVariable, static (value, reached, enters) =>
+        {
+            if (enters(value)) reached.AddLinksOf(value);
+        });
         var current = work.Copies.ToList();
-        if (_kept.HasLostChange(current, objects, copy => work.IsReadOnly ? !copy.LooksUnchanged() : !copy.IsUnchanged()))
+        if (_kept.HasLostChange(current, variables, isComplete, copy => work.IsReadOnly ? !copy.LooksUnchanged() : !copy.IsUnchanged()))
             throw new InvalidOperationException(
                 $"An iterator of {work.Grain.GetType().Name} changed an outdated part of State or of a collection, so the change cannot be " +
                 "stored. Keep a key or an index across an await or a yield, and read the value again.");
@@ -57,7 +60,7 @@ sealed class IteratorReferences
     }
 
     /// <summary>The runtime's own objects and services are not searched.</summary>
-    static bool IsVariable(object value, ObjectLayout layout) =>
+    static bool IsVariable(object value) =>
         value is not (MemberInfo or IGrainCaller or IServiceProvider or TimeProvider or SynchronizationContext or CallScope)
         && value is not (ReplicatedGrain or GrainIterator or Turn or CollectionOfTurn or CollectionView or ValueCodec)
         && !TypeRules.IsInfrastructure(value.GetType());

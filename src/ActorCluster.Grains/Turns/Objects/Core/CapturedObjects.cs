@@ -5,7 +5,6 @@ sealed class CapturedObjects
 {
     readonly ReplicatedGrain _grain;
     readonly string _name;
-    readonly Delegate _code;
     readonly ObjectWatch _watch;
 
     /// <summary>Whether the objects belong to suspended methods too, whose turns store their changes.</summary>
@@ -15,8 +14,8 @@ sealed class CapturedObjects
     {
         _grain = grain;
         _name = name;
-        _code = code;
-        _watch = new ObjectWatch(GrainFields.SearchOf(grain));
+        var search = GrainFields.SearchOf(grain);
+        _watch = new ObjectWatch(this, [new(name, _ => code, search), new(name, _ => LatestTurn, search)], grain.SearchLimit);
     }
 
     /// <summary>Gets whether the delegate also runs between its turns, as background work does.</summary>
@@ -38,15 +37,25 @@ sealed class CapturedObjects
     /// <summary>Logs a change that was made outside a turn, where no call can fail. It then accepts the objects as they are.</summary>
     public void CheckBetweenTurns()
     {
-        if (!RunsBetweenTurns || _areShared) _watch.Rebase();
-        else if (_watch.TakeLostChange(TurnParts.None) is not null) _grain.FaultLog?.ChangeDiscarded(_grain.Kind, _grain.Identity, _name);
+        // Other turns may change and store what a timer has captured, or what suspended methods share.
+        var isShared = !RunsBetweenTurns || _areShared;
+        _watch.NoteOutsideChanges(isShared);
+        if (isShared) return;
+        if (_watch.TakeLostChanges(TurnParts.None).Any()) _grain.FaultLog?.ChangeDiscarded(_grain.Kind, _grain.Identity, _name);
+    }
+
+    public void BeginTurn()
+    {
+        CheckBetweenTurns();
+        _watch.BeginWrite();
     }
 
     /// <summary>Accepts what a turn has done to the objects, because it has failed anyway, and finds those that it has captured.</summary>
     public void AfterFailure(TurnParts dropped)
     {
         _watch.Rebase();
-        _watch.Update([_code, LatestTurn], dropped, static (_, wasOwn) => wasOwn);
+        _watch.Update(dropped);
+        _watch.EndWrite();
     }
 
     /// <summary>Checks the objects after a turn that has run or created the delegate, and finds those that it captures from now on.</summary>
@@ -55,11 +64,12 @@ sealed class CapturedObjects
     /// <exception cref="InvalidOperationException">A captured object has changed.</exception>
     public void Check(TurnParts current, bool areShared)
     {
-        var lost = _watch.TakeLostChange(current);
+        var lost = _watch.TakeLostChanges(current).MaxBy(change => change.FailsTurn);
         _areShared |= areShared;
-        _watch.Update([_code, LatestTurn], current, static (_, wasOwn) => wasOwn);
+        _watch.Update(current);
+        _watch.EndWrite();
         if (lost is null) return;
-        if (lost.IsBorrowed)
+        if (!lost.FailsTurn)
         {
             _grain.FaultLog?.KeptObjectChanged(_grain.Kind, _grain.Identity, _name, lost.IsStoredElsewhere);
             return;

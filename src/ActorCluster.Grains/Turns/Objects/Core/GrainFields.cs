@@ -10,13 +10,13 @@ sealed class GrainFields
 
     readonly ReplicatedGrain _grain;
     readonly ClassFields _class;
-    readonly FieldWatch?[] _watched;
+    readonly ObjectWatch _watch;
 
     GrainFields(ReplicatedGrain grain, ClassFields fields)
     {
         _grain = grain;
         _class = fields;
-        _watched = new FieldWatch?[fields.Fields.Length];
+        _watch = new ObjectWatch(grain, fields.Fields, grain.SearchLimit);
     }
 
     /// <summary>Returns the search that suits a grain's class.</summary>
@@ -33,8 +33,7 @@ sealed class GrainFields
         var known = Known.Of(grain.GetType());
         if (known.Fields.Length == 0) return null;
         var fields = new GrainFields(grain, known);
-        if (constructed is not null) fields.Search(new TurnParts([constructed], null), mayBorrow: false);
-        else if (known.HasHelpers) fields.Search(TurnParts.None, mayBorrow: false);
+        if (constructed is not null) fields._watch.Update(new TurnParts([constructed], null));
         return fields;
     }
 
@@ -45,13 +44,23 @@ sealed class GrainFields
         where value is not null && !declared.IsInjected
         select (value, declared.Info.IsInitOnly);
 
+    /// <param name="isReadOnly">Whether the turn can store nothing.</param>
+    /// <param name="isAlone">Whether no other turn can have changed the objects.</param>
+    public void BeginTurn(bool isReadOnly, bool isAlone)
+    {
+        if (isAlone) _watch.NoteOutsideChanges();
+        if (!isReadOnly) _watch.BeginWrite();
+    }
+
+    public void EndWrite() => _watch.EndWrite();
+
     /// <summary>Accepts what a turn has done to the kept objects, because it has failed anyway, and finds those that it has kept.</summary>
     /// <param name="dropped">The turn's copies.</param>
     /// <param name="isAlone">Whether no other turn can have changed the objects.</param>
     public void AfterFailure(TurnParts dropped, bool isAlone)
     {
-        for (var i = 0; isAlone && i < _watched.Length; i++) _watched[i]?.Rebase();
-        Search(dropped, mayBorrow: true);
+        if (isAlone) _watch.Rebase();
+        _watch.Update(dropped);
     }
 
     /// <summary>Checks the kept objects after a turn has saved its copies, and finds those that are kept from now on.</summary>
@@ -61,20 +70,18 @@ sealed class GrainFields
     public void Check(UnitOfWork work, bool isAlone)
     {
         var hasNoCopies = !work.HasCopies && work.RolledBackCopies.Count == 0;
-        if (hasNoCopies && Array.TrueForAll(_watched, static watched => watched?.IsEmpty != false)) return;
+        if (hasNoCopies && _watch.IsEmpty) return;
         var current = TurnParts.Of(work);
         string? problem = null;
-        for (var i = 0; isAlone && i < _watched.Length; i++)
+        foreach (var lost in isAlone ? _watch.TakeLostChanges(current) : [])
         {
-            if (_watched[i]?.TakeLostChange(current) is not { } lost) continue;
             // A read stores nothing anyway, and may fill a private cache of a value.
             if (work.IsReadOnly && lost.Collection is not null) continue;
-            var name = _class.Fields[i].Name;
-            if (lost.IsBorrowed) _grain.FaultLog?.KeptObjectChanged(_grain.Kind, _grain.Identity, name, lost.IsStoredElsewhere);
-            else problem = $"{_grain.GetType().Name}.{name} refers to {lost.Description}";
+            if (lost.FailsTurn) problem = $"{_grain.GetType().Name}.{lost.Holder} refers to {lost.Description}";
+            else _grain.FaultLog?.KeptObjectChanged(_grain.Kind, _grain.Identity, lost.Holder, lost.IsStoredElsewhere);
         }
 
-        Search(current, mayBorrow: true);
+        _watch.Update(current);
         if (problem is null) return;
         throw new InvalidOperationException(
             $"{problem} from an earlier turn, and a change to that copy is not stored. " +
@@ -82,19 +89,7 @@ sealed class GrainFields
             "[NonSerialized], which disables this check.");
     }
 
-    void Search(TurnParts current, bool mayBorrow)
-    {
-        for (var i = 0; i < _watched.Length; i++)
-        {
-            var field = _class.Fields[i];
-            var value = field.Info.GetValue(_grain);
-            if (value is null && _watched[i] is null) continue;
-            var watched = _watched[i] ??= new FieldWatch(field.IsInjected ? _class.SearchOfServices : _class.Search);
-            watched.Update(value, current, (part, wasOwn) => mayBorrow && (part == value ? field.Info.IsInitOnly : wasOwn));
-        }
-    }
-
-    readonly record struct Field(FieldInfo Info, string Name, bool IsInjected);
+    sealed record Field(FieldInfo Info, bool IsInjected, ReferenceSearch Search) : Holder(MemberDiscovery.SourceName(Info), Info.GetValue, Search);
 
     /// <summary>The fields of a grain class that can refer to stored data.</summary>
     sealed class ClassFields
@@ -106,7 +101,7 @@ sealed class GrainFields
                 .Where(type => type != typeof(object))
                 .ToArray();
             Search = new ReferenceSearch(services);
-            SearchOfServices = new ReferenceSearch(services) { EntersOnlyContainers = true };
+            var searchOfServices = new ReferenceSearch(services) { EntersOnlyContainers = true };
             Fields =
             [
                 .. from field in MemberDiscovery.FieldsOf(grain)
@@ -115,20 +110,15 @@ sealed class GrainFields
                    let isFixed = field.IsInitOnly || field.Name.EndsWith(">P", StringComparison.Ordinal)
                    let isInjected = isFixed && field.FieldType != typeof(object) && Array.Exists(services, field.FieldType.IsAssignableFrom)
                    where !isInjected || ObjectLayout.OfType(field.FieldType).IsContainer
-                   select new Field(field, MemberDiscovery.SourceName(field), isInjected),
+                   orderby isInjected // Each object is visited once, so the searches that enter more come first.
+                   select new Field(field, isInjected, isInjected ? searchOfServices : Search),
             ];
-            HasHelpers = Array.Exists(Fields, field => !ObjectLayout.OfType(field.Info.FieldType).IsContainer);
             HasSignals = Array.Exists(Fields, field => PassesObjects(field.Info.FieldType));
         }
 
         public Field[] Fields { get; }
 
-        /// <summary>Gets whether a field can hold an object of the application, whose own members a turn may lend to the state.</summary>
-        public bool HasHelpers { get; }
-
         public ReferenceSearch Search { get; }
-
-        public ReferenceSearch SearchOfServices { get; }
 
         public bool HasSignals { get; }
 

@@ -13,7 +13,13 @@ sealed class ObjectImage
     public bool IsComplete { get; private set; } = true;
 
     /// <summary>Returns true if the graph has certainly not changed.</summary>
-    public bool IsCurrent() => IsComplete && _objects.TrueForAll(static known => known.Layout.HaveSameFields(known.Original, known.Copy));
+    public bool IsCurrent() => IsComplete && !HasChangeInFirst(Count);
+
+    public int Count => _objects.Count;
+
+    /// <summary>Compares the fields of the objects that are nearest to the root.</summary>
+    public bool HasChangeInFirst(int count) =>
+        _objects.FindIndex(0, Math.Min(count, Count), static known => !known.Layout.HaveSameFields(known.Original, known.Copy)) >= 0;
 
     /// <summary>Gets the objects that can change.</summary>
     public IEnumerable<object> Objects => _objects.Select(known => known.Original);

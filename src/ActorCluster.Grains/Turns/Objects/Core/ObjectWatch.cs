@@ -2,12 +2,22 @@ using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains;
 
-/// <summary>The parts of earlier copies that one field or one delegate refers to. Its size follows that of what the code keeps itself.</summary>
-sealed class ObjectWatch(ReferenceSearch search)
+/// <summary>A field or a delegate, in which application code can keep objects from one turn to the next.</summary>
+/// <param name="Name">Its name in messages.</param>
+/// <param name="ValueIn">Reads it from its owner.</param>
+/// <param name="Search">Follows its references.</param>
+record Holder(string Name, Func<object, object?> ValueIn, ReferenceSearch Search);
+
+/// <summary>The parts of earlier copies that some holders refer to. Between turns, it remembers nothing about any other object.</summary>
+sealed class ObjectWatch(object owner, IReadOnlyList<Holder> holders, SearchLimit limit)
 {
     Dictionary<object, KeptObject>? _kept;
-    HashSet<object>? _ownObjects;
-    int _searches;
+
+    /// <summary>What the code had when the open writing turn began. These objects are its own, even if the turn stores them.</summary>
+    ReachedObjects? _own;
+
+    /// <summary>The holders that had more objects than <see cref="_own"/> lists.</summary>
+    List<Holder>? _large;
 
     public bool IsEmpty => _kept is not { Count: > 0 };
 
@@ -18,53 +28,84 @@ sealed class ObjectWatch(ReferenceSearch search)
         foreach (var kept in _kept.Values) kept.Rebase();
     }
 
-    public bool Contains(object value) => _kept?.ContainsKey(value) == true;
-
-    /// <summary>Returns whether the last search has reached an object that was not a part of a copy.</summary>
-    public bool WasOwn(object value) => _ownObjects?.Contains(value) == true;
-
-    /// <summary>Returns a change that a turn does not store, or null. It prefers one to an object that is not borrowed.</summary>
-    public LostChange? TakeLostChange(TurnParts current)
+    /// <inheritdoc cref="KeptObject.NoteOutsideChanges"/>
+    public void NoteOutsideChanges(bool areExpected = false)
     {
-        if (_kept is null) return null;
-        LostChange? lost = null;
+        if (_kept is null) return;
+        foreach (var kept in _kept.Values) kept.NoteOutsideChanges(areExpected);
+    }
+
+    /// <summary>Lists the code's own objects before a turn that can store them.</summary>
+    public void BeginWrite()
+    {
+        EndWrite();
+        _own = ReachedObjects.Rent();
+        for (var i = 0; i < holders.Count; i++)
+            if (!Search(holders[i], _own, TurnParts.None)) (_large ??= []).Add(holders[i]);
+    }
+
+    public void EndWrite()
+    {
+        _own?.Dispose();
+        _own = null;
+        _large?.Clear();
+    }
+
+    /// <summary>Returns the changes that a turn does not store, and accepts them.</summary>
+    public IEnumerable<LostChange> TakeLostChanges(TurnParts current)
+    {
+        if (_kept is null) return [];
+        List<LostChange> lost = [];
         foreach (var kept in _kept.Values)
-            if (kept.TakeLostChange(current) is { } change && lost?.IsBorrowed != false) lost = change;
+            if (kept.TakeLostChange(current) is { } change) lost.Add(change);
         return lost;
     }
 
-    /// <summary>Finds the parts of a turn's copies that are kept from now on, and forgets the objects that are no longer referred to.</summary>
-    /// <param name="roots">What the code holds.</param>
-    /// <param name="current">The turn's copies.</param>
-    /// <param name="isBorrowed">Decides whether a new part is borrowed, given whether the previous search has reached it.</param>
-    /// <returns>The number of references that were followed.</returns>
-    public int Update(object?[] roots, TurnParts current, Func<object, bool, bool> isBorrowed)
+    /// <summary>Finds the parts of a turn's copies that are kept from now on, and forgets those that the search no longer reaches.</summary>
+    public void Update(TurnParts current)
     {
-        _searches++;
-        var visited = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var steps = search.Run(roots, visited, Keeps);
-        _ownObjects = visited;
-        if (_kept is null) return steps;
-        foreach (var (value, kept) in _kept)
-            if (kept.LastFound != _searches) _kept.Remove(value);
-        return steps;
+        using var reached = ReachedObjects.Rent();
+        for (var i = 0; i < holders.Count; i++) Search(holders[i], reached, current);
+        if (_kept is null) return;
+        foreach (var (value, _) in _kept)
+            if (!reached.Contains(value)) _kept.Remove(value);
+    }
 
-        bool Keeps(object value)
+    bool Search(Holder holder, ReachedObjects reached, TurnParts current) => reached.Search(
+        holder.ValueIn(owner), limit, (Watch: this, holder, current),
+        static (value, reached, state) => state.Watch.Visit(value, reached, state.holder, state.current));
+
+    void Visit(object value, ReachedObjects reached, Holder holder, TurnParts current)
+    {
+        if (_kept is not null && _kept.TryGetValue(value, out var kept))
         {
-            if (_kept?.GetValueOrDefault(value) is not { } kept)
-            {
-                if (current.OriginOf(value) is not { } copy || ObjectLayout.Of(value).IsImmutable) return false;
-                copy.IsKept = true;
-                kept = new KeptObject(value, copy, current) { IsBorrowed = isBorrowed(value, WasOwn(value)) };
-                (_kept ??= new(ReferenceEqualityComparer.Instance))[value] = kept;
-            }
-            else
-            {
-                kept.FollowIfStored(current);
-            }
-
-            kept.LastFound = _searches;
-            return true;
+            kept.Holder = holder.Name;
+            kept.FollowIfStored(current);
         }
+        else if (value is not ValueType && current.OriginOf(value) is { } copy && CanChange(value.GetType()))
+        {
+            Keep(value, copy, holder, current);
+        }
+        else
+        {
+            holder.Search.Follow(value, reached);
+        }
+    }
+
+    static bool CanChange(Type type)
+    {
+        var isFixedCollection = type.Namespace is "System.Collections.Immutable" or "System.Collections.Frozen";
+        return isFixedCollection ? LinkReaders.Of(type) is not null : !ObjectLayout.OfType(type).IsImmutable;
+    }
+
+    void Keep(object part, WorkingCopy copy, Holder holder, TurnParts current)
+    {
+        var isReadValue = copy.Collection is not null && !copy.IsAssigned && part == copy.Value;
+        // The part may come from beyond the limit of the search, so doubt counts in favor of the code.
+        var mayBeUnlisted = !isReadValue && _large?.Count > 0;
+        var isOwn = _own?.Contains(part) == true || (mayBeUnlisted && _large!.Contains(holder) && part != holder.ValueIn(owner));
+        copy.IsKept = true;
+        _kept ??= new(ReferenceEqualityComparer.Instance);
+        _kept[part] = new KeptObject(part, copy, current, limit) { Holder = holder.Name, IsBorrowed = isOwn, MayBeShared = isOwn || mayBeUnlisted };
     }
 }

@@ -7,7 +7,12 @@ namespace ActorCluster.Grains;
 /// <param name="work">The turn's work, or null outside a turn.</param>
 sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
 {
+    /// <summary>Up to this number of copies, asking each is cheaper than listing the parts of all.</summary>
+    const int FewCopies = 4;
+
     readonly WorkingCopy[] _copies = [.. copies];
+    IReadOnlySet<object>?[]? _parts;
+    long? _bytes;
     Dictionary<object, WorkingCopy>? _owners;
     Dictionary<object, WorkingCopy>? _oldOwners;
     Dictionary<object, int>? _positions;
@@ -22,8 +27,8 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
     /// <summary>Gets a copy of the state from before the turn, or null outside a turn.</summary>
     public WorkingCopy? EarlierState => field ??= work?.Grain.Model.Read(work.Basis.State);
 
-    /// <summary>Gets the copies that the turn has saved, and the old ones.</summary>
-    public IEnumerable<WorkingCopy> All => _copies.Union(Old);
+    /// <summary>Gets the size of the saved copies.</summary>
+    public long Bytes => _copies.Length == 0 ? 0 : _bytes ??= _copies.Sum(copy => (long)copy.Bytes.Length);
 
     /// <summary>Gets the copies that the turn does not store, but that application code may have kept too.</summary>
     WorkingCopy[] Old { get; init; } = [];
@@ -31,35 +36,29 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
     /// <summary>Returns the saved copies of a turn, with those that it has rolled back.</summary>
     public static TurnParts Of(UnitOfWork work) => new(work.Copies, work) { Old = [.. work.RolledBackCopies] };
 
-    public TurnParts WithOld(IEnumerable<WorkingCopy> others) => others.Any() ? new(_copies, work) { Old = [.. Old.Union(others)] } : this;
+    /// <summary>Returns the copies of a turn that has failed, and so has saved none.</summary>
+    public static TurnParts OfFailed(UnitOfWork work) => new([], null) { Old = [.. work.Copies.Union(work.RolledBackCopies)] };
 
     /// <summary>Returns the saved or old copy that an object is a part of, or null.</summary>
     public WorkingCopy? OriginOf(object value)
     {
         if (OwnerOf(value) is { } owner) return owner;
-        if (Old.Length == 0) return null;
-        if (_oldOwners is not null) return _oldOwners.GetValueOrDefault(value);
-        _oldOwners = new(ReferenceEqualityComparer.Instance);
-        foreach (var copy in Old)
-        {
-            foreach (var part in UnsavedPartsOf(copy)) _oldOwners[part] = copy;
-        }
-
-        return _oldOwners.GetValueOrDefault(value);
+        return Old.Length == 0 ? null : (_oldOwners ??= OwnersOf(Old, UnsavedPartsOf)).GetValueOrDefault(value);
     }
 
     /// <summary>Returns the saved copy that an object is a part of, or null.</summary>
     public WorkingCopy? OwnerOf(object value)
     {
         if (_owners is not null) return _owners.GetValueOrDefault(value);
-        if (!Array.Exists(_copies, copy => copy.MayContain(value))) return null;
-        _owners = new(ReferenceEqualityComparer.Instance);
-        foreach (var copy in _copies)
+        for (var i = _copies.Length - 1; i >= 0; i--)
         {
-            foreach (var part in copy.Parts) _owners[part] = copy;
+            if (!_copies[i].MayContain(value)) continue;
+            if (_copies.Length > FewCopies) return (_owners = OwnersOf(_copies, static copy => copy.Parts)).GetValueOrDefault(value);
+            _parts ??= new IReadOnlySet<object>?[_copies.Length];
+            if ((_parts[i] ??= _copies[i].Parts).Contains(value)) return _copies[i];
         }
 
-        return _owners.GetValueOrDefault(value);
+        return null;
     }
 
     /// <summary>Returns whether the turn has stored an object that equals an old one, as <c>State.Lines = [.. _lines]</c> does.</summary>
@@ -98,6 +97,17 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
 
     public static bool IsEqual(WorkingCopy copy, object part, object old, byte[] fingerprint) =>
         part.GetType() == old.GetType() && fingerprint.AsSpan().SequenceEqual(copy.Codec?.FingerprintOf(part));
+
+    static Dictionary<object, WorkingCopy> OwnersOf(WorkingCopy[] copies, Func<WorkingCopy, IEnumerable<object>> partsOf)
+    {
+        var owners = new Dictionary<object, WorkingCopy>(ReferenceEqualityComparer.Instance);
+        foreach (var copy in copies)
+        {
+            foreach (var part in partsOf(copy)) owners[part] = copy;
+        }
+
+        return owners;
+    }
 
     /// <summary>The serializer cannot list these, because a failed turn may have left the value invalid.</summary>
     static IEnumerable<object> UnsavedPartsOf(WorkingCopy copy) =>
