@@ -21,7 +21,6 @@ static class Compiler
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(path => Path.GetFileName(path).Split('.')[0] is "System" or "ActorCluster" or "Google")
-            .Append(typeof(Microsoft.Extensions.AI.ChatMessage).Assembly.Location)
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
 

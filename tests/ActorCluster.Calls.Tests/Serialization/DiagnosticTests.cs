@@ -116,5 +116,6 @@ public class DiagnosticTests
             class Uses { object Rows(ActorCluster.Tables.Typed.TableClient tables) => tables.Of<Row>("rows"); }
             """).Select(diagnostic => $"{diagnostic.Id} {diagnostic.GetMessage().Split('\'')[1]}").Order(StringComparer.Ordinal));
 
-    static IReadOnlyList<Diagnostic> Diagnose(string source) => Compiler.Diagnose(Compiler.Create("Diagnosed", GrainClass + source));
+    static IReadOnlyList<Diagnostic> Diagnose(string source) => Compiler.Diagnose(Compiler.Create("Diagnosed", GrainClass + source)
+        .AddReferences(MetadataReference.CreateFromFile(typeof(Microsoft.Extensions.AI.ChatMessage).Assembly.Location)));
 }
