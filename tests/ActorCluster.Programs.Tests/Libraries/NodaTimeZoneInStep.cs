@@ -1,0 +1,26 @@
+using NodaTime;
+
+namespace Programs.Libraries;
+
+[Workflow("anniversaries")]
+public sealed class Anniversaries(Approvals approvals) : Workflow<int, List<int>>
+{
+    public override async Task<List<int>> RunAsync(WorkflowContext flow, int years)
+    {
+        // The zone fills an internal cache whenever a step converts an instant.
+        var zone = DateTimeZoneProviders.Tzdb["Europe/Berlin"];
+        var hours = new List<int>();
+        foreach (var year in Enumerable.Range(2026, years))
+            hours.Add(await flow.Step("schedule", _ => Task.FromResult(Instant.FromUtc(year, 7, 1, 8, 0).InZone(zone).Hour)));
+
+        await flow.WaitForApproval(approvals);
+        return hours;
+    }
+}
+
+sealed class NodaTimeZoneInStep : WorkflowProgram<Anniversaries, int, List<int>>
+{
+    protected override int Input(Run run) => run.Size;
+
+    protected override void Check(Run run, List<int> result) => Assert.Equal(Enumerable.Repeat(10, run.Size), result);
+}

@@ -1,0 +1,29 @@
+using System.Globalization;
+using System.Reflection;
+
+namespace Programs;
+
+/// <summary>A line of references.tsv: the KiB that a program allocates on the earliest measured version on which it works.</summary>
+sealed record Reference(string Program, string Version, long Small, long Large)
+{
+    const string Header = "Program\tVersion\tKiB\tKiB at ten times the size";
+
+    static readonly string Path =
+        typeof(Reference).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(metadata => metadata.Key == "References").Value!;
+
+    public static Reference From(Report report, string program, string version) =>
+        new(program, version, report.Kibibytes(program, scale: 1), report.Kibibytes(program, scale: 10));
+
+    public static Reference? Find(string program) => File.ReadLines(Path).Skip(1).Select(Parse).SingleOrDefault(line => line.Program == program);
+
+    public static void WriteAll(IEnumerable<Reference> references) =>
+        File.WriteAllLines(Path, [Header, .. references.Select(line => $"{line.Program}\t{line.Version}\t{line.Small}\t{line.Large}")]);
+
+    public bool Allows(Report report) => report.Kibibytes(Program, scale: 1) <= 2 * Small && report.Kibibytes(Program, scale: 10) <= 2 * Large;
+
+    static Reference Parse(string line)
+    {
+        var cells = line.Split('\t');
+        return new(cells[0], cells[1], long.Parse(cells[2], CultureInfo.InvariantCulture), long.Parse(cells[3], CultureInfo.InvariantCulture));
+    }
+}
