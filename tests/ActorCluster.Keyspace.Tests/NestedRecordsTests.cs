@@ -26,6 +26,22 @@ public sealed class NestedRecordsTests
     }
 
     [Fact]
+    public void Another_request_in_a_slot_is_rejected_alone_and_in_a_batch_until_the_record_expires()
+    {
+        _partition.Count("charge", InSlot(request: 1));
+
+        Assert.True(_partition.Count("charge", InSlot(request: 2)).Failure.WouldRepeat);
+        Assert.False(_partition.Machine.Batches.AreNew([new BatchedCall { Session = InSlot(request: 2) }]));
+        Assert.Null(_partition.Count("charge", InSlot(request: 1)).Failure);
+        Assert.Equal(1, _partition.Effects("charge"));
+
+        while (_partition.Machine.Nested.Count > 0) _partition.Machine.Nested.Pass(NestedRecords.MaxStepMs);
+        Assert.Equal([true, false], _partition.Machine.Batches.FindNew([new() { Session = InSlot(2) }, new() { Session = InSlot(3) }]));
+
+        SessionRef InSlot(ulong request) => SessionOf(new NestedRequest(Request(request)) { Slot = 7 });
+    }
+
+    [Fact]
     public void A_read_is_kept_as_long_as_the_record_that_carries_it()
     {
         var read = new NestedRead { ReplyType = "balance" };

@@ -8,7 +8,7 @@ namespace ActorCluster.Rollout.Tests;
 [Collection(nameof(ApplicationCluster))]
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 {
-    const uint CurrentCapability = 8;
+    const uint CurrentCapability = 9;
 
     static readonly string[] BranchMethods = ["Block", "Callback", "Deposit", "Key", "Reentrant", "Stream", "Topic", "Transaction"];
     static readonly string[] LoanMethods = [.. BranchMethods, "InMemory", "KeyedTopic", "Placed", "Workflow"];

@@ -15,6 +15,9 @@ public sealed record GrainMethod<TMessage, TReply>(string Name, GrainFormat<TMes
     /// <summary>Gets the timeout that the grain interface declares, or null.</summary>
     internal TimeSpan? Timeout { get; } = Message.Method?.GetCustomAttribute<GrainTimeoutAttribute>()?.Timeout;
 
+    /// <summary>Gets whether the grain interface declares <see cref="RepeatableAttribute"/>.</summary>
+    internal bool IsRepeatable { get; } = Message.Method?.IsDefined(typeof(RepeatableAttribute)) == true;
+
     /// <summary>Gets the interface through which the method is called if that has type arguments, and otherwise null.</summary>
     internal Type? GenericContract { get; } = Message.Contract is { IsGenericType: true } generic ? generic : null;
 

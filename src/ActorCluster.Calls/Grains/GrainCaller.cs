@@ -102,8 +102,11 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         if (Validate(target, bytes, isWorker: false, chainLength: 0) is { } invalid) throw profile.FailureException(invalid);
         var grain = profile.CurrentGrain;
         var hold = scope?.Hold;
-        var timing = new CallTiming(TokenRole.Cancellation, OneWayCalls.LongestWait + method.Timeout.GetValueOrDefault(), IsOneWay: true);
-        var nested = profile.CurrentTurn?.Nested?.Begin(target, method.Name, bytes);
+        var timing = new CallTiming(TokenRole.Cancellation, OneWayCalls.LongestWait + method.Timeout.GetValueOrDefault(), IsOneWay: true)
+        {
+            IsRepeatable = method.IsRepeatable,
+        };
+        var nested = profile.CurrentTurn?.Nested?.Begin(target, method.Name, bytes, timing);
         scope?.NoteWrite();
         // A turn never waits, because the receiver may be waiting for that turn.
         return ReplyAsync(OneWay.Start(target, method.Name, bytes.Length, mayWait: grain is null, () => filters is null
@@ -116,9 +119,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             CallScope.Current = hold is null ? null : new CallScope(this) { Hold = hold };
             add += call => call.Caller = grain;
             add += call => call.OneWay = true;
-            if (nested is not null) add += nested.AddTo;
             add += TypeArgumentsOf(method.GenericContract);
-            ThrowIfFailed(await SendAsync(target, method.Name, bytes, add, timing, ct).ConfigureAwait(false), ct);
+            ThrowIfFailed(await SendAsync(target, method.Name, bytes, add, timing, ct, nested).ConfigureAwait(false), ct);
             return default!;
         }
 
@@ -174,7 +176,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, Action<GrainCall>? add, CancellationToken ct)
     {
         var role = message is TopicWait ? profile.TopicReaderToken : TokenRole.Cancellation;
-        var timing = new CallTiming(role, method.Timeout, IsStream: message is StreamCall);
+        var timing = new CallTiming(role, method.Timeout, IsStream: message is StreamCall) { IsRepeatable = method.IsRepeatable };
         var bytes = method.Message.Write(message);
         add += TypeArgumentsOf(method.GenericContract);
         var reply = method.Timeout is null && IsPlain(target, bytes, ct)
@@ -189,17 +191,16 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     }
 
     async ValueTask<GrainReply> SendAsync(
-        GrainTarget target, string method, ByteString bytes, Action<GrainCall>? add, CallTiming timing, CancellationToken ct)
+        GrainTarget target, string method, ByteString bytes, Action<GrainCall>? add, CallTiming timing, CancellationToken ct,
+        NestedCall? nested = null)
     {
         var scope = CallScope.Current;
         var turn = profile.CurrentTurn;
         var grain = turn?.Grain ?? profile.CurrentGrain;
-        NestedCall? nested = null;
         if (turn is not null && scope is { Transaction: null })
         {
             // A stream does not outlast its reader's turn, and a long poll has no effect.
-            if (!timing.IsStream && method != TopicWait.Descriptor.FullName) nested = turn.Nested?.Begin(target, method, bytes);
-            if (nested is not null) add += nested.AddTo;
+            if (!timing.IsStream && method != TopicWait.Descriptor.FullName) nested = turn.Nested?.Begin(target, method, bytes, timing);
 
             // A handler that returns without an await does not wait for this call, which is then a new call with a chain of its own.
             scope.BeginRequest();
@@ -216,34 +217,50 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
         var source = new CallSource(grain, turn?.Chain);
         var workers = Workers is { } local && local.HasKind(target.Kind) ? local : null;
-        if (Validate(target, bytes, workers is not null, source.Chain?.Length ?? 0) is { } invalid) return Reject(invalid);
+        if (Validate(target, bytes, workers is not null, source.Chain?.Length ?? 0) is { } invalid)
+        {
+            var rejection = Reject(invalid);
+            nested?.End(rejection);
+            return rejection;
+        }
 
+        if (nested is not null) add += nested.AddTo;
         var needsTimeout = timing is { Token: TokenRole.Cancellation, Timeout: null } && ct.CanBeCanceled && turn is null;
         using var linked = LinkDeadlines(turn, timing, ct);
         ct = linked?.Token ?? (turn is null || ct.CanBeCanceled ? ct : turn.Expired);
 
         using var activity = GrainTracing.Call(target.Kind, target.Identity, method);
         add = WithAmbient(add);
-        GrainReply? reply = null;
-        if (scope?.Transaction is { } transaction)
+        GrainReply? reply;
+        do
         {
-            reply = await CallWithinAsync(transaction, target, RequestOf(target, method, bytes, source, add), ct).ConfigureAwait(false);
-        }
-        else if (workers is not null)
-        {
-            using var timeout = needsTimeout || !ct.CanBeCanceled ? partitions.InTime(ct) : null;
-            reply = await workers.CallAsync(RequestOf(target, method, bytes, source, add), timeout?.Token ?? ct).ConfigureAwait(false);
-            if (NeedsLeader(reply.Failure)) reply = null;
-        }
+            reply = null;
+            if (nested?.Run.Divergence is { } divergence) return new GrainReply { Failure = divergence };
+            if (scope?.Transaction is { } transaction)
+            {
+                reply = await CallWithinAsync(transaction, target, RequestOf(target, method, bytes, source, add), ct).ConfigureAwait(false);
+            }
+            else if (workers is not null)
+            {
+                using var timeout = needsTimeout || !ct.CanBeCanceled ? partitions.InTime(ct) : null;
+                reply = await workers.CallAsync(RequestOf(target, method, bytes, source, add), timeout?.Token ?? ct).ConfigureAwait(false);
+                if (NeedsLeader(reply.Failure)) reply = null;
+            }
 
-        if (reply is null)
-        {
-            var request = PartitionRequestOf(target, method, bytes, source, add, ct);
-            if (timing.IsOneWay) request = request with { AcceptedBy = partitions.Links.Deadlines.After(partitions.RequestTimeout) };
-            reply = ReplyOf(needsTimeout
-                ? await partitions.CallInTimeAsync(request, ct).ConfigureAwait(false)
-                : await partitions.CallAsync(request, ct).ConfigureAwait(false));
+            if (reply is null)
+            {
+                var request = PartitionRequestOf(target, method, bytes, source, add, ct);
+                if (timing.IsOneWay) request = request with { AcceptedBy = partitions.Links.Deadlines.After(partitions.RequestTimeout) };
+                reply = ReplyOf(needsTimeout
+                    ? await partitions.CallInTimeAsync(request, ct).ConfigureAwait(false)
+                    : await partitions.CallAsync(request, ct).ConfigureAwait(false));
+            }
+
+            if (nested is null || reply.Failure is not { WouldRepeat: true } repeat) break;
+            var isReassigned = await nested.Run.TryReassignAsync(nested, repeat, Time, ct).ConfigureAwait(false);
+            reply = isReassigned ? null : nested.Run.Diverge(nested, $"{method} of {target.Kind}/{target.Identity}", repeat);
         }
+        while (reply is null);
 
         nested?.End(reply);
         if (timing.IsStream && reply is { Failure: null, WroteNothing: false }) turn?.Nested?.NoteUnprotectedWrite();

@@ -44,6 +44,9 @@ enum TokenRole
 /// <param name="IsStream">Whether the call is a step of a stream.</param>
 readonly record struct CallTiming(TokenRole Token, TimeSpan? Timeout = null, bool IsOneWay = false, bool IsStream = false)
 {
+    /// <summary>Gets whether the method has <see cref="RepeatableAttribute"/>.</summary>
+    public bool IsRepeatable { get; init; }
+
     /// <summary>Returns the timing of a call that its handler does not await. It gets at least as much time as that handler had.</summary>
     public CallTiming Outliving(TimeSpan ofHandler, TimeSpan requestTimeout, CancellationToken ct)
     {

@@ -12,7 +12,26 @@ namespace ActorCluster.Calls;
 /// <param name="writesBefore">How many calls of the run had ended with an effect when it was made.</param>
 sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, uint occurrence, int writesBefore)
 {
-    public NestedRequest Request => request;
+    HashSet<ulong>? _triedSlots;
+
+    public NestedCalls Run => run;
+
+    /// <summary>Gets or sets its ID. A callee in this process shares the object, so it is replaced and never changed.</summary>
+    public NestedRequest Request { get; set; } = request;
+
+    /// <summary>Gets the slot of its own position.</summary>
+    public ulong FirstSlot { get; } = request.Slot;
+
+    /// <summary>Gets the hash that all calls of the same method of the same grain share.</summary>
+    public ulong Series { get; init; }
+
+    /// <summary>Gets the number of earlier calls in its series.</summary>
+    public uint Position { get; init; }
+
+    /// <summary>Gets whether its handler gets its reply, unlike that of a one-way call.</summary>
+    public bool IsAwaited { get; init; }
+
+    public bool IsRepeatable { get; init; }
 
     public ulong Content => content;
 
@@ -31,14 +50,22 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
     /// <summary>Gets or sets its position among the calls that have ended with an effect, or null if it is not one of them.</summary>
     public int? WriteNumber { get; set; }
 
-    uint ShortId => (uint)(request.ParentLow ^ request.Request);
+    uint ShortId => (uint)(Request.ParentLow ^ Request.Request);
 
     /// <summary>Returns whether an item of <see cref="NestedRequest.Follows"/> stands for this call, whatever its reply was.</summary>
     public bool IsListedAs(ulong listing) => (uint)listing == ShortId;
 
     public ulong ListingWith(GrainReply reply) => reply.Failure is null ? (StableHash.Of(reply.Message.Span) << 32) | ShortId : ShortId;
 
-    public void AddTo(GrainCall call) => call.Nested = request;
+    public void AddTo(GrainCall call) => call.Nested = Request;
+
+    /// <summary>Takes another slot, unless it has had that one before.</summary>
+    public bool TryMoveTo(ulong slot)
+    {
+        if (!(_triedSlots ??= [FirstSlot]).Add(slot)) return false;
+        Request = new NestedRequest(Request) { Slot = slot };
+        return true;
+    }
 
     public void End(GrainReply reply) => run.End(this, reply);
 }

@@ -12,7 +12,7 @@ namespace ActorCluster.Calls;
 /// </summary>
 /// <param name="origin">The fields that all requests of the run share.</param>
 /// <param name="chainLength">The number of turns that wait for the handler.</param>
-sealed class NestedCalls(NestedRequest origin, int chainLength)
+sealed partial class NestedCalls(NestedRequest origin, int chainLength)
 {
     /// <summary>The number of calls of one run that get an ID.</summary>
     public const int MaxCalls = 65_536;
@@ -20,6 +20,8 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     static readonly NestedReport NoReport = new();
 
     readonly List<NestedCall> _calls = [];
+
+    /// <summary>Counts the requests of each content, and those of each series.</summary>
     readonly Dictionary<ulong, EqualRequests> _equal = [];
 
     /// <summary>The last read of each target since it has stored a record.</summary>
@@ -36,12 +38,16 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     public uint JoinedDepth => Volatile.Read(ref _joinedDepth);
 
     /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
-    public NestedCall? Begin(GrainTarget target, string method, ByteString message)
+    public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing)
     {
         var targetHash = Combine(StableHash.Of(target.Kind), StableHash.Of(target.Identity));
         var methodHash = StableHash.Of(method);
         var arguments = Combine(StableHash.Of(message.Span), StableHash.Of(RequestContext.Current.Span));
-        var content = Combine(Combine(targetHash, methodHash), Combine(StableHash.Of(target.IdempotencyKey), arguments));
+        var series = Combine(targetHash, methodHash);
+        var key = StableHash.Of(target.IdempotencyKey);
+        var content = Combine(series, Combine(key, arguments));
+        var hasSlot = HasSlots && !timing.IsRepeatable;
+        var values = hasSlot ? Combine(key, CallValues.Of(message)) : 0;
         lock (_calls)
         {
             if (_calls.Count == MaxCalls)
@@ -50,7 +56,9 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
                 return null;
             }
 
-            ref var equal = ref CollectionsMarshal.GetValueRefOrAddDefault(_equal, content, out _);
+            var position = Take(series);
+            var equal = Take(content);
+            while (_adopted?.Contains(Combine(content, equal.Count)) == true) equal = Take(content);
             var request = new NestedRequest
             {
                 ParentHigh = origin.ParentHigh,
@@ -64,9 +72,25 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
                 Follows = _unrecorded,
                 IsRetry = origin.IsRetry,
             };
+            if (hasSlot)
+            {
+                request.Slot = Combine(origin.Slot, series + position.Count);
+                request.Values = values;
+                request.Ancestors = origin.Ancestors;
+                request.ReusesSlot = origin.ReusesSlot || position.Rejections > 0;
+            }
+
             if (_reads.TryGetValue(targetHash, out var read)) read.AddTo(request);
-            var call = new NestedCall(this, request, content, equal.Count++, _writes);
+            var call = new NestedCall(this, request, content, equal.Count, _writes)
+            {
+                Series = series,
+                Position = position.Count,
+                IsAwaited = !timing.IsOneWay,
+                IsRepeatable = timing.IsRepeatable,
+            };
             _calls.Add(call);
+            _byId?[request.Request] = call;
+            if (call.IsAwaited) Interlocked.Increment(ref _active);
             return call;
         }
     }
@@ -77,6 +101,13 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Compares this run with the earlier ones, or returns null if there is no sign of any.</summary>
     public RunComparison? CompareRuns()
     {
+        if (_divergence is { } divergence)
+        {
+            // If the runs part at a handler above this one, only that one knows whether they differ in more than their order.
+            var partsAbove = !divergence.EarlierCall.IsEmpty && !divergence.EarlierCall.Span.StartsWith(origin.Ancestors.Span);
+            return partsAbove ? null : new RunComparison(Replays: 0, Repetition: null, divergence.Message);
+        }
+
         lock (_calls)
             return _hasMetEarlierRun || origin.IsRetry ? RunComparison.Of(_calls, _hasUnprotectedWrite) : null;
     }
@@ -100,6 +131,8 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Takes the reply to a call.</summary>
     internal void End(NestedCall call, GrainReply reply)
     {
+        if (!call.IsAwaited) return;
+        Interlocked.Decrement(ref _active);
         var report = reply.Nested ?? NoReport;
         lock (_calls)
         {
@@ -126,14 +159,29 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         last = new CarriedRead(request.Request, reply.MessageType, reply.Message, last);
     }
 
-    /// <summary>A retry of a rejected call takes its ID, because another run may need more or fewer attempts.</summary>
-    void Release(NestedCall call)
+    /// <summary>Counts a request, and returns the count before it.</summary>
+    EqualRequests Take(ulong hash)
     {
-        ref var equal = ref CollectionsMarshal.GetValueRefOrNullRef(_equal, call.Content);
-        if (equal.Count == call.Occurrence + 1) equal = new EqualRequests { Count = call.Occurrence, Rejections = equal.Rejections + 1 };
+        ref var equal = ref CollectionsMarshal.GetValueRefOrAddDefault(_equal, hash, out _);
+        var before = equal;
+        equal.Count++;
+        return before;
     }
 
-    static ulong Combine(ulong first, ulong second) => StableHash.Of(MemoryMarshal.AsBytes<ulong>([first, second]));
+    /// <summary>A retry of a rejected call takes its ID and its position, because another run may need more or fewer attempts.</summary>
+    void Release(NestedCall call)
+    {
+        Release(call.Content, call.Occurrence);
+        Release(call.Series, call.Position);
+    }
+
+    void Release(ulong hash, uint number)
+    {
+        ref var equal = ref CollectionsMarshal.GetValueRefOrNullRef(_equal, hash);
+        if (equal.Count == number + 1) equal = new EqualRequests { Count = number, Rejections = equal.Rejections + 1 };
+    }
+
+    internal static ulong Combine(ulong first, ulong second) => StableHash.Of(MemoryMarshal.AsBytes<ulong>([first, second]));
 
     struct EqualRequests
     {

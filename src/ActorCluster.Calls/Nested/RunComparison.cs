@@ -76,7 +76,7 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
             {
                 var same = toOneGrain.Where(call => call.Request.Method == method).ToList();
                 var replayed = same.Count(call => call.Report is { IsRecorded: true, Wrote: false });
-                if (replayed < count && same.Find(call => call.WriteNumber is not null) is { } repeated)
+                if (replayed < count && same.Find(call => call.WriteNumber is not null && !call.IsRepeatable) is { } repeated)
                     return repeated.Report?.JoinedDepth > 0 ? Calls.Repetition.Callback : Calls.Repetition.OtherArguments;
             }
         }

@@ -57,6 +57,8 @@ public sealed class IneffectiveAttributeAnalyzer : DiagnosticAnalyzer
         ("Transaction" or "ReadOnly" or "Reentrant" or "GrainTimeout", IMethodSymbol method) when !handlers.MayContain(method) => MoveToHandler,
         ("OneWay", IMethodSymbol { IsStatic: true, ContainingType.TypeKind: TypeKind.Interface }) =>
             "Move it to an instance method of a grain interface.",
+        ("Repeatable", IMethodSymbol method) when method.IsStatic || method.ContainingType.TypeKind != TypeKind.Interface =>
+            "Move it to an instance method of a grain interface.",
         ("Reentrant", INamedTypeSymbol type) when !MayBeGrain(type) => "Move it to a grain class or a grain interface.",
         ("SkipQuorumCheck", INamedTypeSymbol type) when !GrainSymbols.IsInMemoryGrain(type) =>
             "Remove it, or derive the class from InMemoryGrain.",

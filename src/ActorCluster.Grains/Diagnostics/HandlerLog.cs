@@ -77,7 +77,10 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         if (runs.Repetition is { } repetition) GrainMetrics.Repeated.Add(1, tag, new("reason", repetition.ToString()));
         if ((runs.Conflict ?? TextOf(runs.Repetition)) is not { } reason) return;
         Recent.Add(kind, identity, method, new ExceptionDetail { Type = nameof(RanAgain), Message = reason });
-        if (IsDue(kind, method, reason, out var suppressed)) LogRanAgain(logger, kind, Printable.Of(identity), method, reason, suppressed);
+
+        // The text of a conflict can name a grain, so it would not limit the rate.
+        var fault = runs.Conflict is null ? reason : nameof(runs.Conflict);
+        if (IsDue(kind, method, fault, out var suppressed)) LogRanAgain(logger, kind, Printable.Of(identity), method, reason, suppressed);
     }
 
     public void UsedOutsideTurn(string kind, string identity, string member, Exception error)

@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Actors;
@@ -126,6 +127,12 @@ sealed class CallDispatcher
             return;
         }
 
+        if (CheckSlot(call) is { } taken)
+        {
+            call.Reply(CallResponse.Of(taken));
+            return;
+        }
+
         Scheduler.Remember(call);
         if (call.Mode == CallMode.JoinsTransaction)
         {
@@ -219,6 +226,16 @@ sealed class CallDispatcher
         if (!call.HasChain) return;
         Deadlocks ??= DeadlockDetector.Start(this);
         if (call.Mode != CallMode.JoinsTransaction) Transactions?.Advance();
+    }
+
+    /// <summary>Returns why a call must not start, because of a call in its slot that has no record, or null.</summary>
+    Failure? CheckSlot(Invocation call)
+    {
+        if (Scheduler.FindRival(call) is not { Nested: { } earlier } rival) return null;
+        if (!rival.HasReplied) return Replies.NotStarted("an earlier run of its caller has made another call instead, which is in progress");
+
+        // It was a callback, whose changes are part of the open turn.
+        return rival.JoinedDepth > 0 ? CallPath.RejectionBy(earlier) : null;
     }
 
     void ContinueAlone(Batch group, Batch rest)

@@ -75,7 +75,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         : request.Session;
 
     /// <summary>Gets whether it must be looked up before it starts, so that a retry has no second effect outside the state.</summary>
-    public bool MayHaveCommitted => request.Call is { Repeated: true, Session: not null } && Mode != CallMode.Read && !HasStarted;
+    public bool MayHaveCommitted => (IsRetry || IsFromRetry) && Mode != CallMode.Read && !HasStarted;
 
     /// <summary>Gets or sets whether that lookup did not show it to be new. It would cause a whole batch to be rejected.</summary>
     public bool IsDuplicate { get; set; }
@@ -256,6 +256,11 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     }
 
     ReplyTarget Caller => caller;
+
+    bool IsRetry => request.Call is { Repeated: true, Session: not null };
+
+    /// <summary>A new leader may not have applied the record of the caller's earlier run when the call arrived.</summary>
+    bool IsFromRetry => request.Session?.Nested is { IsRetry: true, Slot: not 0 };
 
     void Unmark() => Retried?.Unmark(hasFinished: _phase == CallPhase.Returned);
 }

@@ -86,7 +86,8 @@ readonly struct Replies(CallDispatcher calls)
 
         if (call is { IsPrepared: true, Turn.Nested: { } nested })
         {
-            var isDivided = failure is not null && !calls.HasEnded && BatchHandlers.IsDivisible(call.Request) && nested.Summarize().Wrote;
+            var isDivided = failure is not null && !calls.HasEnded && BatchHandlers.IsDivisible(call.Request)
+                && !failure.WouldRepeat && nested.Summarize().Wrote;
             var runs = isDivided ? new RunComparison(Replays: 0, Repetition.DividedBatch, Conflict: null) : nested.CompareRuns();
             if (runs is not null) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);
         }

@@ -1,3 +1,4 @@
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Simulation.Tests.Rules;
@@ -9,22 +10,26 @@ namespace ActorCluster.Simulation.Tests.Nested;
 public sealed class DifferentRunTests : FailoverTest
 {
     [Fact]
-    public void A_call_with_other_arguments_is_a_new_call_and_is_logged() => Run(async () =>
+    public void Until_all_members_are_upgraded_a_call_with_other_arguments_is_a_new_call_and_is_logged()
     {
-        await Probe("a").Plain(Script(async me =>
+        Options = Options with { Capability = Capabilities.ComparedCalls - 1 };
+        Run(async () =>
         {
-            await me.Probe("b").Add(1 + Runs);
-            await me.Probe("c").Add(1);
-            await CrashOnce();
-        }));
-        Assert.Equal((3, 1), (await SettledAsync("b"), await Probe("c").Balance()));
-        Assert.Contains("had other arguments", Faults, StringComparison.Ordinal);
-    });
+            await Probe("a").Plain(Script(async me =>
+            {
+                await me.Probe("b").Add(1 + Runs);
+                await me.Probe("c").Add(1);
+                await CrashOnce();
+            }));
+            Assert.Equal((3, 1), (await SettledAsync("b"), await Probe("c").Balance()));
+            Assert.Contains("had other arguments", Faults, StringComparison.Ordinal);
+        });
+    }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_callee_that_has_changed_the_lost_turn_runs_again_and_is_logged(int depth) => Run(async () =>
+    public void A_callee_that_has_changed_the_lost_turn_is_not_repeated(int depth) => Run(async () =>
     {
         var inner = Script(async me =>
         {
@@ -37,12 +42,12 @@ public sealed class DifferentRunTests : FailoverTest
             await me.Probe("b").Plain(inner);
             me.State.Cents++;
         });
-        await Probe("a").Plain(Script(async me =>
+        await AssertUnknownAsync("called back into the lost turn", Probe("a").Plain(Script(async me =>
         {
             await (depth == 1 ? me.Probe("b").Plain(inner) : me.Probe("middle").Plain(middle));
             await CrashOnce();
-        }));
-        Assert.Equal((1, 2, 1), (await SettledAsync("a"), await Probe("b").Balance(), await Probe("c").Balance()));
+        })));
+        Assert.Equal((0, 1, 1), (await SettledAsync("a"), await Probe("b").Balance(), await Probe("c").Balance()));
         Assert.Contains("called back into the lost turn", Faults, StringComparison.Ordinal);
     });
 
@@ -180,7 +185,7 @@ public sealed class DifferentRunTests : FailoverTest
     });
 
     [Fact]
-    public void A_call_with_another_request_context_is_another_call() => Run(async () =>
+    public void A_call_with_another_request_context_is_rejected() => Run(async () =>
     {
         List<string?> paid = [];
         var pay = Script(me =>
@@ -188,13 +193,13 @@ public sealed class DifferentRunTests : FailoverTest
             paid.Add(RequestContext.Get("tenant"));
             me.State.Cents++;
         });
-        await Probe("a").Plain(Script(async me =>
+        await AssertUnknownAsync("other values", Probe("a").Plain(Script(async me =>
         {
             RequestContext.Set("tenant", $"t{Runs}");
             await me.Probe("b").Plain(pay);
             await CrashOnce();
-        }));
-        Assert.Equal(["t0", "t1"], paid);
+        })));
+        Assert.Equal(["t0"], paid);
     });
 
     [Fact]

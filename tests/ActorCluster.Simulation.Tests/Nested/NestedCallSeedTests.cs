@@ -9,14 +9,14 @@ namespace ActorCluster.Simulation.Tests.Nested;
 public interface IPurchase : IGrain
 {
     /// <summary>Pays through as many further grains as the depth says.</summary>
-    Task Pay(string order, int depth);
+    Task Pay(string order, int depth, long stamp = 0);
 
     Task PayLater(string order, bool byReminder);
 }
 
 public interface IPayer : IGrain
 {
-    Task<int> Charge(string order);
+    Task<int> Charge(string order, long stamp);
 }
 
 public sealed class Orders
@@ -35,17 +35,25 @@ public sealed class NestedCallSeedTests
     [Fact]
     public void G12_No_order_is_charged_twice_and_each_acknowledged_one_is_charged() => Check(Seeds, Faulty);
 
+    [Fact]
+    public void G12_The_clock_in_the_arguments_charges_no_order_twice_either() => Check(Seeds, Faulty, passesClock: true);
+
     [Theory]
+    [InlineData(PlantedFault.NoSlot)]
     [InlineData(PlantedFault.NoRecord)]
     [InlineData(PlantedFault.IdDependsOnRun)]
     [InlineData(PlantedFault.RecordExpiresImmediately)]
     public void A_planted_fault_is_found(PlantedFault fault)
     {
-        var failure = Assert.Throws<GrainSimulationException>(() => Check(seeds: 20, Faulty with { TamperCommand = fault.Tamper() }));
+        var options = Faulty with { TamperCommand = fault.Tamper() };
+        var failure = Assert.Throws<GrainSimulationException>(() => Check(seeds: 20, options, passesClock: fault == PlantedFault.NoSlot));
         Assert.Matches(@"was charged \d+ times", failure.Message);
     }
 
-    static void Check(int seeds, GrainSimulationOptions options) => GrainSimulation.Check(KindsOf, async cluster =>
+    static void Check(int seeds, GrainSimulationOptions options, bool passesClock = false) =>
+        GrainSimulation.Check(time => KindsOf(time, passesClock), cluster => BuyAsync(cluster, passesClock), seeds, options);
+
+    static async Task BuyAsync(GrainCluster cluster, bool passesClock)
     {
         List<string> acknowledged = [];
         await Task.WhenAll(Enumerable.Range(0, 6).Select(async client =>
@@ -64,7 +72,7 @@ public sealed class NestedCallSeedTests
                 }
                 catch (RequestFailedException e)
                 {
-                    Assert.DoesNotContain("with a different result", e.Message, StringComparison.Ordinal);
+                    if (!passesClock) Assert.DoesNotContain("with a different result", e.Message, StringComparison.Ordinal);
                 }
             }
         }));
@@ -74,19 +82,23 @@ public sealed class NestedCallSeedTests
         await cluster.HealAsync();
         var charges = Enumerable.Range(0, Payers).SelectMany(payer => cluster.State<Orders>("payer", $"p{payer}").All).ToList();
         foreach (var (charge, count) in charges.CountBy(charge => charge)) Assert.True(count == 1, $"{charge} was charged {count} times");
+        if (passesClock) acknowledged.RemoveAll(order => cluster.DeadLetters.Any(letter => letter.Identity.Split(' ')[^1] == order));
+        else Assert.Empty(cluster.DeadLetters);
         Assert.Empty(acknowledged.SelectMany(order => new[] { order, $"fee {order}", $"tip {order}" }).Except(charges));
-    }, seeds, options);
+    }
 
-    static GrainKinds KindsOf(TimeProvider time) => new GrainKinds()
-        .Add("purchase", () => new PurchaseGrain(time))
-        .Add("placed", () => new PurchaseGrain(time), new GrainKindOptions { Placement = GrainPlacement.LeastLoaded })
+    static GrainKinds KindsOf(TimeProvider time, bool passesClock) => new GrainKinds()
+        .Add("purchase", () => new PurchaseGrain(time, passesClock))
+        .Add("placed", () => new PurchaseGrain(time, passesClock), new GrainKindOptions { Placement = GrainPlacement.LeastLoaded })
         .Add<PayerGrain>("payer");
 
-    sealed class PurchaseGrain(TimeProvider time) : Grain<Orders>, IPurchase
+    sealed class PurchaseGrain(TimeProvider time, bool passesClock) : Grain<Orders>, IPurchase
     {
-        public async Task Pay(string order, int depth)
+        long Stamp => passesClock ? time.GetUtcNow().Ticks : 0;
+
+        public async Task Pay(string order, int depth, long stamp)
         {
-            if (depth > 0) await Grains.Purchase($"{order}/{depth}", depth % 2 == 0 ? "placed" : "purchase").Pay(order, depth - 1);
+            if (depth > 0) await Grains.Purchase($"{order}/{depth}", depth % 2 == 0 ? "placed" : "purchase").Pay(order, depth - 1, Stamp);
             else await ChargeAsync(order);
             await Task.Delay(TimeSpan.FromMilliseconds(40), time);
 
@@ -104,14 +116,14 @@ public sealed class NestedCallSeedTests
         async Task ChargeAsync(string order)
         {
             // The later calls depend on the first reply.
-            var payer = await Grains.Payer("p0").Charge(order) % Payers;
-            await Task.WhenAll(Grains.Payer($"p{payer}").Charge($"fee {order}"), Grains.Payer("p1").Charge($"tip {order}"));
+            var payer = await Grains.Payer("p0").Charge(order, Stamp) % Payers;
+            await Task.WhenAll(Grains.Payer($"p{payer}").Charge($"fee {order}", Stamp), Grains.Payer("p1").Charge($"tip {order}", Stamp));
         }
     }
 
     sealed class PayerGrain : Grain<Orders>, IPayer
     {
-        public Task<int> Charge(string order)
+        public Task<int> Charge(string order, long stamp)
         {
             State.All.Add(order);
             return Task.FromResult(State.All.Count);

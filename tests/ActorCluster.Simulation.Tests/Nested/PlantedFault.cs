@@ -9,6 +9,7 @@ public enum PlantedFault
     NoRecord,
     IdDependsOnRun,
     RecordExpiresImmediately,
+    NoSlot,
 }
 
 static class PlantedFaults
@@ -24,7 +25,8 @@ static class PlantedFaults
         {
             if (session?.Nested is not { } nested) continue;
             if (fault == PlantedFault.NoRecord) session.Nested = null;
-            else if (fault == PlantedFault.IdDependsOnRun) nested.ParentLow ^= nested.Run;
+            else if (fault == PlantedFault.IdDependsOnRun) (nested.ParentLow, nested.Slot) = (nested.ParentLow ^ nested.Run, 0);
+            else if (fault == PlantedFault.NoSlot) nested.Slot = 0;
             else session.NestedCapacityKib = 0;
         }
 

@@ -251,6 +251,28 @@ public sealed class KeyedTopicTests : RuleTest
         Assert.Contains(node.Faults, fault => fault.Contains("take effect again for each event", StringComparison.Ordinal));
     });
 
+    [Fact]
+    public void A_batch_that_runs_differently_after_a_failover_parks_its_key_and_is_not_divided()
+    {
+        Options = Options with { Nodes = 3 };
+        var runs = 0;
+        Run(kinds => kinds.Add("relay", () => new BatchRelay(ChargeAsync)), async () =>
+        {
+            await Client.PublishAsync(Topic, Postings("a", 1, 2, 3));
+            await Delay(10_000);
+
+            Assert.Equal(3, await Probe("card").Balance());
+            var parked = Assert.Single((await UntilAsync(status => status.Parked.Count > 0)).Parked);
+            Assert.Contains("was not repeated", parked.Failure, StringComparison.Ordinal);
+        });
+
+        async Task ChargeAsync(IGrainCaller grains, int events)
+        {
+            await grains.Probe("card").Add(events + runs);
+            if (++runs == 1) await Cluster.FailLeaderAsync("a");
+        }
+    }
+
     [Theory]
     [InlineData("delete", 7)]
     [InlineData("keep", 10)]
@@ -492,6 +514,11 @@ public sealed class KeyedTopicTests : RuleTest
             await Grains.Probe(Identity).Add(events.Count);
             DeleteState();
         });
+    }
+
+    sealed class BatchRelay : Grain<Money>
+    {
+        public BatchRelay(Func<IGrainCaller, int, Task> handle) => OnEvents<Posting>(Topic, events => handle(Grains, events.Count));
     }
 
     sealed class Payer : Grain<Money>

@@ -74,7 +74,7 @@ sealed class ShardSubscription(TopicShardGrain shard, TopicCursor cursor)
         {
             Offer(tag.Key, budget);
         }
-        else if (sent.Events > 1)
+        else if (sent.Events > 1 && !receipt.WouldRepeat)
         {
             state.SinglesUntil = sent.LastIndex;
             Offer(tag.Key, budget);

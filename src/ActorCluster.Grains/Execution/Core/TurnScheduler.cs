@@ -37,6 +37,7 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     EndedParts? _endedParts;
     CallMap<CallKey, ByKey> _known;
     CallMap<NestedKey, ByNestedKey> _nested;
+    CallMap<ulong, BySlot> _slots;
     CallMap<ulong, ByTurn> _reads;
 
     public int Capacity => capacity;
@@ -75,6 +76,10 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     public Invocation? FindOtherRun(Invocation call) =>
         call.Nested is { } request && _nested.Find(ByNestedKey.KeyOf(call)) is { } other && other.Nested?.Run != request.Run ? other : null;
 
+    /// <summary>Returns the accepted call that has the slot of a call, but other values, or null.</summary>
+    public Invocation? FindRival(Invocation call) =>
+        _slots.Find(BySlot.KeyOf(call)) is { } other && ByNestedKey.KeyOf(other) != ByNestedKey.KeyOf(call) ? other : null;
+
     /// <summary>Returns the running read or reentrant call that has a turn number, or null.</summary>
     public Invocation? FindConcurrent(ulong turn) => _reads.Find(turn) ?? Interleaved?.Find(turn);
 
@@ -109,7 +114,9 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     public void Remember(Invocation call)
     {
         if (call.Key is not null) _known.Set(call);
-        if (call is { Nested: not null, Handler.IsReadOnly: false }) _nested.Set(call);
+        if (call.Nested is not { } request || call.Handler.IsReadOnly) return;
+        _nested.Set(call);
+        if (request.Slot != 0) _slots.Set(call);
     }
 
     public void Enqueue(Waiter waiter, bool atFront = false)
@@ -166,7 +173,9 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     void Forget(Invocation call)
     {
         if (call.Key is not null) _known.Remove(call);
-        if (call.Nested is not null) _nested.Remove(call);
+        if (call.Nested is null) return;
+        _nested.Remove(call);
+        _slots.Remove(call);
     }
 
     /// <summary>Several workers can have the same identity, so a call is never a callback to one of them.</summary>
@@ -213,6 +222,11 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     readonly struct ByNestedKey : ICallIndex<NestedKey>
     {
         public static NestedKey KeyOf(Invocation call) => call.Nested is { } request ? NestedKey.OfRequest(request) : default;
+    }
+
+    readonly struct BySlot : ICallIndex<ulong>
+    {
+        public static ulong KeyOf(Invocation call) => call.Nested?.Slot ?? 0;
     }
 
     readonly struct ByKey : ICallIndex<CallKey>

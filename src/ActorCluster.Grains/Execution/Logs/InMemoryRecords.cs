@@ -17,8 +17,13 @@ sealed class InMemoryRecords(Func<long> nowMs)
     readonly NestedRecords _records = new();
     long _passedMs;
 
-    /// <summary>Returns the reply that an activation has given to a request before, or null.</summary>
-    public GrainReply? Replay(Epoch activation, NestedRequest request) => NestedReplies.Replay(_records, Within(activation, request));
+    /// <summary>Returns the reply that an activation has given to a request before, its rejection, or null.</summary>
+    public GrainReply? Replay(Epoch activation, NestedRequest request)
+    {
+        request = Within(activation, request);
+        if (NestedReplies.Replay(_records, request) is { } first) return first;
+        return _records.CheckSlot(request) is { } repeat ? new GrainReply { Failure = repeat } : null;
+    }
 
     /// <summary>Records a successful reply, and returns any reply as the calling handler must see it.</summary>
     public GrainReply Add(Epoch activation, NestedRequest request, GrainReply reply)
@@ -41,5 +46,9 @@ sealed class InMemoryRecords(Func<long> nowMs)
         }
     }
 
-    static NestedRequest Within(Epoch activation, NestedRequest request) => new(request) { ParentHigh = activation.HashWith(request.ParentHigh) };
+    static NestedRequest Within(Epoch activation, NestedRequest request) => new(request)
+    {
+        ParentHigh = activation.HashWith(request.ParentHigh),
+        Slot = request.Slot == 0 ? 0 : activation.HashWith(request.Slot),
+    };
 }

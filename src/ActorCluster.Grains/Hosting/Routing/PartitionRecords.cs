@@ -22,10 +22,11 @@ sealed class PartitionRecords(NodeContext node, KindHosts hosts, MemoryShare sta
     public bool Covers(CallGrain request) =>
         request.Call is { Nested: not null, Session: not null, Transaction: null } && !hosts.IsInMemory(request.Kind);
 
-    /// <summary>Returns the first reply to a call that has one. Otherwise, it has the call's entry store a record.</summary>
+    /// <summary>Returns the first reply to a call that has one, or its rejection. Otherwise, it has the call's entry store a record.</summary>
     public GrainReply? Begin(NestedRecords? records, GrainCall call)
     {
         if (records is not null && NestedReplies.Replay(records, call.Nested) is { } first) return first;
+        if (records?.CheckSlotEarly(call.Nested) is { } repeat) return new GrainReply { Failure = repeat };
         call.Session.Nested = call.Nested;
         call.Session.NestedCapacityKib = CapacityKib();
         return null;

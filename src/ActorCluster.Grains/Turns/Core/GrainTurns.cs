@@ -126,13 +126,9 @@ public sealed class GrainTurns
     internal TurnResult ReplyOf(Turn turn, HandlerOutcome outcome)
     {
         var method = turn.Request.MessageType;
+        if (turn.Nested?.Divergence is { } divergence) return RanDifferently(turn, divergence.Message, divergence.EarlierCall);
         if (outcome.Error is { } error) return Failed(method, error);
-        if (turn.Nested?.CompareRuns()?.Conflict is { } conflict)
-        {
-            return TurnResult.Of(Failures.Unknown(
-                ErrorCode.GrainFailed, $"{_grain.Kind}/{_grain.Identity} ran {method} again after a failover, with a different result: {conflict}"));
-        }
-
+        if (turn.Nested?.CompareRuns()?.Conflict is { } conflict) return RanDifferently(turn, conflict, ByteString.Empty);
         if (turn.Work is { DeletesState: true } && BatchHandlers.IsDivisible(turn.Request))
             return TurnResult.Of(Failures.NotExecuted(ErrorCode.Refused, "DeleteState would also discard the later events of the batch"));
         try
@@ -153,6 +149,17 @@ public sealed class GrainTurns
         {
             return Failed(method, e);
         }
+    }
+
+    TurnResult RanDifferently(Turn turn, string difference, ByteString earlierCall)
+    {
+        var failure = Failures.Unknown(
+            ErrorCode.GrainFailed, $"{_grain.Kind}/{_grain.Identity} ran {turn.Request.MessageType} again, with a different result: {difference}");
+        failure.WouldRepeat = turn.Nested?.HasSlots == true;
+
+        // A caller that recognizes the earlier call runs this handler once more, which would repeat its changes to an in-memory grain.
+        if (_grain is not InMemoryGrain || _grain.Options.Workers > 0) failure.EarlierCall = earlierCall;
+        return TurnResult.Of(failure);
     }
 
     /// <summary>Ends a turn, and returns its reply together with its changes, or the failure that discards both.</summary>

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using ActorCluster.Calls;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -20,7 +22,7 @@ static class TurnIds
         if (turn.Request.Call is not { Transaction: null } call || NameOf(call) is not { } name) return null;
         var (high, low) = Digest($"{turn.Grain.Kind}\n{name}\n{turn.Grain.Identity}");
         var patienceMs = Math.Max(call.PatienceMs, (uint)turn.Timeout.TotalMilliseconds);
-        return new NestedRequest
+        var origin = new NestedRequest
         {
             ParentHigh = high,
             ParentLow = low,
@@ -31,6 +33,16 @@ static class TurnIds
             // An idempotency key marks a call as repeated without evidence, and a 0.4.0 client sets no other mark.
             IsRetry = call is { MayHaveRun: true } or { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true },
         };
+        if (turn.Grain.Scope.Level() < Capabilities.ComparedCalls) return origin;
+
+        // Slots do not depend on values, so a callee also sees a difference in a call above it that has committed nothing itself. Calls that no
+        // handler awaits can form an endless chain, whose path must begin again.
+        origin.Slot = low | 1;
+        if (call.Nested is not { Slot: not 0 } above || CallPath.Length(above.Ancestors) >= Turn.MaxChain) return origin;
+        origin.Slot = above.Slot;
+        origin.Ancestors = CallPath.Of(above);
+        origin.ReusesSlot = above.ReusesSlot;
+        return origin;
     }
 
     /// <summary>Computes <see cref="Turn.NewGuid"/>, as a UUID of version 8.</summary>

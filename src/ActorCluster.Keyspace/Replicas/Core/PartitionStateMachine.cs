@@ -363,6 +363,12 @@ public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
     public CommandReply? Look(SessionRef session, ulong requestHash)
     {
         if (_nested.Find(session.Nested) is { } first) return first.Parse().Reply;
+        if (LookInSession(session, requestHash) is { } stored) return stored;
+        return _nested.CheckSlotEarly(session.Nested) is { } repeat ? new CommandReply { Failure = repeat } : null;
+    }
+
+    CommandReply? LookInSession(SessionRef session, ulong requestHash)
+    {
         if (session.IdempotencyKey.Length > 0) return _answered.Find(session.IdempotencyKey, requestHash, session.Principal);
         _sessions.Look(session, requestHash, out var reply);
         if (reply is not null || session.MessageKey.Length == 0) return reply;
@@ -398,6 +404,7 @@ public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
 
     CommandReply ExecuteAndRecord(PartitionCommand command)
     {
+        if (_nested.CheckSlot(command.Session?.Nested) is { } repeat) return new CommandReply { Failure = repeat };
         var reply = Execute(command);
         if (reply.Failure is null) _nested.Store(command.Session, reply);
         return reply;

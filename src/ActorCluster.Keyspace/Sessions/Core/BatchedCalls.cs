@@ -40,6 +40,7 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered, N
         var numbers = new HashSet<(ulong Session, ulong Sequence)>(calls.Count);
         var keys = new HashSet<string>(StringComparer.Ordinal);
         var requests = new HashSet<(ulong Parent, ulong Request)>();
+        var slots = new HashSet<ulong>();
         var areNew = new bool[calls.Count];
         foreach (var (index, call) in calls.Index())
         {
@@ -50,7 +51,8 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered, N
             var hasNewKey = key.Length == 0 || (keys.Add(key) && answered.Find(key, call.RequestHash, session.Principal) is null);
             var isNewRequest = session.Nested is not { } request
                 || (requests.Add((request.ParentLow, request.Request)) && nested.Find(request) is null);
-            areNew[index] = hasNewNumber && hasNewKey && isNewRequest;
+            var hasFreeSlot = session.Nested is not { Slot: not 0 } slotted || (slots.Add(slotted.Slot) && nested.CheckSlot(slotted) is null);
+            areNew[index] = hasNewNumber && hasNewKey && isNewRequest && hasFreeSlot;
         }
 
         return areNew;

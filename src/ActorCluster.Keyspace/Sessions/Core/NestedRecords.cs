@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using ActorCluster.Calls;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
@@ -24,6 +26,7 @@ sealed class NestedRecords
     /// <summary>The other records, by their requests and by the reads that they carry. Most handlers change a grain only once.</summary>
     readonly ConcurrentDictionary<NestedKey, StoredRecord> _older = new(concurrencyLevel: 1, capacity: 0);
 
+    readonly ConcurrentDictionary<ulong, StoredRecord> _bySlot = new(concurrencyLevel: 1, capacity: 0);
     readonly Queue<StoredRecord> _oldest = new();
     long _nowMs;
 
@@ -59,6 +62,15 @@ sealed class NestedRecords
     public StoredRecord? Find(NestedRequest? request) => request is not null && Holder(request) is { } record && record.Key.Part == request.Request
         ? record
         : null;
+
+    /// <summary>Returns why a request must not take effect, because another one has done so in its slot, or null.</summary>
+    public Failure? CheckSlot(NestedRequest? request) => RivalOf(request) is { } rival ? CallPath.RejectionBy(rival) : null;
+
+    /// <summary>
+    /// Like <see cref="CheckSlot"/>, for a request that has changed nothing so far. If the earlier run had a rejected call in the slot first, this
+    /// may be that call, and only its commit shows otherwise.
+    /// </summary>
+    public Failure? CheckSlotEarly(NestedRequest? request) => RivalOf(request) is { ReusesSlot: false } rival ? CallPath.RejectionBy(rival) : null;
 
     /// <summary>Returns the first reply to a request that changed nothing, if the record of a later request has carried it here.</summary>
     public NestedRead? FindRead(NestedRequest request) => Holder(request)?.ReplyTo(request.Request);
@@ -142,6 +154,15 @@ sealed class NestedRecords
         return _older.GetValueOrDefault(NestedKey.OfRequest(request)) ?? (newest.Reads.Contains(request.Request) ? newest : null);
     }
 
+    NestedRequest? RivalOf(NestedRequest? request)
+    {
+        if (request is null || !_bySlot.TryGetValue(request.Slot, out var holder) || Find(request) is not null) return null;
+
+        // A call that has called back is recorded under an ID that includes its run. Its session recognizes its own retries.
+        var isOwn = holder.Run == request.Run && holder.Key.Part == (request.Request ^ request.Run);
+        return isOwn || holder.Key == NestedKey.OfRequest(request) ? null : holder.Parse().Request;
+    }
+
     void Add(StoredRecord record)
     {
         var target = record.Key with { Part = record.Target };
@@ -155,6 +176,7 @@ sealed class NestedRecords
         }
 
         _newestByTarget[target] = record;
+        if (record.Slot != 0) _bySlot[record.Slot] = record;
         _oldest.Enqueue(record);
         Bytes += record.Bytes;
     }
@@ -163,6 +185,7 @@ sealed class NestedRecords
     {
         var record = _oldest.Dequeue();
         Bytes -= record.Bytes;
+        _bySlot.TryRemove(KeyValuePair.Create(record.Slot, record));
         if (record.Next is not { } next)
         {
             _newestByTarget.TryRemove(record.Key with { Part = record.Target }, out _);

@@ -17,7 +17,10 @@ readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answere
     public CommandReply Apply(PartitionCommand command, Func<PartitionCommand, CommandReply> execute)
     {
         foreach (var call in command.Calls.Where(call => call.Record == CallRecord.First))
-            if (HasRecord(call) || nested.Find(call.Session.Nested) is not null) return new CommandReply { Failure = BatchedCalls.Conflict() };
+        {
+            var isKnown = nested.Find(call.Session.Nested) is not null || nested.CheckSlot(call.Session.Nested) is not null;
+            if (isKnown || HasRecord(call)) return new CommandReply { Failure = BatchedCalls.Conflict() };
+        }
 
         var executed = execute(command);
         if (executed.Failure is not null) return executed;

@@ -13,8 +13,8 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
     /// <summary>The approximate memory of a record and its index entries, excluding its content.</summary>
     const int OverheadBytes = 256;
 
-    /// <summary>The approximate memory of the index entry of a read.</summary>
-    const int ReadOverheadBytes = 100;
+    /// <summary>The approximate memory of the index entry of a read or a slot.</summary>
+    const int IndexEntryBytes = 100;
 
     readonly int _readCount = PackedNumbers.Count(request.ReadRequests);
     volatile byte[] _content = Serialize(request, reply);
@@ -22,6 +22,8 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
     public NestedKey Key { get; } = NestedKey.OfRequest(request);
 
     public ulong Target { get; } = request.Target;
+
+    public ulong Slot { get; } = request.Slot;
 
     public ulong Run { get; } = request.Run;
 
@@ -42,7 +44,7 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
     /// <summary>Gets the serialized <see cref="NestedRecord"/>, which must not be changed.</summary>
     public byte[] Content => _content;
 
-    public long Bytes => OverheadBytes + (ReadOverheadBytes * _readCount) + _content.Length;
+    public long Bytes => OverheadBytes + (IndexEntryBytes * (Slot == 0 ? _readCount : _readCount + 1)) + _content.Length;
 
     public NestedRecord Parse() => NestedRecord.Parser.ParseFrom(_content);
 

@@ -11,7 +11,7 @@ namespace ActorCluster.Membership;
 public static class Capabilities
 {
     /// <summary>The level of this build. Increment it for every new kind of command and for every new meaning of an existing command.</summary>
-    public const uint Current = NestedCalls;
+    public const uint Current = ComparedCalls;
 
     /// <summary>The level that introduced <c>RenewDecision</c>. The first level was 1.</summary>
     public const uint Renewal = 2;
@@ -114,6 +114,9 @@ public static class Capabilities
 
     /// <summary>The level that introduced application nodes, their builds, their fences and their role.</summary>
     public const uint ApplicationNodes = 8;
+
+    /// <summary>The level from which a partition rejects a handler's call that differs from the committed call of an earlier run.</summary>
+    public const uint ComparedCalls = 9;
 
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>

@@ -39,7 +39,7 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
     /// <summary>Gets the reason to report. It is unspecified while the receiver has only been unavailable for a short time.</summary>
     public DelayReason Reason { get; private set; }
 
-    /// <summary>Gets whether the time limit had passed at the last failure.</summary>
+    /// <summary>Gets whether the time limit had passed at the last failure, or no retry can succeed.</summary>
     public bool IsExhausted { get; private set; }
 
     /// <summary>Gets whether the attempts should be committed now, so that the next leader continues from them.</summary>
@@ -77,7 +77,7 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
         Reason = awaitsDeployment ? DelayReason.AwaitsDeployment : DelayReason.HandlerFails;
         IsExhausted = awaitsDeployment
             ? (long)(nowMs - _attempts.FirstFailedMs) >= limits.DeploymentPatienceMs
-            : (long)nowMs - (long)_attempts.FailingSinceMs >= limits.PatienceMs;
+            : failure.WouldRepeat || (long)nowMs - (long)_attempts.FailingSinceMs >= limits.PatienceMs;
     }
 
     /// <summary>
@@ -86,7 +86,9 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
     /// </summary>
     public void CountFailedRun()
     {
-        if (Last.Outcome != OutcomeKind.Unknown || Failures.IsTransient(Last.Code)) return;
+        // These concern the message's sequence number, as when an earlier leader has closed it. The handler has not failed.
+        if (Last.Code is ErrorCode.Conflict or ErrorCode.SessionExpired) return;
+        if (Last.Outcome != OutcomeKind.Unknown || Failures.IsTransient(Last.Code) || Last.WouldRepeat) return;
         _attempts.FailedRuns++;
         ShouldStore = true;
     }
