@@ -316,6 +316,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         if (message.KvRequest?.Turn is { } turn) turn.Repeated = mayHaveHappened;
         if (message.TableRequest is { } table) SeparatePrincipal(table);
         if (message.GrainRequest?.Call is not { } call) return message;
+        if (call.RequestedMs == 0) call.RequestedMs = request.RequestedMs;
         call.Repeated |= mayHaveHappened;
         call.MayHaveRun |= mayHaveHappened;
         if (request.Ends is { } ends)

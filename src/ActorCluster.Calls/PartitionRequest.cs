@@ -38,6 +38,9 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
 
     internal bool IsGrainCall { get; init; }
 
+    /// <summary>The <see cref="GrainCall.RequestedMs"/> of all attempts, unless the envelope has its own.</summary>
+    internal ulong RequestedMs { get; set; }
+
     /// <summary>The number of attempts that the caller has already made on its own.</summary>
     internal int EarlierAttempts { get; init; }
 

@@ -39,6 +39,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     CallTiming UntypedTiming => new(profile.UntypedToken);
 
+    CallSource Outside => new(Grain: null, Chain: null, RequestedMsOf(turn: null));
+
     /// <inheritdoc cref="IGrainQueryProvider.QueryAsync"/>
     public Task<GrainQueryResult> QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) => CallScope.Current?.Transaction is null
         ? QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct)
@@ -102,6 +104,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         if (Validate(target, bytes, isWorker: false, chainLength: 0) is { } invalid) throw profile.FailureException(invalid);
         var grain = profile.CurrentGrain;
         var hold = scope?.Hold;
+        var requestedMs = RequestedMsOf(profile.CurrentTurn);
         var timing = new CallTiming(TokenRole.Cancellation, OneWayCalls.LongestWait + method.Timeout.GetValueOrDefault(), IsOneWay: true)
         {
             IsRepeatable = method.IsRepeatable,
@@ -119,6 +122,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             CallScope.Current = hold is null ? null : new CallScope(this) { Hold = hold };
             add += call => call.Caller = grain;
             add += call => call.OneWay = true;
+            add += call => call.RequestedMs = requestedMs;
             add += TypeArgumentsOf(method.GenericContract);
             ThrowIfFailed(await SendAsync(target, method.Name, bytes, add, timing, ct, nested).ConfigureAwait(false), ct);
             return default!;
@@ -180,7 +184,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         var bytes = method.Message.Write(message);
         add += TypeArgumentsOf(method.GenericContract);
         var reply = method.Timeout is null && IsPlain(target, bytes, ct)
-            ? ReplyOf(await partitions.CallAsync(PartitionRequestOf(target, method.Name, bytes, default, WithAmbient(add), ct), ct)
+            ? ReplyOf(await partitions.CallAsync(PartitionRequestOf(target, method.Name, bytes, Outside, WithAmbient(add), ct), ct)
                 .ConfigureAwait(false))
             : await SendAsync(target, method.Name, bytes, add, timing, ct).ConfigureAwait(false);
         ThrowIfFailed(reply, ct);
@@ -197,6 +201,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         var scope = CallScope.Current;
         var turn = profile.CurrentTurn;
         var grain = turn?.Grain ?? profile.CurrentGrain;
+        var requestedMs = RequestedMsOf(turn);
         if (turn is not null && scope is { Transaction: null })
         {
             // A stream does not outlast its reader's turn, and a long poll has no effect.
@@ -215,7 +220,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             scope.EndRequest(mayHaveWritten: false);
         }
 
-        var source = new CallSource(grain, turn?.Chain);
+        var source = new CallSource(grain, turn?.Chain, requestedMs);
         var workers = Workers is { } local && local.HasKind(target.Kind) ? local : null;
         if (Validate(target, bytes, workers is not null, source.Chain?.Length ?? 0) is { } invalid)
         {
@@ -268,6 +273,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         return reply;
     }
 
+    ulong RequestedMsOf(ICallingTurn? turn) => (ulong)(turn?.RequestedAt ?? Time.GetUtcNow()).ToUnixTimeMilliseconds();
+
     static Action<GrainCall>? TypeArgumentsOf(Type? generic)
     {
         return generic is null ? null : Setter(Namesakes.ArgumentsOf(generic));
@@ -304,6 +311,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     {
         var request = PartitionRequest.Of(target.Kind, target.Identity, method, bytes, source.Grain, source.Chain, add);
         request.CanceledBy = ct;
+        request.RequestedMs = source.RequestedMs;
         // A long poll takes no sequence number, because it would stall its session's window.
         if (StreamCall.IsWait(bytes)) request = request with { Effect = Effect.Harmless };
         if (target.IdempotencyKey.Length == 0) return request;
@@ -315,6 +323,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     static CallGrain RequestOf(GrainTarget target, string method, ByteString bytes, CallSource source, Action<GrainCall>? add)
     {
         var call = new GrainCall { MessageType = method, Message = bytes, Caller = source.Grain, Chain = { source.Chain ?? [] } };
+        call.RequestedMs = source.RequestedMs;
         add?.Invoke(call);
         return new CallGrain { Kind = target.Kind, Identity = target.Identity, Call = call };
     }
@@ -356,8 +365,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     Exception WrongReply(GrainTarget target, string method, GrainReply reply, string expected) =>
         profile.WrongReplyException($"{target.Kind}/{target.Identity} replied to {method} with {reply.MessageType}; expected {expected}");
 
-    /// <summary>The grain that makes a call, and the turns that wait for it.</summary>
-    readonly record struct CallSource(GrainRef? Grain, TurnRef[]? Chain);
+    /// <summary>The grain that makes a call, the turns that wait for it, and the time of the outermost call.</summary>
+    readonly record struct CallSource(GrainRef? Grain, TurnRef[]? Chain, ulong RequestedMs);
 }
 
 /// <summary>The grain that a call goes to, and the call's idempotency key, which is empty if it has none.</summary>

@@ -25,6 +25,9 @@ interface ICallingTurn
     /// <summary>Gets how long the handler may run in total.</summary>
     TimeSpan Timeout { get; }
 
+    /// <summary>Gets the time that all runs of its handler share, and that its calls pass on.</summary>
+    DateTimeOffset RequestedAt { get; }
+
     /// <summary>Gets the IDs of its calls, or null if no later run of its handler could compute them.</summary>
     NestedCalls? Nested { get; }
 

@@ -32,7 +32,7 @@ static class CallPath
         var hasCalledBack = earlier.JoinedDepth > 0;
         var reason = hasCalledBack
             ? "and had called back into the lost turn. Return the result instead of calling back"
-            : "with other values, here or in a call above it. Use Turn.NewGuid() and no clock for arguments";
+            : "with other values, here or in a call above it. Use Turn.NewGuid() and Turn.RequestedAt for arguments";
         var failure = Failures.NotExecuted(
             ErrorCode.GrainFailed, $"{Rejected} {reason}, or put [Repeatable] on the interface's method if a repeat is harmless");
         failure.WouldRepeat = true;

@@ -119,6 +119,8 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
 
         for (var i = 0; level >= Capabilities.NestedCalls && i < entry.Effects?.Reminders.Count; i++)
             entry.Effects.Reminders[i].Serial = turns.Grain.Epoch.HashWith(entry.BaseVersion);
+        for (var i = 0; level >= Capabilities.ComparedCalls && i < entry.Effects?.Messages.Count; i++)
+            entry.Effects.Messages[i].RequestedMs = (ulong)services.Time.GetUtcNow().ToUnixTimeMilliseconds();
         if (level < Capabilities.GrainIndexes) entry.IndexValues = ByteString.Empty;
         if (level >= Capabilities.GroupCommit) turns.ToDelta(entry);
         if (level >= Capabilities.GrainChanges) entry.ChangedBy = services.ApplicationVersion;

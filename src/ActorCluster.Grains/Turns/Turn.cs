@@ -26,6 +26,7 @@ public sealed class Turn : ICallingTurn
     int _untimedRequests;
     volatile bool _hadLateRequest;
     NestedCalls? _nested;
+    long _firstMs;
 
     internal Turn(ulong number, GrainRequest request, GrainTurns turns, ITurnTokens? tokens)
     {
@@ -45,7 +46,25 @@ public sealed class Turn : ICallingTurn
     public string Id => field ??= TurnIds.Of(this, _request, _turns.Partition);
 
     /// <summary>Gets the time at which the turn, or the current segment of a reentrant method, began, by the leader's clock.</summary>
-    public DateTimeOffset Now { get; internal set; }
+    public DateTimeOffset Now
+    {
+        get;
+        internal set
+        {
+            field = value;
+            if (_firstMs == 0) _firstMs = value.ToUnixTimeMilliseconds();
+        }
+    }
+
+    /// <summary>
+    /// Gets the time at which the client made the call, the message was sent, or the reminder was due. A call from a handler has the time of that
+    /// handler. Unlike <see cref="Now"/>, it is the same if the handler runs again, so use it for the arguments of grain calls.
+    /// </summary>
+    /// <remarks>
+    /// It comes from the caller's clock, so it must not decide whether something has expired. If the caller sends no time, it is the time at which
+    /// this run began.
+    /// </remarks>
+    public DateTimeOffset RequestedAt => DateTimeOffset.FromUnixTimeMilliseconds(TurnIds.RequestedMsOf(_request.Call) ?? _firstMs);
 
     /// <summary>Gets a token that is canceled when the caller cancels the call, when its deadline passes, or when the activation ends.</summary>
     public CancellationToken Deadline => _tokens?.Signal ?? default;

@@ -94,7 +94,7 @@ public sealed class NestedCallSeedTests
 
     sealed class PurchaseGrain(TimeProvider time, bool passesClock) : Grain<Orders>, IPurchase
     {
-        long Stamp => passesClock ? time.GetUtcNow().Ticks : 0;
+        long Stamp => (passesClock ? time.GetUtcNow() : Turn.Current!.RequestedAt).Ticks;
 
         public async Task Pay(string order, int depth, long stamp)
         {

@@ -26,11 +26,41 @@ public sealed class RepeatedHandlerTests : FailoverTest
         Worker,
     }
 
+    readonly List<(DateTimeOffset RequestedAt, DateTimeOffset Now)> _times = [];
+
     public static TheoryData<Caller> Callers => [.. System.Enum.GetValues<Caller>()];
 
     [Theory]
     [MemberData(nameof(Callers))]
     public void G12_A_nested_call_takes_effect_once(Caller caller) => AssertCharges(1, caller);
+
+    [Theory]
+    [MemberData(nameof(Callers))]
+    public void Every_run_gets_the_time_of_the_request(Caller caller)
+    {
+        AssertCharges(1, caller);
+        var (first, second) = (_times[0], _times[^1]);
+        Assert.NotEqual(first.Now, second.Now);
+        Assert.Equal(first.RequestedAt, second.RequestedAt);
+        Assert.InRange(first.RequestedAt, first.Now.AddSeconds(-1), first.Now);
+    }
+
+    [Fact]
+    public void Every_form_of_call_passes_that_time_on() => Run(async () =>
+    {
+        List<DateTimeOffset> times = [];
+        var note = Script(_ => times.Add(Turn.Current!.RequestedAt));
+        await Probe("a").Interleaved(Script(async me =>
+        {
+            times.Add(Turn.Current!.RequestedAt);
+            await me.Delay(100);
+            await me.Probe("b").Plain(note);
+            await me.Probe("b").Transactional(note);
+            await me.Probe("b").OneWay(note);
+        }));
+        await Delay(1_000);
+        Assert.Equal(Enumerable.Repeat(times[0], 4), times);
+    });
 
     [Fact]
     public void It_takes_effect_twice_until_all_members_are_upgraded()
@@ -218,6 +248,7 @@ public sealed class RepeatedHandlerTests : FailoverTest
         {
             var pay = Script(async me =>
             {
+                _times.Add((Turn.Current!.RequestedAt, me.Now));
                 await me.Probe("b").Add(1);
                 await CrashOnce();
                 me.State.Cents++;

@@ -60,6 +60,7 @@ sealed class DeliveryRequest(OutboxCommand.Deliver order, uint patienceMs)
             Caller = delivery.Message.Sender,
             Context = message.Context,
             Restored = message.Restored,
+            RequestedMs = message.RequestedMs,
             UsesNumber = true,
             Repeated = delivery.IsRepeat,
             MayHaveRun = delivery.IsRepeat,

@@ -58,6 +58,13 @@ static class TurnIds
         return new Guid(bytes.AsSpan(0, 16), bigEndian: true);
     }
 
+    /// <summary>Returns <see cref="Turn.RequestedAt"/> in milliseconds since 1970, or null if the call has no valid time.</summary>
+    public static long? RequestedMsOf(GrainCall? call)
+    {
+        var ms = call?.Tick?.DueMs ?? call?.RequestedMs ?? 0;
+        return ms > 0 && ms <= (ulong)DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? (long)ms : null;
+    }
+
     static FormattableString Format(Turn turn, GrainRequest request, uint partition)
     {
         if (request.Call?.Transaction is { Origin.Length: > 0 } transaction) return $"{transaction.Origin}#{transaction.Path:x16}";
