@@ -103,6 +103,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             mayHaveWritten = failure is null ? answer!.GrainReply is not { WroteNothing: true } : failure.Outcome != OutcomeKind.NotExecuted;
             if (mayHaveWritten && scope is not null && request is { Effect: Effect.Once, IsGrainCall: false })
                 turn?.Nested?.NoteUnprotectedWrite();
+            if (failure is not null && !request.IsGrainCall) turn?.Nested?.NoteFailure(failure);
             return (answer, failure);
         }
         finally

@@ -38,6 +38,28 @@ public class OutboxSenderTests
     }
 
     [Fact]
+    public void A_renumbered_message_keeps_the_ID_of_its_first_attempt_under_the_next_leader()
+    {
+        var first = Lead(Message(1, "a", 1), out var order);
+        first.Delivered(order, Failures.NotExecuted(ErrorCode.Conflict, "its number is closed"), 0);
+        var renumbered = Message(2, "a", 1);
+        renumbered.Message.Attempts = Assert.Single(Assert.Single(first.TakeSettled()).Failed).Attempts;
+
+        Lead(renumbered, out order);
+        var call = new DeliveryRequest(order, patienceMs: 0).NextAttempt().GrainRequest.Call;
+        Assert.Equal((2ul, 77ul, 1ul), (call.Session.Sequence, call.FirstSession.SessionId, call.FirstSession.Sequence));
+
+        static OutboxSender Lead(PendingMessage message, out OutboxCommand.Deliver order)
+        {
+            var sender = new OutboxSender(0, new DeliveryLimits(), _ => false) { DeadLetters = Roomy with { KeepsFirstAttempt = true } };
+            sender.Begin([message]);
+            sender.Opened(Assert.IsType<OutboxCommand.Open>(Assert.Single(sender.Next(0))), 77, 0);
+            order = Assert.IsType<OutboxCommand.Deliver>(Assert.Single(sender.Next(0)));
+            return sender;
+        }
+    }
+
+    [Fact]
     public void An_unresponsive_grain_delays_only_its_own_messages()
     {
         var sender = new OutboxSender(0, new DeliveryLimits { MaxDeliveriesInFlight = 3 }, _ => false);

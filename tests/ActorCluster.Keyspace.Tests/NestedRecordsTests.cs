@@ -71,6 +71,30 @@ public sealed class NestedRecordsTests
     }
 
     [Fact]
+    public void A_renewed_record_lasts_one_more_period_also_from_a_snapshot()
+    {
+        var original = new NestedRecords();
+        original.Store(SessionOf(Request(1)), new CommandReply());
+        original.Store(SessionOf(Request(2)), new CommandReply());
+        original.Renew(Request(1));
+        var records = new NestedRecords();
+        foreach (var record in original.Capture()) records.Restore(record);
+        Assert.Equal(original.Bytes, records.Bytes);
+
+        PassPeriod();
+        Assert.NotNull(records.Find(Request(1)));
+        Assert.Null(records.Find(Request(2)));
+        PassPeriod();
+        Assert.Equal((0, 0), (records.Count, records.Bytes));
+
+        void PassPeriod()
+        {
+            records.Pass(NestedRecords.MaxStepMs);
+            records.Pass(NestedRecords.MaxStepMs);
+        }
+    }
+
+    [Fact]
     public void The_oldest_records_are_evicted_at_the_capacity_and_the_eviction_is_known()
     {
         var records = new NestedRecords();

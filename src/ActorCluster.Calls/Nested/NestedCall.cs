@@ -45,7 +45,10 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
     /// <summary>Gets or sets what its reply has reported, or null while it is in flight.</summary>
     public NestedReport? Report { get; set; }
 
-    public bool HasFailed { get; set; }
+    public Failure? Failure { get; set; }
+
+    /// <summary>Gets whether another call of its run was in flight when it was made.</summary>
+    public bool JoinsOthers { get; init; }
 
     /// <summary>Gets or sets its position among the calls that have ended with an effect, or null if it is not one of them.</summary>
     public int? WriteNumber { get; set; }
@@ -57,7 +60,11 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
 
     public ulong ListingWith(GrainReply reply) => reply.Failure is null ? (StableHash.Of(reply.Message.Span) << 32) | ShortId : ShortId;
 
-    public void AddTo(GrainCall call) => call.Nested = Request;
+    public void AddTo(GrainCall call)
+    {
+        call.Nested = Request;
+        call.LateCalls = run.LateCalls;
+    }
 
     /// <summary>Takes another slot, unless it has had that one before.</summary>
     public bool TryMoveTo(ulong slot)

@@ -87,6 +87,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
                 Position = position.Count,
                 IsAwaited = !timing.IsOneWay,
                 IsRepeatable = timing.IsRepeatable,
+                JoinsOthers = Volatile.Read(ref _active) > 0,
             };
             _calls.Add(call);
             _byId?[request.Request] = call;
@@ -96,7 +97,14 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     }
 
     /// <summary>Notes a write to a key or a table, a transaction block or a stream that writes, which every run executes again.</summary>
-    public void NoteUnprotectedWrite() => Volatile.Write(ref _hasUnprotectedWrite, true);
+    public void NoteUnprotectedWrite()
+    {
+        lock (_calls)
+        {
+            _hasUnprotectedWrite = true;
+            _hasLateUnprotectedWrite |= _firstSetback is not null;
+        }
+    }
 
     /// <summary>Compares this run with the earlier ones, or returns null if there is no sign of any.</summary>
     public RunComparison? CompareRuns()
@@ -137,7 +145,10 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         lock (_calls)
         {
             call.Report = report;
-            call.HasFailed = reply.Failure is not null;
+            call.Failure = reply.Failure;
+            var isSetback = reply.Failure is not null && IsSetback(reply.Failure);
+            var isParallel = call.JoinsOthers || _calls[^1] != call;
+            if (isSetback) NoteSetback(isParallel);
             if (report.Wrote) call.WriteNumber = _writes++;
             _hasMetEarlierRun |= report.WasReplayed || report.EarlierMethods.Count > 0;
             if (report.JoinedDepth > 0 && report.JoinedDepth <= chainLength && (_joinedDepth == 0 || report.JoinedDepth < _joinedDepth))
@@ -148,6 +159,9 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
 
             // A call that has changed a waiting turn is known to run again, so it does not count as one that had no effect.
             if (report is not { IsRecorded: false, JoinedDepth: 0 }) return;
+
+            // The next call of a parallel branch does not follow this one, which a retry is expected to complete.
+            if (isSetback && isParallel) return;
             call.Listing = call.ListingWith(reply);
             if (PackedNumbers.Count(_unrecorded) <= RunComparison.MaxFollows) _unrecorded = PackedNumbers.Append(_unrecorded, call.Listing.Value);
         }

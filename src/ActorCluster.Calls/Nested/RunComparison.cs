@@ -23,6 +23,9 @@ enum Repetition
 
     /// <summary>A batch of events has made the call, and is delivered again as single events.</summary>
     DividedBatch,
+
+    /// <summary>The cluster has made a delivery fail, and its retry makes new calls, because the handler may have undone the first ones.</summary>
+    NewRun,
 }
 
 /// <summary>How a run of a handler differs from its earlier runs.</summary>
@@ -62,7 +65,7 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
     static bool HasOtherReads(IReadOnlyList<NestedCall> calls)
     {
         var follows = calls.Where(call => call.Report is { WasReplayed: true }).Select(replay => replay.Report!.Follows).ToList();
-        var repeated = calls.Where(call => call is { Listing: not null, HasFailed: false, Report.WasReplayed: false }).ToList();
+        var repeated = calls.Where(call => call is { Listing: not null, Failure: null, Report.WasReplayed: false }).ToList();
         if (follows.Exists(listings => listings.Count > MaxFollows)) return repeated.Count > 0;
         var first = follows.SelectMany(listings => listings).ToHashSet();
         return repeated.Exists(call => !first.Contains(call.Listing!.Value) && first.Any(call.IsListedAs));

@@ -34,7 +34,9 @@ static class TransactionBlock
             await Task.Delay(TransactionFailures.PauseAfter(++attempts, partitions.DrawNumber()), partitions.Time, CancellationToken.None);
         }
 
-        throw profile.FailureException(TransactionFailures.TimedOut(attempts, last));
+        var timedOut = TransactionFailures.TimedOut(attempts, last);
+        turn?.Nested?.NoteFailure(timedOut);
+        throw profile.FailureException(timedOut);
     }
 
     static async Task<T> JoinAsync<T>(ITransactionScope outer, Func<Task<T>> block)

@@ -159,11 +159,11 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
         {
             foreach (var pending in channel.Pending.ToArray())
             {
-                var failedRuns = pending.Message.Attempts?.FailedRuns ?? 0;
+                var attempts = pending.Message.Attempts;
                 pending.Message.Attempts = null;
                 pending.Message.Receipt?.Partition = rootOf(pending.Sender.Identity);
                 var session = _taken.GetValueOrDefault(RouteOf(pending, partition));
-                if (!WasProcessed(pending.Sequence, session)) Redirect(pending, session, failedRuns);
+                if (!WasProcessed(pending.Sequence, session)) Redirect(pending, session, attempts);
                 else if (Receipts.Of(pending) is { } receipt) pending.Message = receipt;
                 else channel.Pending.Remove(pending);
             }
@@ -198,15 +198,17 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     }
 
     /// <summary>Addresses a message to the target cluster. An external system may already know its turn's ID as an idempotency key.</summary>
-    void Redirect(PendingMessage pending, SessionState? session, uint failedRuns)
+    void Redirect(PendingMessage pending, SessionState? session, DeliveryAttempts? attempts)
     {
         var message = pending.Message;
+        var id = attempts?.FirstAttempt?.SessionId ?? session?.SessionId ?? 0;
+        var sequence = attempts?.FirstAttempt?.Sequence ?? pending.Sequence;
 
         // Backups of release 0.4.0 and earlier lack the session's ID.
         if (!KeepsTurnIds) message.Restored = null;
-        else if (session is { SessionId: > 0 and var id })
-            message.Restored ??= new() { ClusterId = manifest.ClusterId, Partition = message.Partition, SessionId = id, Sequence = pending.Sequence };
-        message.Restored?.Round += failedRuns;
+        else if (id > 0)
+            message.Restored ??= new() { ClusterId = manifest.ClusterId, Partition = message.Partition, SessionId = id, Sequence = sequence };
+        message.Restored?.Round += attempts?.FailedRuns ?? 0;
         message.Partition = rootOf(message.Identity);
     }
 

@@ -157,6 +157,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         Repetition.Evicted => "a grain call may have taken effect twice, because its partition lacked the memory to remember it",
         Repetition.Unprotected => "a write to a key or a table, a transaction block or a stream may have taken effect twice",
         Repetition.DividedBatch => "the grain calls of a batch that failed or deleted its state take effect again for each event. Use Send",
+        Repetition.NewRun => "it may have undone its grain calls after a failure of the cluster, so its retry makes all of them again",
         _ => null,
     };
 

@@ -87,8 +87,10 @@ readonly struct Replies(CallDispatcher calls)
         if (call is { IsPrepared: true, Turn.Nested: { } nested })
         {
             var isDivided = failure is not null && !calls.HasEnded && BatchHandlers.IsDivisible(call.Request)
-                && !failure.WouldRepeat && nested.Summarize().Wrote;
+                && Effects.DeliveryLimits.IsRefusal(failure) && !failure.WouldRepeat && nested.Summarize().Wrote;
             var runs = isDivided ? new RunComparison(Replays: 0, Repetition.DividedBatch, Conflict: null) : nested.CompareRuns();
+            if (!isDivided && failure is not null && call.Request.Origin.IsDelivery() && nested.IsRepeatedAfter(failure))
+                runs = new RunComparison(runs?.Replays ?? 0, Repetition.NewRun, Conflict: null);
             if (runs is not null) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);
         }
 

@@ -38,6 +38,7 @@ sealed class Segments
         Outcome = OutcomeKind.Unknown,
         Code = Failures.IsTransient(failure.Code) ? ErrorCode.Interrupted : failure.Code,
         AwaitsDeployment = false,
+        ContinuesRun = false,
         Message = $"{failure.Message}; the changes that it made before its last await remain",
     };
 }

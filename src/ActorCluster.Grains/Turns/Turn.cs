@@ -208,7 +208,8 @@ public sealed class Turn : ICallingTurn
     NestedCalls? BeginNestedCalls()
     {
         if (Grain.Scope.Level() < Capabilities.NestedCalls || TurnIds.OriginOfCalls(this) is not { } origin) return null;
-        Interlocked.CompareExchange(ref _nested, new NestedCalls(origin, _request.Call?.Chain.Count ?? 0), null);
+        var call = _request.Call!;
+        Interlocked.CompareExchange(ref _nested, new NestedCalls(origin, call.Chain.Count) { LateCalls = call.LateCalls }, null);
         return _nested;
     }
 

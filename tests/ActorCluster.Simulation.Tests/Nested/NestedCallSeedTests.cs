@@ -19,12 +19,18 @@ public interface IPayer : IGrain
     Task<int> Charge(string order, long stamp);
 }
 
+/// <summary>A slow grain with a short queue, whose callers often get <c>Overloaded</c>.</summary>
+public interface IPackingShelf : IGrain
+{
+    Task Pack();
+}
+
 public sealed class Orders
 {
     public List<string> All { get; } = [];
 }
 
-/// <summary>Tests guarantee G12 with plain nested calls under faults, splits and merges. NESTED_SEEDS sets the number of seeds.</summary>
+/// <summary>Tests guarantee G12 under faults, full queues, splits and merges. NESTED_SEEDS sets the number of seeds.</summary>
 public sealed class NestedCallSeedTests
 {
     const int Payers = 3;
@@ -90,7 +96,8 @@ public sealed class NestedCallSeedTests
     static GrainKinds KindsOf(TimeProvider time, bool passesClock) => new GrainKinds()
         .Add("purchase", () => new PurchaseGrain(time, passesClock))
         .Add("placed", () => new PurchaseGrain(time, passesClock), new GrainKindOptions { Placement = GrainPlacement.LeastLoaded })
-        .Add<PayerGrain>("payer");
+        .Add<PayerGrain>("payer")
+        .Add("shelf", () => new ShelfGrain(time), new GrainKindOptions { MaxWaiting = 1 });
 
     sealed class PurchaseGrain(TimeProvider time, bool passesClock) : Grain<Orders>, IPurchase
     {
@@ -118,7 +125,13 @@ public sealed class NestedCallSeedTests
             // The later calls depend on the first reply.
             var payer = await Grains.Payer("p0").Charge(order, Stamp) % Payers;
             await Task.WhenAll(Grains.Payer($"p{payer}").Charge($"fee {order}", Stamp), Grains.Payer("p1").Charge($"tip {order}", Stamp));
+            await Grains.PackingShelf("s", "shelf").Pack();
         }
+    }
+
+    sealed class ShelfGrain(TimeProvider time) : Grain<Orders>, IPackingShelf
+    {
+        public Task Pack() => Task.Delay(TimeSpan.FromMilliseconds(30), time);
     }
 
     sealed class PayerGrain : Grain<Orders>, IPayer

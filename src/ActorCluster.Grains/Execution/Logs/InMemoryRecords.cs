@@ -21,8 +21,14 @@ sealed class InMemoryRecords(Func<long> nowMs)
     public GrainReply? Replay(Epoch activation, NestedRequest request)
     {
         request = Within(activation, request);
-        if (NestedReplies.Replay(_records, request) is { } first) return first;
-        return _records.CheckSlot(request) is { } repeat ? new GrainReply { Failure = repeat } : null;
+
+        // A renewed record is missing for a moment while it becomes the newest one, and no state machine would find it later.
+        lock (_records)
+        {
+            _records.Renew(request);
+            if (NestedReplies.Replay(_records, request) is { } first) return first;
+            return _records.CheckSlot(request) is { } repeat ? new GrainReply { Failure = repeat } : null;
+        }
     }
 
     /// <summary>Records a successful reply, and returns any reply as the calling handler must see it.</summary>

@@ -5,6 +5,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains.Actors;
 
@@ -64,7 +65,9 @@ sealed class DeliveryRequest(OutboxCommand.Deliver order, uint patienceMs)
             UsesNumber = true,
             Repeated = delivery.IsRepeat,
             MayHaveRun = delivery.IsRepeat,
-            Round = delivery.FailedRuns,
+            Round = delivery.Attempts?.FailedRuns ?? 0,
+            FirstSession = delivery.Attempts?.FirstAttempt,
+            LateCalls = delivery.Attempts?.LateCalls ?? ByteString.Empty,
             TraceParent = span?.Id ?? "",
             TraceState = span?.TraceStateString ?? "",
         };

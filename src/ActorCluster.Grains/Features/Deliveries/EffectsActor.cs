@@ -139,6 +139,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         var capacity = new DeadLetterCapacity(isSupported, services.Limits.MaxDeadLetterBytes - led.Part.DeadLetters.Totals.Bytes)
         {
             CountsRuns = services.State.Members.Capability >= Capabilities.NestedCalls,
+            KeepsFirstAttempt = services.State.Members.Capability >= Capabilities.ComparedCalls,
         };
         (led.Outbox.DeadLetters, led.Reminders.DeadLetters, led.Outbox.WallOffsetMs) = (capacity, capacity, (long)WallMs - NowMs);
         led.Outbox.Floor = led.Replica.VersionFloor;

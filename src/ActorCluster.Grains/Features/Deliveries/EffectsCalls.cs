@@ -55,6 +55,7 @@ sealed class EffectsCalls(EffectsActor.Services services)
         var call = new GrainCall { MessageType = reminder.MessageType, Message = reminder.Message, Tick = order.Tick, PatienceMs = HandlerMs };
         call.Round = order.Round;
         call.MayHaveRun = order.MayHaveRun;
+        if (order.Attempts is { } attempts) call.LateCalls = attempts.LateCalls;
         if (activity is not null) GrainTracing.Inject(null)?.Invoke(call);
         var reply = await services.Grains.CallAsync(new LinkMessage
         {

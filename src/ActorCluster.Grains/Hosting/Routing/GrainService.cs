@@ -93,7 +93,7 @@ sealed class GrainService(
         if (records.Covers(request))
         {
             var applied = records.Of(request);
-            if (records.Begin(applied, request.Call) is { } first) return Finish(attempt, first);
+            if (records.Begin(applied, request) is { } first) return Finish(attempt, first);
 
             attempt.Records = applied;
         }
@@ -135,6 +135,7 @@ sealed class GrainService(
             call.Caller = null;
             call.Transaction = null;
             call.Nested = null;
+            call.LateCalls = Google.Protobuf.ByteString.Empty;
         }
 
         // This check precedes admission, because stateless workers belong to no partition.

@@ -1,5 +1,7 @@
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
+using ActorCluster.Keyspace.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
@@ -23,18 +25,39 @@ sealed class PartitionRecords(NodeContext node, KindHosts hosts, MemoryShare sta
         request.Call is { Nested: not null, Session: not null, Transaction: null } && !hosts.IsInMemory(request.Kind);
 
     /// <summary>Returns the first reply to a call that has one, or its rejection. Otherwise, it has the call's entry store a record.</summary>
-    public GrainReply? Begin(NestedRecords? records, GrainCall call)
+    public GrainReply? Begin(NestedRecords? records, CallGrain request)
     {
-        if (records is not null && NestedReplies.Replay(records, call.Nested) is { } first) return first;
-        if (records?.CheckSlotEarly(call.Nested) is { } repeat) return new GrainReply { Failure = repeat };
+        var call = request.Call;
+        if (records is not null && FindReply(records, call) is { } known)
+        {
+            if (node.Capability >= Capabilities.ComparedCalls && records.CanRenew(call.Nested)) Renew(request);
+            return known;
+        }
+
         call.Session.Nested = call.Nested;
         call.Session.NestedCapacityKib = CapacityKib();
         return null;
     }
 
     /// <summary>Returns the records of a call's partition, or null if this node has no replica of it.</summary>
-    public NestedRecords? Of(CallGrain request) =>
-        node.State.Map?.Find(request.Identity) is { } partition ? node.State.Replica(partition.Group)?.Nested : null;
+    public NestedRecords? Of(CallGrain request) => ReplicaOf(request)?.Nested;
+
+    static GrainReply? FindReply(NestedRecords records, GrainCall call)
+    {
+        if (NestedReplies.Replay(records, call.Nested) is { } first) return first;
+        return records.CheckSlotEarly(call.Nested) is { } repeat ? new GrainReply { Failure = repeat } : null;
+    }
+
+    /// <summary>The reply does not wait for the commit. If that fails, the next run proposes it again.</summary>
+    void Renew(CallGrain request)
+    {
+        if (ReplicaOf(request) is not { } replica) return;
+        var deadline = node.Deadlines.After(node.Options.RequestTimeout);
+        _ = replica.ProposeWithIndexAsync(Commands.Renew(request.Call.Nested, replica.NowMs), deadline).AsTask();
+    }
+
+    PartitionReplica? ReplicaOf(CallGrain request) =>
+        node.State.Map?.Find(request.Identity) is { } partition ? node.State.Replica(partition.Group) : null;
 
     uint CapacityKib()
     {

@@ -29,6 +29,7 @@ static class CommittedFailure
         Code = Failures.IsTransient(failure.Code) ? ErrorCode.GrainFailed : failure.Code,
         Cause = ErrorCode.None,
         AwaitsDeployment = false,
+        ContinuesRun = false,
         Message = $"{failure.Message}; the changes before KeepChanges take effect",
     };
 

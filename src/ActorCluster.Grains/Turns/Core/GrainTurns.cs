@@ -127,7 +127,14 @@ public sealed class GrainTurns
     {
         var method = turn.Request.MessageType;
         if (turn.Nested?.Divergence is { } divergence) return RanDifferently(turn, divergence.Message, divergence.EarlierCall);
-        if (outcome.Error is { } error) return Failed(method, error);
+        if (outcome.Error is { } error)
+        {
+            var failed = Failed(method, error);
+            turn.Nested?.MarkIfContinued(failed.Failure!);
+            return failed;
+        }
+
+        if (turn.Nested?.CheckLateCalls() is { } omission) return RanDifferently(turn, omission, ByteString.Empty);
         if (turn.Nested?.CompareRuns()?.Conflict is { } conflict) return RanDifferently(turn, conflict, ByteString.Empty);
         if (turn.Work is { DeletesState: true } && BatchHandlers.IsDivisible(turn.Request))
             return TurnResult.Of(Failures.NotExecuted(ErrorCode.Refused, "DeleteState would also discard the later events of the batch"));

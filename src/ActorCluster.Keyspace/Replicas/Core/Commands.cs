@@ -93,6 +93,10 @@ public static class Commands
     public static ByteString PassTime(ulong clockMs, ulong timeMs) =>
         new PartitionCommand { TimeMs = timeMs, ClockMs = clockMs, PassTime = new PassTime() }.Serialize();
 
+    /// <summary>Builds a command that keeps the record of a handler's call for another period.</summary>
+    internal static ByteString Renew(NestedRequest request, ulong timeMs) =>
+        new PartitionCommand { TimeMs = timeMs, PassTime = new PassTime(), Renews = request }.Serialize();
+
     /// <summary>Builds a command that removes the keys of ended leases.</summary>
     public static ByteString DropLeased(LeaseList ended, ulong timeMs) => new PartitionCommand { TimeMs = timeMs, DropLeased = ended }.Serialize();
 

@@ -335,6 +335,7 @@ public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
         var before = TimeMs;
         TimeMs = Math.Max(before, command.TimeMs);
         _answered.Pass(TimeMs - before);
+        if (command.Renews is { } replayed) _nested.Renew(replayed);
         _nested.Pass(TimeMs - before);
         _keys.Pass(command.ClockMs, Version, AppliedTerm);
         if (command.ClockMs > 0) Leases.Pass(ClockMs);

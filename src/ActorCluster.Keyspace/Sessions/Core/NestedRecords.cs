@@ -103,9 +103,20 @@ sealed class NestedRecords
 
         while (Bytes > session.NestedCapacityKib * 1024L)
         {
-            var evicted = RemoveOldest();
-            if (!HasExpired(evicted)) Volatile.Write(ref _evictedMs, evicted.StoredMs);
+            if (RetireOldest() is { } evicted && !HasExpired(evicted)) Volatile.Write(ref _evictedMs, evicted.StoredMs);
         }
+    }
+
+    /// <summary>Returns whether <see cref="Renew"/> would change something.</summary>
+    public bool CanRenew(NestedRequest request) => NeededBy(request) is { IsRenewed: false };
+
+    /// <summary>Keeps the record that has replayed or rejected a request for another period, because a message is retried without limit.</summary>
+    public void Renew(NestedRequest request)
+    {
+        if (NeededBy(request) is not { IsRenewed: false } record) return;
+        Bytes -= record.Bytes;
+        record.Renew();
+        Bytes += record.Bytes;
     }
 
     /// <summary>Advances the time. Records expire in their order, so one that is kept for long delays those behind it.</summary>
@@ -113,7 +124,7 @@ sealed class NestedRecords
     {
         if (ms == 0) return;
         Volatile.Write(ref _nowMs, _nowMs + (long)Math.Min(ms, MaxStepMs));
-        while (_oldest.TryPeek(out var oldest) && HasExpired(oldest)) RemoveOldest();
+        while (_oldest.TryPeek(out var oldest) && HasExpired(oldest)) RetireOldest();
     }
 
     /// <summary>Returns the present records, each a serialized <see cref="NestedRecord"/>. Any thread may enumerate them later.</summary>
@@ -179,6 +190,19 @@ sealed class NestedRecords
         if (record.Slot != 0) _bySlot[record.Slot] = record;
         _oldest.Enqueue(record);
         Bytes += record.Bytes;
+    }
+
+    StoredRecord? NeededBy(NestedRequest request) => Holder(request) ?? _bySlot.GetValueOrDefault(request.Slot);
+
+    /// <summary>Removes and returns the oldest record. If that was renewed, it becomes the newest one instead, and the result is null.</summary>
+    StoredRecord? RetireOldest()
+    {
+        var oldest = RemoveOldest();
+        if (!oldest.IsRenewed) return oldest;
+        var record = oldest.Parse();
+        record.Request.IsRenewed = false;
+        Add(new StoredRecord(record.Request, record.Reply, _nowMs));
+        return null;
     }
 
     StoredRecord RemoveOldest()

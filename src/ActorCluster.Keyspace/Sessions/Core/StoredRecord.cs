@@ -31,6 +31,9 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
 
     public uint KeepMs { get; } = request.KeepMs;
 
+    /// <summary>Gets whether a later run has needed it, so that its time begins again instead of ending.</summary>
+    public bool IsRenewed { get; private set; } = request.IsRenewed;
+
     public long StoredMs => storedMs;
 
     /// <summary>Gets the requests of the reads that it carries. Few records are ever asked for them, so they stay in the content.</summary>
@@ -53,6 +56,13 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
         Array.IndexOf(Reads, read) is >= 0 and var index ? NestedReads.Parser.ParseFrom(Parse().Request.ReadReplies).Replies[index] : null;
 
     public void Replace(CommandReply final) => _content = Serialize(Parse().Request, final);
+
+    public void Renew()
+    {
+        var record = Parse();
+        record.Request.IsRenewed = IsRenewed = true;
+        _content = Serialize(record.Request, record.Reply);
+    }
 
     ByteString PackedReads()
     {

@@ -25,8 +25,8 @@ abstract record OutboxCommand(uint Partition)
         /// <summary>Gets whether the previous attempt timed out. This one then waits long enough to learn whether the handler hangs.</summary>
         public bool OutwaitsHandler { get; init; }
 
-        /// <inheritdoc cref="DeliveryAttempts.FailedRuns"/>
-        public uint FailedRuns { get; init; }
+        /// <summary>Gets the failed attempts, which identify the run that this one continues, or null.</summary>
+        public DeliveryAttempts? Attempts { get; init; }
 
         /// <summary>Gets the next messages of the same line, which travel in the same request.</summary>
         public IReadOnlyList<Deliver> Followers { get; init; } = [];

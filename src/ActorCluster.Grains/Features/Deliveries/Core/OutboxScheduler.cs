@@ -124,7 +124,7 @@ sealed class OutboxScheduler(DeliveryLimits limits)
             return new OutboxCommand.Close(channel.Partition, line.Current, SessionOf(channel, line.Current)) { Channel = channel.Number };
         return DeliveryOf(channel, line.First, line.MayBeTaken > 0) with
         {
-            FailedRuns = line.Retry?.FailedRuns ?? line.First.Message.Attempts?.FailedRuns ?? 0,
+            Attempts = line.Retry?.Attempts ?? line.First.Message.Attempts,
             OutwaitsHandler = line.Retry?.Last.Code == Protocol.ErrorCode.DeadlineExceeded,
             Followers = line.Retry is null && line.Second is not null ? FollowersOf(channel, line) : [],
         };

@@ -119,7 +119,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         }
 
         if (failure is null) Continue(line);
-        else Failed(line, failure, nowMs);
+        else Failed(line, order.Session.SessionId, failure, nowMs);
     }
 
     /// <summary>Takes the result of an <see cref="OutboxCommand.Close"/>.</summary>
@@ -232,13 +232,14 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         return line;
     }
 
-    void Failed(OutboxLine line, Failure failure, long nowMs)
+    void Failed(OutboxLine line, ulong sessionId, Failure failure, long nowMs)
     {
         if (failure.Outcome == OutcomeKind.Unknown) line.MayBeTaken = Math.Max(line.MayBeTaken, 1);
         var retry = line.Retry ??= new DeliveryRetry(line.First.Message.Attempts, limits);
         retry.Record(failure, (ulong)(nowMs + WallOffsetMs));
         if (DeadLetters.CountsRuns) retry.CountFailedRun();
         line.Plan = PlanAfterFailure(line, retry);
+        if (DeadLetters.KeepsFirstAttempt && line.Plan != LinePlan.Deliver) retry.KeepFirstAttempt(sessionId, line.First.Sequence);
         Backlogs.NoteFailure(line, failure);
         HaveDelaysChanged |= retry.Reason != DelayReason.Unspecified || Backlogs.IsUnderPressure || line.BlocksShard;
         if (retry.Reason != DelayReason.Unspecified) _delayed.Add(line);

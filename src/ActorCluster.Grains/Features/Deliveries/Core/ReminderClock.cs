@@ -14,6 +14,9 @@ sealed record TickCommand(DueReminder Due, ReminderTick Tick)
 
     /// <inheritdoc cref="GrainCall.MayHaveRun"/>
     public bool MayHaveRun { get; init; }
+
+    /// <summary>Gets the failed attempts, or null.</summary>
+    public DeliveryAttempts? Attempts { get; init; }
 }
 
 /// <summary>
@@ -215,6 +218,7 @@ sealed class ReminderClock(DeliveryLimits limits)
     TickCommand CommandOf(Active active, ulong nowMs) => new(active.Due, TickOf(active.Due, nowMs))
     {
         Round = active.Round,
+        Attempts = active.Retry?.Attempts ?? active.Due.Reminder.Attempts,
         MayHaveRun = active.Retry is not null || active.Due.Id.DueMs <= _beganMs,
     };
 

@@ -1,6 +1,8 @@
 using System.Numerics;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains.Effects;
 
@@ -11,6 +13,9 @@ readonly record struct DeadLetterCapacity(bool IsSupported, long FreeBytes)
 {
     /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.FailedRuns"/>.</summary>
     public bool CountsRuns { get; init; }
+
+    /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.FirstAttempt"/>.</summary>
+    public bool KeepsFirstAttempt { get; init; }
 }
 
 /// <summary>Tracks the failed attempts of one message or reminder tick, and decides when it becomes a dead letter.</summary>
@@ -82,14 +87,24 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
 
     /// <summary>
     /// Makes the next attempt a new call if the handler has failed in the last one, because it may have undone its calls. An attempt that was only
-    /// lost is retried as the same call, whose nested calls then get their first replies.
+    /// lost, or has met a transient failure, is retried as the same call, whose nested calls then get their first replies.
     /// </summary>
     public void CountFailedRun()
     {
         // These concern the message's sequence number, as when an earlier leader has closed it. The handler has not failed.
         if (Last.Code is ErrorCode.Conflict or ErrorCode.SessionExpired) return;
         if (Last.Outcome != OutcomeKind.Unknown || Failures.IsTransient(Last.Code) || Last.WouldRepeat) return;
-        _attempts.FailedRuns++;
+        if (!Last.ContinuesRun) _attempts.FailedRuns++;
+        var lateCalls = Last.ContinuesRun ? Last.LateCalls : ByteString.Empty;
+        ShouldStore |= !Last.ContinuesRun || !lateCalls.Equals(_attempts.LateCalls);
+        _attempts.LateCalls = lateCalls;
+    }
+
+    /// <summary>Keeps the ID under which a message may have run, because a new sequence number must not make it a new call.</summary>
+    public void KeepFirstAttempt(ulong sessionId, ulong sequence)
+    {
+        if (_attempts.FirstAttempt is not null) return;
+        _attempts.FirstAttempt = new SessionRef { SessionId = sessionId, Sequence = sequence };
         ShouldStore = true;
     }
 

@@ -1,0 +1,92 @@
+using ActorCluster.Protocol;
+using Google.Protobuf;
+
+namespace ActorCluster.Calls;
+
+// Decides whether the retry of a failed handler continues this run. It does after a transient failure, unless the handler has compensated.
+sealed partial class NestedCalls
+{
+    /// <summary>The number of late calls that a retry is compared with. The last ones are kept, because a compensation comes last.</summary>
+    const int MaxLateCalls = 64;
+
+    /// <summary>How many calls the run had made at its first transient failure, or null. All later ones are late calls.</summary>
+    int? _firstSetback;
+
+    /// <summary>The same number for the last such failure, or null if that request ran in parallel with others.</summary>
+    int? _lastSetback;
+
+    bool _hasLateUnprotectedWrite;
+
+    /// <summary>Gets the late calls of the earlier runs, of all handlers that serve the same message.</summary>
+    public ByteString LateCalls { get; init; } = ByteString.Empty;
+
+    /// <summary>Returns whether the cluster's condition has caused a failure, and not the application.</summary>
+    public static bool IsSetback(Failure failure) => Failures.IsTransient(failure.Code) || failure.ContinuesRun
+        || (failure.Outcome == OutcomeKind.NotExecuted && Failures.IsTransient(failure.Cause));
+
+    /// <summary>Notes the failure of a request that is not a grain call.</summary>
+    public void NoteFailure(Failure failure)
+    {
+        if (!IsSetback(failure)) return;
+        lock (_calls) NoteSetback(isParallel: Volatile.Read(ref _active) > 0);
+    }
+
+    /// <summary>Marks the failure of the handler if its retry must get the first replies.</summary>
+    public void MarkIfContinued(Failure ofHandler)
+    {
+        lock (_calls)
+        {
+            if (!HasSlots || _firstSetback is not { } first || MayHaveCompensated()) return;
+            var ofCallees = _calls.SelectMany(call => Unpack(call.Failure?.LateCalls ?? ByteString.Empty));
+            var own = _calls.Skip(first).Where(MayHaveEffect).Select(call => (Parent: origin.ParentLow, call.Request.Request));
+            ofHandler.ContinuesRun = true;
+            foreach (var (parent, request) in Unpack(LateCalls).Union(ofCallees).Union(own).TakeLast(MaxLateCalls))
+                ofHandler.LateCalls = PackedNumbers.Append(PackedNumbers.Append(ofHandler.LateCalls, parent), request);
+        }
+    }
+
+    /// <summary>Returns whether a delivery's retry makes new calls although the cluster has caused its failure, and so may repeat effects.</summary>
+    public bool IsRepeatedAfter(Failure ofHandler)
+    {
+        if (ofHandler.ContinuesRun || ofHandler.WouldRepeat || Failures.IsTransient(ofHandler.Code)) return false;
+        var isOfCluster = Failures.IsTransient(ofHandler.Cause) || ofHandler.Cause is ErrorCode.Interrupted or ErrorCode.Deadlock;
+        lock (_calls) return (isOfCluster || _firstSetback is not null) && _calls.Exists(MayHaveEffect);
+    }
+
+    /// <summary>
+    /// Returns why a run that has ended must not succeed, or null. A late call belongs either to a parallel branch, which makes it in every run, or
+    /// to the handling of a failure.
+    /// </summary>
+    public string? CheckLateCalls()
+    {
+        if (LateCalls.IsEmpty) return null;
+        var own = Unpack(LateCalls).Where(late => late.Parent == origin.ParentLow).Select(late => late.Request);
+        lock (_calls)
+        {
+            var omitsOne = own.Except(_calls.Select(call => call.Request.Request)).Any();
+            return omitsOne ? "it omits a call that an earlier run made after a failure, which may have undone another one" : null;
+        }
+    }
+
+    void NoteSetback(bool isParallel)
+    {
+        _firstSetback ??= _calls.Count;
+        _lastSetback = isParallel ? null : _calls.Count;
+    }
+
+    bool MayHaveCompensated()
+    {
+        var hasCalleeGivenUp = _calls.Exists(call => call.Failure is { Outcome: OutcomeKind.Unknown } failure && !IsSetback(failure));
+        if (hasCalleeGivenUp || _hasLateUnprotectedWrite) return true;
+        return _lastSetback is { } last && _calls.Skip(last).Any(call => call.WriteNumber is not null || !call.IsAwaited);
+    }
+
+    static bool MayHaveEffect(NestedCall call)
+    {
+        if (call.Report is not { } report) return true;
+        return report.Wrote || report.IsRecorded || call.Failure?.Outcome == OutcomeKind.Unknown;
+    }
+
+    static IEnumerable<(ulong Parent, ulong Request)> Unpack(ByteString lateCalls) =>
+        PackedNumbers.Unpack(lateCalls).Chunk(2).Select(pair => (pair[0], pair[^1]));
+}

@@ -1,0 +1,137 @@
+using ActorCluster.Grains;
+using ActorCluster.Protocol;
+using ActorCluster.Simulation.Tests.Rules;
+
+namespace ActorCluster.Simulation.Tests.Nested;
+
+/// <summary>Guarantee G12: a delivery that charges the grain "card" and then finds the queue of "stock" full continues the same run.</summary>
+public sealed class TransientFailureTests : FailoverTest
+{
+    int _attempts;
+
+    public TransientFailureTests()
+    {
+        ProbeOptions = new GrainKindOptions { MaxWaiting = 1 };
+        Options = Options with { Nodes = 1, Partitions = 1 };
+    }
+
+    [Theory]
+    [InlineData(Trigger.Send, false)]
+    [InlineData(Trigger.Send, true)]
+    [InlineData(Trigger.Reminder, false)]
+    public void G12_The_card_is_charged_once(Trigger trigger, bool isForwarded) => Run(async () =>
+    {
+        var buy = Script(BuyAsync);
+        await DeliverAsync(isForwarded ? me => me.Probe("middle").Plain(buy) : BuyAsync, trigger);
+        await AssertBoughtOnceAsync();
+    });
+
+    [Fact]
+    public void The_handler_may_throw_an_exception_of_its_own_instead() => Run(async () =>
+    {
+        await DeliverAsync(async me =>
+        {
+            if (await Record.ExceptionAsync(() => BuyAsync(me)) is not null) throw new InvalidOperationException("The order has failed.");
+        });
+        await AssertBoughtOnceAsync();
+    });
+
+    [Fact]
+    public void A_parallel_branch_may_charge_after_the_failure() => Run(async () =>
+    {
+        var slow = Script(me => me.Delay(50));
+        await DeliverAsync(me => Task.WhenAll(me.Probe("stock").Add(1), ChargeAsync(me)));
+        await AssertBoughtOnceAsync();
+
+        async Task ChargeAsync(ProbeGrain me)
+        {
+            await me.Probe("prices").Reading(slow);
+            await me.Probe("card").Add(1);
+        }
+    });
+
+    [Fact]
+    public void The_first_reply_is_kept_for_as_long_as_the_message_is_retried()
+    {
+        Options = Options with { Grains = Options.Grains with { BackgroundTimeout = TimeSpan.FromSeconds(5) } };
+        Run(async () =>
+        {
+            await DeliverAsync(BuyAsync, whileFull: async () =>
+            {
+                // Only entries advance the time of the records.
+                for (var second = 0; second < 120; second++) await Task.WhenAll(Probe("clock").Add(1), Delay(1_000));
+            });
+            await AssertBoughtOnceAsync();
+        });
+    }
+
+    [Fact]
+    public void A_handler_that_has_compensated_starts_again_and_is_logged() => Run(async () =>
+    {
+        await DeliverAsync(me => RefundOnFailureAsync(me, BuyAsync(me)));
+        await AssertBoughtOnceAsync();
+        Assert.Contains("its retry makes all of them again", Faults, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData(Trigger.Send, false)]
+    [InlineData(Trigger.Reminder, true)]
+    public void A_compensation_that_looked_like_a_parallel_branch_causes_no_success(Trigger trigger, bool isForwarded) => Run(async () =>
+    {
+        var buy = Script(BuyInParallelAsync);
+        await DeliverAsync(isForwarded ? me => me.Probe("middle").Plain(buy) : BuyInParallelAsync, trigger);
+        Assert.Equal((0, 0), (await SettledAsync("a"), await Probe("card").Balance() - await Probe("refunds").Balance()));
+        Assert.Contains("made after a failure", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+
+        static Task BuyInParallelAsync(ProbeGrain me) => RefundOnFailureAsync(me, Task.WhenAll(me.Probe("card").Add(1), me.Probe("stock").Add(1)));
+    });
+
+    static async Task BuyAsync(ProbeGrain me)
+    {
+        await me.Probe("card").Add(1);
+        await me.Probe("stock").Add(1);
+    }
+
+    static async Task RefundOnFailureAsync(ProbeGrain me, Task purchase)
+    {
+        try
+        {
+            await purchase;
+        }
+        catch (RequestFailedException)
+        {
+            await me.Probe("refunds").Add(1);
+            throw;
+        }
+    }
+
+    /// <summary>Has the grain "a" handle a delivery while the queue of "stock" is full.</summary>
+    async Task DeliverAsync(Func<ProbeGrain, Task> handler, Trigger trigger = Trigger.Send, Func<Task>? whileFull = null)
+    {
+        var isFull = true;
+        var block = Script(me => me.Delay(isFull ? 1_000 : 0));
+        var load = InParallel(2, async _ =>
+        {
+            while (isFull) await Probe("stock").Plain(block);
+        });
+        var handle = Script(async me =>
+        {
+            _attempts++;
+            await handler(me);
+            Assert.False(isFull);
+            me.State.Cents++;
+        });
+        await Delay(300);
+        await Schedule(trigger, a => a.Plain(handle));
+        await (whileFull?.Invoke() ?? Delay(500));
+        isFull = false;
+        await load;
+        Assert.InRange(_attempts, 3, int.MaxValue);
+    }
+
+    async Task AssertBoughtOnceAsync()
+    {
+        Assert.Equal(1, await SettledAsync("a"));
+        Assert.Equal((1, 1), (await Probe("card").Balance() - await Probe("refunds").Balance(), await Probe("stock").Balance()));
+    }
+}
