@@ -329,14 +329,23 @@ public class OrderedStore<TKey, TValue, TOrder>
         }
     }
 
-    internal abstract class Node(ulong edit)
+    internal abstract class Node(ulong edit, TKey[]? sharedKeys)
     {
         public readonly ulong Edit = edit;
-        public readonly TKey[] Keys = new TKey[Capacity];
         public int Count;
+        bool _sharesKeys = sharedKeys is not null;
+
+        public TKey[] Keys { get; private set; } = sharedKeys ?? new TKey[Capacity];
+
+        /// <summary>Must precede a change to the keys. Most writes change none, so a copy begins with the array of its original.</summary>
+        protected void OwnKeys()
+        {
+            if (_sharesKeys) Keys = [.. Keys];
+            _sharesKeys = false;
+        }
     }
 
-    sealed class Leaf(ulong edit) : Node(edit)
+    sealed class Leaf(ulong edit, TKey[]? sharedKeys = null) : Node(edit, sharedKeys)
     {
         public readonly TValue[] Values = new TValue[Capacity];
 
@@ -358,14 +367,14 @@ public class OrderedStore<TKey, TValue, TOrder>
         public Leaf OwnedBy(ulong edit)
         {
             if (Edit == edit) return this;
-            var copy = new Leaf(edit) { Count = Count };
-            Array.Copy(Keys, copy.Keys, Count);
+            var copy = new Leaf(edit, Keys) { Count = Count };
             Array.Copy(Values, copy.Values, Count);
             return copy;
         }
 
         public void Insert(int index, TKey key, TValue value)
         {
+            OwnKeys();
             Array.Copy(Keys, index, Keys, index + 1, Count - index);
             Array.Copy(Values, index, Values, index + 1, Count - index);
             Keys[index] = key;
@@ -375,6 +384,7 @@ public class OrderedStore<TKey, TValue, TOrder>
 
         public void RemoveAt(int index)
         {
+            OwnKeys();
             Count--;
             Array.Copy(Keys, index + 1, Keys, index, Count - index);
             Array.Copy(Values, index + 1, Values, index, Count - index);
@@ -384,6 +394,7 @@ public class OrderedStore<TKey, TValue, TOrder>
 
         public void MoveTail(int from, Leaf target)
         {
+            OwnKeys();
             target.Count = Count - from;
             Array.Copy(Keys, from, target.Keys, 0, target.Count);
             Array.Copy(Values, from, target.Values, 0, target.Count);
@@ -394,6 +405,7 @@ public class OrderedStore<TKey, TValue, TOrder>
 
         public void Append(Leaf other)
         {
+            OwnKeys();
             Array.Copy(other.Keys, 0, Keys, Count, other.Count);
             Array.Copy(other.Values, 0, Values, Count, other.Count);
             Count += other.Count;
@@ -404,7 +416,7 @@ public class OrderedStore<TKey, TValue, TOrder>
     /// An inner node. For i ≥ 1, Keys[i] is a lower bound of all keys in Children[i] and is greater than all keys in Children[i - 1]. Keys[0] is
     /// unused.
     /// </summary>
-    sealed class Inner(ulong edit) : Node(edit)
+    sealed class Inner(ulong edit, TKey[]? sharedKeys = null) : Node(edit, sharedKeys)
     {
         public readonly Node[] Children = new Node[Capacity];
 
@@ -424,14 +436,14 @@ public class OrderedStore<TKey, TValue, TOrder>
         public Inner OwnedBy(ulong edit)
         {
             if (Edit == edit) return this;
-            var copy = new Inner(edit) { Count = Count };
-            Array.Copy(Keys, copy.Keys, Count);
+            var copy = new Inner(edit, Keys) { Count = Count };
             Array.Copy(Children, copy.Children, Count);
             return copy;
         }
 
         public void Insert(int index, TKey key, Node child)
         {
+            OwnKeys();
             Array.Copy(Keys, index, Keys, index + 1, Count - index);
             Array.Copy(Children, index, Children, index + 1, Count - index);
             Keys[index] = key;
@@ -441,6 +453,7 @@ public class OrderedStore<TKey, TValue, TOrder>
 
         public void RemoveAt(int index)
         {
+            OwnKeys();
             Count--;
             Array.Copy(Keys, index + 1, Keys, index, Count - index);
             Array.Copy(Children, index + 1, Children, index, Count - index);
@@ -450,6 +463,7 @@ public class OrderedStore<TKey, TValue, TOrder>
 
         public void MoveTail(int from, Inner target)
         {
+            OwnKeys();
             target.Count = Count - from;
             Array.Copy(Keys, from, target.Keys, 0, target.Count);
             Array.Copy(Children, from, target.Children, 0, target.Count);
@@ -460,6 +474,7 @@ public class OrderedStore<TKey, TValue, TOrder>
 
         public void Append(TKey separator, Inner other)
         {
+            OwnKeys();
             Array.Copy(other.Keys, 0, Keys, Count, other.Count);
             Array.Copy(other.Children, 0, Children, Count, other.Count);
             Keys[Count] = separator;
