@@ -23,12 +23,18 @@ sealed class GetterSandbox(WalkFindings findings)
     {
         var clone = _cloner.Clone(owner)!;
         var value = member.Get!(clone);
+        var layout = ObjectLayout.Of(owner);
+        return layout.IsLeaf && layout.HaveSameFields(owner, clone) ? value : KeepGenerated(contract, member, owner, clone, value);
+    }
+
+    object? KeepGenerated(ObjectContract contract, StoredMember member, object owner, object clone, object? value)
+    {
         var filled = Array.FindAll(contract.Members, other => other.Field is not null && other.IsDefaultIn(owner) && !other.IsDefaultIn(clone));
         if (filled.Length == 0 || !IsStable(member, clone, value, filled)) return value;
 
         // The getter creates a stored value on first use, as "Id => _id ??= Guid.NewGuid()" does. Storing it now gives all reads the same one.
         var emptyCaches = Array.FindAll(contract.Caches, cache => cache.Field.GetValue(owner) is null);
-        value = member.Get(owner);
+        value = member.Get!(owner);
         foreach (var cache in emptyCaches) cache.Undo(owner);
         foreach (var other in filled) other.Field!.SetValue(clone, _cloner.Clone(other.Get!(owner)));
         if (Array.Exists(filled, other => !other.IsDefaultIn(owner)) && !member.HasConstantGetter) findings.Generated ??= contract.Describe(member);

@@ -30,12 +30,7 @@ sealed class ObjectCloner(Func<object, ObjectLayout, bool> keeps)
     public object? Clone(object? root)
     {
         if (root is null || _clones.ContainsKey(root)) return CloneOf(root);
-        _ = new ObjectGraph(root, (value, layout) =>
-        {
-            if (_clones.ContainsKey(value) || !Enters(value, layout)) return false;
-            PinKeysOf(value, layout);
-            return true;
-        });
+        if (!ObjectLayout.Of(root).IsLeaf) PinKeysIn(root);
         var clone = CloneOf(root);
         Drain();
         return clone;
@@ -47,6 +42,13 @@ sealed class ObjectCloner(Func<object, ObjectLayout, bool> keeps)
         Relink(owner);
         Drain();
     }
+
+    void PinKeysIn(object root) => _ = new ObjectGraph(root, (value, layout) =>
+    {
+        if (_clones.ContainsKey(value) || !Enters(value, layout)) return false;
+        PinKeysOf(value, layout);
+        return true;
+    });
 
     bool Enters(object value, ObjectLayout layout) => layout.CanClone && !keeps(value, layout);
 

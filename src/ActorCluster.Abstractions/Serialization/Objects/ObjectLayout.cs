@@ -73,6 +73,9 @@ sealed class ObjectLayout
     /// <summary>Gets whether the type is an array whose items can refer to other data.</summary>
     public bool HasLinkedItems { get; }
 
+    /// <summary>Gets whether an object cannot refer to other data.</summary>
+    public bool IsLeaf => Links.Length == 0 && !HasLinkedItems;
+
     /// <summary>Gets a function that compares the fields or items of two objects, without following references.</summary>
     public Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);
 

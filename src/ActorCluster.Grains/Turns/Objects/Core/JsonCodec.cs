@@ -26,7 +26,7 @@ class JsonCodec(Type type, Type grain) : ValueCodec
     {
         try
         {
-            return Serializer.Encode(part.GetType(), part).StoredMembers();
+            return Serializer.Catalog.Plans.TryWrite(part.GetType(), part) ?? Serializer.Encode(part.GetType(), part).StoredMembers();
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

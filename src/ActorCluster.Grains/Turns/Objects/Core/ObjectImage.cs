@@ -5,9 +5,15 @@ namespace ActorCluster.Grains;
 /// <summary>The field values of a stored object graph at one moment. Restoring them undoes a change, and keeps all references valid.</summary>
 sealed class ObjectImage
 {
-    readonly List<(object Original, object Copy, ObjectLayout Layout)> _objects = [];
+    readonly List<(object Original, object Copy, ObjectLayout Layout)> _objects = new(capacity: 1);
 
-    public ObjectImage(object? root) => _ = new ObjectGraph(root, Record);
+    public ObjectImage(object? root)
+    {
+        if (root is null or string) return;
+        var layout = ObjectLayout.Of(root);
+        if (layout.IsLeaf) Record(root, layout);
+        else _ = new ObjectGraph(root, Record);
+    }
 
     /// <summary>Gets whether the image shows every change. Otherwise, only the serializer can compare the graph.</summary>
     public bool IsComplete { get; private set; } = true;

@@ -82,7 +82,13 @@ sealed class TurnParts(IEnumerable<WorkingCopy> copies, UnitOfWork? work)
     public int? PositionOf(object value)
     {
         if (State is not { } state) return null;
-        _positions ??= new(state.Parts.Select((part, index) => KeyValuePair.Create(part, index)), ReferenceEqualityComparer.Instance);
+        if (_positions is null)
+        {
+            var parts = state.Parts;
+            _positions = new(parts.Count, ReferenceEqualityComparer.Instance);
+            foreach (var part in parts) _positions[part] = _positions.Count;
+        }
+
         return _positions.TryGetValue(value, out var position) ? position : null;
     }
 
