@@ -83,6 +83,23 @@ public sealed class OtherValueTests : WorkflowTest
         Assert.Equal(["booked"], await OtherProcess.ReplayAsync([(nameof(BookHoursAsync), await Run.GetHistoryAsync())]));
     }
 
+    /// <summary>A changed constant in <c>First + i</c> gives the same history, so that pauses too.</summary>
+    [Fact]
+    public async Task Items_that_have_moved_to_their_neighbors_pause_instead_of_skipping_the_last_one()
+    {
+        await StartAsync(async (flow, _) =>
+        {
+            foreach (var invoice in Enumerable.Range(_setting == "old" ? 5 : 6, 3)) await flow.Step("pay", _ => NoteAsync($"{invoice}"));
+            await flow.Delay(Day);
+            return "paid";
+        });
+        Advance(60);
+
+        _setting = "new";
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "in another order");
+    }
+
     [Fact]
     public async Task Exchanged_items_pause_although_each_step_also_uses_its_index()
     {

@@ -22,6 +22,9 @@ sealed class Items
     /// <summary>Those of these names for which a recorded text differs from the replay's, or is missing.</summary>
     readonly HashSet<string> _unconfirmed = new(StringComparer.Ordinal);
 
+    /// <summary>For each name, the item that all its operations have, or null if they differ. Equal operations have no order.</summary>
+    readonly Dictionary<string, ulong?> _commonItems = new(StringComparer.Ordinal);
+
     string _input = "";
     string _longestResult = "";
     string _lastResult = "";
@@ -46,11 +49,13 @@ sealed class Items
     {
         var hasher = new ItemHasher(foreign);
         operation.ItemHash = HashOf(operation, value => hasher.Of(value));
+        if (!_commonItems.TryAdd(operation.Name, operation.ItemHash) && _commonItems[operation.Name] != operation.ItemHash)
+            _commonItems[operation.Name] = null;
         if (!_samples.TryGetValue(operation.Name, out var sample)) return null;
         var text = TextLike(sample, operation);
 
         // Only texts that match, and that differ between the operations, confirm their order.
-        if (_unconfirmed.Contains(operation.Name) || text == sample) Unverified = operation.Name;
+        if (_unconfirmed.Contains(operation.Name) || text == sample) NoteUnverified(operation);
         var isDisplaced = _displaced.Contains((operation.Name, operation.ItemHash))
             || _displaced.Contains((operation.Name, HashWithoutNumbers(text, operation)))
             || (_hasDisplacedReleasedItem && _displaced.Contains((operation.Name, ReleasedHashOf(operation, foreign))));
@@ -70,7 +75,7 @@ sealed class Items
 
         if (text.Length == 0 || text != scheduled.Item) _unconfirmed.Add(operation.Name);
         var isConfirmed = !_unconfirmed.Contains(operation.Name) && text != _samples.GetValueOrDefault(operation.Name);
-        if (!isConfirmed && operation.Occurrence > 1) Unverified = operation.Name;
+        if (!isConfirmed && operation.Occurrence > 1) NoteUnverified(operation);
         _samples[operation.Name] = scheduled.Item;
         if (scheduled.ItemHash == 0) return null;
         Different = operation.Name;
@@ -152,6 +157,11 @@ sealed class Items
     static string Reordered(Operation operation) =>
         $"the code begins operation {operation.Number}, the {operation}, in another order than the history, which would mix up their outcomes. "
         + "Sort a collection before you loop over it";
+
+    void NoteUnverified(Operation operation)
+    {
+        if (_commonItems.GetValueOrDefault(operation.Name) is null) Unverified = operation.Name;
+    }
 
     bool IsExchanged(string name, ulong recorded, ulong replayed)
     {

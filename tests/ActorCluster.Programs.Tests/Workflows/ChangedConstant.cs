@@ -11,7 +11,7 @@ public sealed class Dunning(Approvals approvals) : Workflow<int, int>
         var charged = 0;
         for (var letter = 0; letter < letters; letter++)
         {
-            var fee = Fee + letter;
+            var fee = Fee;
             charged += await flow.Step("remind", _ => Task.FromResult(fee));
         }
 
@@ -24,5 +24,5 @@ sealed class ChangedConstant : WorkflowProgram<Dunning, int, int>
 {
     protected override int Input(Run run) => run.Size;
 
-    protected override void Check(Run run, int result) => Assert.Equal(run.Items.Sum(letter => 5 + letter), result);
+    protected override void Check(Run run, int result) => Assert.Equal(5 * run.Size, result);
 }
