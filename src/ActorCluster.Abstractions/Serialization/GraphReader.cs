@@ -183,7 +183,7 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     static bool SameJson(JsonElement one, JsonElement other) => one.ValueKind == other.ValueKind
         && (one.ValueKind == JsonValueKind.Undefined || JsonMarshal.GetRawUtf8Value(one).SequenceEqual(JsonMarshal.GetRawUtf8Value(other)));
 
-    static Dictionary<string, JsonElement>? Index(JsonElement notes) => notes.ValueKind == JsonValueKind.Object
+    static Dictionary<string, JsonElement>? Index(JsonElement notes) => notes.ValueKind == JsonValueKind.Object && !FieldNote.IsAlone(notes)
         ? notes.EnumerateObject().ToDictionary(note => note.Name, note => note.Value, StringComparer.Ordinal)
         : null;
 }

@@ -81,9 +81,10 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         if (catalog.Purpose == Purpose.TableItem && member.AbsentNoteFor(value) is { } absent) Note(Metadata.AbsentNote, absent);
         if (!member.Omits(owner, value))
         {
-            if (member.NotesField) Note(Metadata.FieldNote, member.FieldName!);
             json.WritePropertyName(member.EncodedName);
             Write(member.Codec, value, member.Template, origin?.Named?.GetValueOrDefault(member.Name));
+            if (_notes is null) member.FieldNote?.Write(json);
+            else if (member.NotesField) Note(Metadata.FieldNote, member.FieldName!);
         }
 
         if (_notes is not null)

@@ -64,6 +64,8 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     /// <summary>Gets or sets whether a note with the <see cref="FieldName"/> follows the value.</summary>
     public bool NotesField { get; set; }
 
+    public FieldNote? FieldNote => NotesField ? field ??= new(this) : null;
+
     /// <summary>Gets the codec of a value under the <see cref="FieldName"/>, to which the attributes of the property do not apply.</summary>
     public Codec FieldCodec => field ??= new StoredMember(catalog, name, type, Field, null) { NumberHandling = NumberHandling }.Codec;
 

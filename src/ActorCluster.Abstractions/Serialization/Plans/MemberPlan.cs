@@ -25,7 +25,7 @@ abstract class MemberPlan<TOwner>
     sealed class Stored<TValue>(StoredMember member, Plan<TValue> value) : MemberPlan<TOwner>
     {
         readonly FieldReference<TOwner, TValue?> _field = Accessors.Reference<TOwner, TValue?>(member.Field!);
-        readonly FieldNote? _note = member.NotesField ? new FieldNote(member) : null;
+        readonly FieldNote? _note = member.FieldNote;
 
         public override bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk) => value.Same(_field(ref owner), _field(ref plain), walk);
 
@@ -43,31 +43,6 @@ abstract class MemberPlan<TOwner>
         public override bool TryRead(ref Utf8JsonReader json, ref TOwner owner) =>
             IsAt(ref json, member) && json.Read() && value.TryRead(ref json, out _field(ref owner)) && json.Read()
             && _note?.TrySkip(ref json) != false;
-    }
-
-    /// <summary>The only note that a plain value can have.</summary>
-    sealed class FieldNote(StoredMember member)
-    {
-        readonly string _property = member.Name + Metadata.NotesSuffix;
-
-        public void Write(Utf8JsonWriter json)
-        {
-            json.WriteStartObject(_property);
-            json.WriteStartObject("");
-            json.WriteString(Metadata.FieldNote, member.FieldName);
-            json.WriteEndObject();
-            json.WriteEndObject();
-        }
-
-        /// <summary>Moves past the note if there is one. Returns false if it says anything else.</summary>
-        public bool TrySkip(ref Utf8JsonReader json) => !Skip(ref json, _property)
-            || (json.Read() && Skip(ref json, "") && json.Read() && Skip(ref json, Metadata.FieldNote) && Skip(ref json, member.FieldName)
-                && SkipEnd(ref json) && SkipEnd(ref json));
-
-        static bool Skip(ref Utf8JsonReader json, string? text) =>
-            json.TokenType is JsonTokenType.PropertyName or JsonTokenType.String && json.ValueTextEquals(text) && json.Read();
-
-        static bool SkipEnd(ref Utf8JsonReader json) => json.TokenType == JsonTokenType.EndObject && json.Read();
     }
 
     /// <summary>A property without data of its own, which is written only for readers that do not have the class.</summary>
