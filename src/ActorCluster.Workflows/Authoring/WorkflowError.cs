@@ -75,5 +75,6 @@ public sealed class WorkflowError
     static Error Of(string message, Error classes) => new(classes) { Message = Shorten(message, MaxMessageLength) };
 
     /// <summary>This also replaces unpaired surrogates, which the journal would reject.</summary>
-    static string Shorten(string text, int length) => string.Concat(text.EnumerateRunes().Take(length));
+    static string Shorten(string text, int length) =>
+        text.Length <= length && !text.ContainsAnyInRange('\ud800', '\udfff') ? text : string.Concat(text.EnumerateRunes().Take(length));
 }

@@ -61,6 +61,10 @@ sealed class DataShape(Type type)
     public FieldInfo[] ReleasedFields =>
         field ??= Sorted(owner => MemberDiscovery.FieldsOf(owner).Where(one => !one.IsDefined(typeof(NonSerializedAttribute))));
 
+    /// <summary>Gets the fields that can describe an object to an operator, with their names, in the order of their declarations.</summary>
+    public (FieldInfo Field, string Name)[] DescribedFields =>
+        field ??= HasServiceMethods ? [] : [.. Fields.OrderBy(one => one.MetadataToken).Select(one => (one, MemberDiscovery.SourceName(one)))];
+
     public static DataShape Of(Type type) => Known.Of(type);
 
     public static bool IsOfMicrosoft(Type type) => IsIn(type, "Microsoft.") || TypeRules.IsFramework(type);

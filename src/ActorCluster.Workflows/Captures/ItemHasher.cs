@@ -48,8 +48,16 @@ sealed class ItemHasher(ForeignObjects foreign)
         byte[] bytes => OfBytes(bytes),
         Memory<byte> bytes => OfBytes(bytes.Span),
         ReadOnlyMemory<byte> bytes => OfBytes(bytes.Span),
+        IUtf8SpanFormattable number when value is decimal || value.GetType().IsPrimitive => OfNumber(number),
         _ => StableHash.Of(DataShape.TextOf(value)),
     };
+
+    static ulong OfNumber(IUtf8SpanFormattable number)
+    {
+        Span<byte> text = stackalloc byte[64];
+        number.TryFormat(text, out var length, format: default, System.Globalization.CultureInfo.InvariantCulture);
+        return StableHash.Of(text[..length]);
+    }
 
     static ulong OfBytes(ReadOnlySpan<byte> bytes) => bytes.Length <= 2 * MaxLength
         ? StableHash.Of(bytes)
@@ -60,22 +68,25 @@ sealed class ItemHasher(ForeignObjects foreign)
 
     ulong OfElements(IEnumerable collection, bool isOrdered, int budget)
     {
-        List<object?> elements;
         var ofLong = isOrdered ? ElementsOfLongSequence : 0; // The first elements of a set differ between processes.
         try
         {
-            var all = collection.Cast<object?>();
-            var isLong = collection is ICollection counted ? counted.Count > MaxElements : all.Skip(MaxElements).Any();
-            HasOmitted |= isLong;
-            elements = [.. all.Take(isLong ? ofLong : MaxElements)];
+            var count = collection is ICollection counted ? counted.Count : collection.Cast<object?>().Take(MaxElements + 1).Count();
+            HasOmitted |= count > MaxElements;
+            var remaining = count > MaxElements ? ofLong : count;
+            var share = Share(budget, remaining);
+            var hash = 1UL;
+            foreach (var element in collection)
+            {
+                if (remaining-- == 0) break;
+                hash = DataHasher.Add(hash, Of(element, share), isOrdered);
+            }
+
+            return hash;
         }
         catch (Exception e) when (e is InvalidOperationException or ArgumentOutOfRangeException)
         {
             return 0; // A step is changing the collection, or it is a default ImmutableArray.
         }
-
-        var hash = 1UL;
-        foreach (var element in elements) hash = DataHasher.Add(hash, Of(element, Share(budget, elements.Count)), isOrdered);
-        return hash;
     }
 }

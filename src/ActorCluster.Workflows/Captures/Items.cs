@@ -91,7 +91,8 @@ sealed class Items
     public string Describe(Operation operation) => TextOf(operation, (_, value, text) => value is int or Enum || IsVisible(text));
 
     /// <summary>Returns the text of those values of an operation that a recorded text names.</summary>
-    static string TextLike(string recorded, Operation operation) => TextOf(operation, (name, _, _) => Names(recorded, name));
+    static string TextLike(string recorded, Operation operation) =>
+        recorded.Length == 0 ? "" : TextOf(operation, (name, _, _) => Names(recorded, name));
 
     static ulong HashOf(Operation operation, Func<object?, ulong> hashOf)
     {
@@ -113,6 +114,7 @@ sealed class Items
     /// <summary>Numbers identify no item, because they may count the operations. Returns 0 if a text has nothing else.</summary>
     static ulong HashWithoutNumbers(string text, Operation operation)
     {
+        if (text.Length == 0) return 0;
         var others = ValuesOf(operation).SelectMany(one => PartsOf(one.Name, one.Value)).Where(part => part.Value is not (string or Guid)).ToList();
         var rest = string.Join(", ", text.Split(", ").Where(shown => !others.Exists(part => Names(shown, part.Name))));
         return rest.Length == 0 ? 0 : StableHash.Of(rest);
@@ -136,20 +138,22 @@ sealed class Items
         return string.Join(", ", texts);
     }
 
-    static IEnumerable<(string Name, object? Value)> ValuesOf(Operation operation) => operation.Kind == OperationKind.Child
-        ? [("input", operation.Argument)]
-        : operation.Variables.Where(variable => !variable.IsInitial).Select(variable => (variable.Name, variable.Value));
+    static IEnumerable<(string Name, object? Value)> ValuesOf(Operation operation)
+    {
+        if (operation.Kind == OperationKind.Child) yield return ("input", operation.Argument);
+        for (var index = 0; index < operation.Variables.Count; index++)
+        {
+            var variable = operation.Variables[index];
+            if (!variable.IsInitial) yield return (variable.Name, variable.Value);
+        }
+    }
 
     static IEnumerable<(string Name, object Value)> PartsOf(string name, object? value)
     {
-        if (value is null) return [];
-        var shape = DataShape.Of(value.GetType());
-        if (IsShort(value)) return [(name, value)];
-        if (shape.HasServiceMethods) return [];
-        return shape.Fields.OrderBy(field => field.MetadataToken)
-            .Select(field => new Variable(value, field))
-            .Where(field => field.Value is { } part && IsShort(part))
-            .Select(field => ($"{name}.{field.Name}", field.Value!));
+        if (value is null) yield break;
+        if (IsShort(value)) yield return (name, value);
+        foreach (var (field, member) in DataShape.Of(value.GetType()).DescribedFields)
+            if (field.GetValue(value) is { } part && IsShort(part)) yield return ($"{name}.{member}", part);
     }
 
     static bool IsShort(object value) => DataShape.Of(value.GetType()).IsScalar && value is not JsonElement;

@@ -61,9 +61,10 @@ sealed class WorkflowData(Workflow workflow, Func<Workflow> create)
     /// <summary>The compiler links a closure to those of the enclosing scopes, and to <c>this</c>, through fields with these names.</summary>
     static bool IsScope(FieldInfo field) => field.Name == "<>4__this" || field.Name.StartsWith("CS$<>", StringComparison.Ordinal);
 
-    void Collect(object? owner, MethodInfo method, List<Variable> variables, HashSet<(int Owner, MethodInfo)> visited)
+    void Collect(object? owner, MethodInfo method, List<Variable> variables, List<(int Owner, MethodInfo)> visited)
     {
-        if (owner is null || Foreign.IsInjected(owner) || !visited.Add((RuntimeHelpers.GetHashCode(owner), method))) return;
+        if (owner is null || Foreign.IsInjected(owner) || visited.Contains((RuntimeHelpers.GetHashCode(owner), method))) return;
+        visited.Add((RuntimeHelpers.GetHashCode(owner), method));
         if (DataShape.IsOfMicrosoft(owner.GetType())) return;
         foreach (var (field, isOnlyRead) in UsedMembers.FieldsOf(method, owner.GetType()))
         {
@@ -79,8 +80,14 @@ sealed class WorkflowData(Workflow workflow, Func<Workflow> create)
 
     static void Add(List<Variable> variables, Variable used)
     {
-        if (variables.Find(used.Is) is { } known) known.IsOnlyRead &= used.IsOnlyRead;
-        else variables.Add(used);
+        foreach (var known in variables)
+        {
+            if (!known.Is(used)) continue;
+            known.IsOnlyRead &= used.IsOnlyRead;
+            return;
+        }
+
+        variables.Add(used);
     }
 
     bool HasInitialValue(FieldInfo field, object? value) => Array.Exists(_constructed, first => first.Field == field && Equals(first.Value, value));

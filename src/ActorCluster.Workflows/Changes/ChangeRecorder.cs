@@ -62,12 +62,16 @@ sealed class ChangeRecorder(ChangeWatch watch, Snapshot snapshot, WorkflowData d
         return route;
     }
 
-    static Route RouteOf(Difference difference) =>
-        difference.Key is { } key ? [.. RouteTo(difference.Owner), (difference.Owner, key)] : RouteTo(difference.Owner);
+    static Route RouteOf(Difference difference)
+    {
+        var route = RouteTo(difference.Owner);
+        if (difference.Key is { } key) route.Add((difference.Owner, key));
+        return route;
+    }
 
     /// <summary>Returns the innermost object that holds a difference in a private field, or null.</summary>
     static ObjectCopy? PrivateOwnerOf(Difference difference) =>
-        RouteOf(difference).Skip(1).LastOrDefault(hop => hop.Key is FieldInfo field && WatchedType.IsPrivate(field)).Owner;
+        RouteOf(difference).FindLast(hop => hop.Owner.Variable is null && hop.Key is FieldInfo field && WatchedType.IsPrivate(field)).Owner;
 
     /// <summary>Appending to a list is no way to fill a cache.</summary>
     static bool FillsEmptySlot(Difference difference) => difference.Before == Slot.Absent
@@ -109,12 +113,13 @@ sealed class ChangeRecorder(ChangeWatch watch, Snapshot snapshot, WorkflowData d
     bool IsShared(Difference difference)
     {
         var route = RouteTo(difference.Owner);
-        var copies = route.Select(hop => hop.Owner).Append(difference.Owner).ToList();
-        var slot = InControl([(copies[0], copies[0].Variable!.Field)]);
-        if (slot?.Owner == copies[0].Value) return true;
-        for (var depth = 1; depth < copies.Count && slot is { } found; depth++)
+        var root = route.Count > 0 ? route[0].Owner : difference.Owner;
+        var slot = InControl([(root, root.Variable!.Field)]);
+        if (slot?.Owner == root.Value) return true;
+        for (var depth = 1; depth <= route.Count && slot is { } found; depth++)
         {
-            if (found.Value == copies[depth].Value) return copies[depth].IsIgnored = true;
+            var copy = depth < route.Count ? route[depth].Owner : difference.Owner;
+            if (found.Value == copy.Value) return copy.IsIgnored = true;
             if (depth < route.Count) slot = InControl(route[..(depth + 1)]);
         }
 
@@ -193,11 +198,12 @@ sealed class ChangeRecorder(ChangeWatch watch, Snapshot snapshot, WorkflowData d
         return PathOf(route);
     }
 
-    List<string> PathOf(Route route) =>
-    [
-        Slot.NameOf(_operation.Variables.First(route[0].Owner.Variable!.Is), _operation.Variables),
-        .. route.Skip(1).Select(hop => new Slot(hop.Owner.Value, hop.Key).Name),
-    ];
+    List<string> PathOf(Route route)
+    {
+        var path = new List<string>(route.Count) { Slot.NameOf(_operation.Variables.First(route[0].Owner.Variable!.Is), _operation.Variables) };
+        for (var hop = 1; hop < route.Count; hop++) path.Add(new Slot(route[hop].Owner.Value, route[hop].Key).Name);
+        return path;
+    }
 
     Slot? InControl(Route route)
     {

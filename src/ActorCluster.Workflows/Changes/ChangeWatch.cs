@@ -49,7 +49,7 @@ sealed class ChangeWatch(SharedData shared, Operation? operation, List<ObjectCop
     /// <summary>An outcome has either all changes or none.</summary>
     public void WriteTo(Entry outcome)
     {
-        outcome.Changed.Add(Changed);
+        if (Changed.Count > 0) outcome.Changed.Add(Changed);
         if (outcome.Type != EntryType.OperationCompleted || Discards) return;
         if (Obstacle is null) outcome.Changes.Add(Changes);
         else outcome.WhyUnrecorded = WorkflowError.Of(Obstacle).Message;

@@ -68,6 +68,7 @@ sealed class SharedData(WorkflowData data, ControlReplay control)
     {
         lock (_gate)
         {
+            if (_watches.Count == 0) return null;
             var watch = _watches.FindLast(one => one.Operation == operation);
             _watches.RemoveAll(one => one.Operation == operation);
             return watch;
@@ -129,8 +130,13 @@ sealed class SharedData(WorkflowData data, ControlReplay control)
     {
         lock (_gate)
         {
-            var roots = variables.Where(data.NeedsWatch).Select(CopyOf).ToList();
-            if (roots.Count == 0) return null;
+            List<ObjectCopy>? roots = null;
+            for (var index = 0; index < variables.Count; index++)
+            {
+                if (data.NeedsWatch(variables[index])) (roots ??= []).Add(CopyOf(variables[index]));
+            }
+
+            if (roots is null) return null;
             _watches.Add(new ChangeWatch(this, operation, roots));
             return _watches[^1];
         }

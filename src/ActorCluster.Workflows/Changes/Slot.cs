@@ -43,19 +43,28 @@ readonly record struct Slot(object Owner, object Key)
     WatchedType Layout => WatchedType.Of(Owner);
 
     /// <summary>Returns the name of a variable. Those of different scopes can have the same name in the source code.</summary>
-    public static string NameOf(Variable variable, IReadOnlyList<Variable> all) =>
-        variable.Name + new string('\'', all.TakeWhile(other => !ReferenceEquals(other, variable)).Count(other => other.Name == variable.Name));
+    public static string NameOf(Variable variable, IReadOnlyList<Variable> all)
+    {
+        var name = variable.Name;
+        for (var index = 0; index < all.Count && !ReferenceEquals(all[index], variable); index++)
+            if (all[index].Name == variable.Name) name += '\'';
+        return name;
+    }
 
     /// <summary>Returns the slot at a path that begins with a variable, or null if there is none.</summary>
-    public static Slot? Find(IReadOnlyList<Variable> variables, IEnumerable<string> path)
+    public static Slot? Find(IReadOnlyList<Variable> variables, IReadOnlyList<string> path)
     {
-        var name = path.First();
-        var variable = variables.FirstOrDefault(one => NameOf(one, variables) == name);
-        return variable is null ? null : new Slot(variable.Owner, variable.Field).Find(path.Skip(1));
+        for (var index = 0; index < variables.Count; index++)
+        {
+            var variable = variables[index];
+            if (NameOf(variable, variables) == path[0]) return new Slot(variable.Owner, variable.Field).Find(path, start: 1);
+        }
+
+        return null;
     }
 
     /// <summary>Returns the slot at a path that begins at this one's value, or null if there is none.</summary>
-    public Slot? Find(IEnumerable<string> path) => path.Aggregate((Slot?)this, (slot, name) => slot?.Find(name));
+    public Slot? Find(IReadOnlyList<string> path, int start = 0) => start == path.Count ? this : Find(path[start])?.Find(path, start + 1);
 
     /// <summary>Assigns, adds or removes a value. A list grows and shrinks only at its end.</summary>
     public void Set(object? value)

@@ -11,6 +11,8 @@ sealed class WatchedType
 {
     static readonly TypeCache<WatchedType> Known = new(static type => new WatchedType(type));
 
+    static readonly TypeCache<HashSet<FieldInfo>> PrivateFields = new(static type => [.. MemberDiscovery.FieldsOf(type).Where(IsDeclaredPrivate)]);
+
     readonly Type? _copy;
 
     WatchedType(Type type)
@@ -51,16 +53,21 @@ sealed class WatchedType
     /// <summary>Gets whether an index finds the same element in every process.</summary>
     public bool HasStableOrder { get; }
 
+    Dictionary<string, FieldInfo> FieldsByName =>
+        field ??= Fields.DistinctBy(MemberDiscovery.SourceName).ToDictionary<FieldInfo, string>(MemberDiscovery.SourceName);
+
     public static WatchedType Of(object value) => Known.Of(value.GetType());
 
     /// <summary>Returns whether only the code of a field's own class decides what its value means.</summary>
-    public static bool IsPrivate(FieldInfo field)
+    public static bool IsPrivate(FieldInfo field) => PrivateFields.Of(field.DeclaringType!).Contains(field);
+
+    static bool IsDeclaredPrivate(FieldInfo field)
     {
         var isAutomatic = PropertyOf(field)?.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true;
         return !field.IsPublic && !isAutomatic && !TypeRules.IsFramework(field.DeclaringType!);
     }
 
-    public FieldInfo? FieldNamed(string name) => Array.Find(Fields, field => MemberDiscovery.SourceName(field) == name);
+    public FieldInfo? FieldNamed(string name) => FieldsByName.GetValueOrDefault(name);
 
     public ElementsCopy? NewCopy() => _copy is null ? null : (ElementsCopy)Activator.CreateInstance(_copy)!;
 

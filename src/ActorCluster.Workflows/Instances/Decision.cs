@@ -132,13 +132,15 @@ sealed class Decision
 
     bool NeedsRunner(Operation operation) => operation.IsActive(_nowMs) || operation is { IsCanceled: true, IsCancelSent: false };
 
-    Entry Schedule(Operation operation) => new(WithItem(operation, EntryType.Scheduled))
+    Entry Schedule(Operation operation)
     {
-        DueMs = operation.DeadlineMs(_nowMs) ?? 0,
-        IsShielded = operation.IsShielded,
-        Child = operation.Child?.Clone(),
-        Value = operation.Input,
-    };
+        var entry = WithItem(operation, EntryType.Scheduled);
+        entry.DueMs = operation.DeadlineMs(_nowMs) ?? 0;
+        entry.IsShielded = operation.IsShielded;
+        entry.Child = operation.Child?.Clone();
+        entry.Value = operation.Input;
+        return entry;
+    }
 
     Entry WithItem(Operation operation, EntryType type)
     {

@@ -94,6 +94,8 @@ sealed class RunnerTurns(WorkflowGrain grain)
             Error = operation.Scheduled is null ? WorkflowError.Of("It has not started, because the code has ended without awaiting it.") : null,
         });
 
+    static Entry FirstOf(int operation, List<Entry> entries) => entries.First(entry => entry.Operation == operation);
+
     /// <summary>Returns the first entry of the last poll that has missed a signal, if the instance would complete without that signal.</summary>
     Entry? FindLatePoll(Execution execution)
     {
@@ -115,8 +117,12 @@ sealed class RunnerTurns(WorkflowGrain grain)
     {
         var decision = new Decision(execution, grain);
         foreach (var entry in decision.Entries) grain.Journal.Append(entry);
-        foreach (var entry in decision.Entries.FindAll(entry => entry.IsOutcome || entry.Type == EntryType.Retried))
-            Track(entry, execution.Find(entry.Operation)?.Scheduled ?? decision.Entries.First(first => first.Operation == entry.Operation));
+        foreach (var entry in decision.Entries)
+        {
+            if (!entry.IsOutcome && entry.Type != EntryType.Retried) continue;
+            Track(entry, execution.Find(entry.Operation)?.Scheduled ?? FirstOf(entry.Operation, decision.Entries));
+        }
+
         State.OfferedSignal = Math.Max(State.OfferedSignal, decision.OfferedSignal);
 
         // A turn that has found nothing new must change nothing, so that it needs no commit.

@@ -14,7 +14,7 @@ sealed partial class Attempt(
     public static readonly StepOptions CallRetries = new() { MaxAttempts = int.MaxValue, RetryWhen = MaySucceedLater };
 
     readonly CancellationTokenSource _cancellation = new();
-    readonly Entry _outcome = new(operation.NewEntry(EntryType.OperationCompleted)) { Attempt = operation.AttemptNumber };
+    readonly Entry _outcome = OutcomeOf(operation);
     readonly Ticket _ticket = new() { RunId = runId, Position = operation.Scheduled!.Position };
     readonly IGrainCaller _grains = grain.Grains;
     readonly Lazy<AsyncServiceScope> _scope = new(grain.Host.Services.CreateAsyncScope);
@@ -65,7 +65,7 @@ sealed partial class Attempt(
             foreach (var pair in started.Context) RequestContext.Set(pair.Key, pair.Value);
             span = WorkflowTelemetry.StartAttempt(grain, _outcome, started.TraceParent);
             running = InvokeAsync();
-            var result = await WithTimeoutsAsync(running);
+            var result = await (Options is { Timeout: null, HeartbeatTimeout: null } ? running : WithTimeoutsAsync(running));
             if (operation.Kind == OperationKind.Step && !IsDeferred) _result = await CompletedAsync(result);
         }
         catch (Exception e)
@@ -83,7 +83,7 @@ sealed partial class Attempt(
         notify();
         _ended.Set();
         if (slot is not null) WorkflowTelemetry.EndAttempt(grain, _result ?? _outcome, IsDeferred, span, NowMs);
-        if (running is not null) await Task.WhenAny(running);
+        if (running is { IsCompleted: false }) await Task.WhenAny(running);
         slot?.Dispose();
         callSlot?.Dispose();
     }
@@ -105,6 +105,13 @@ sealed partial class Attempt(
         {
             SynchronizationContext.SetSynchronizationContext(context);
         }
+    }
+
+    static Entry OutcomeOf(Operation operation)
+    {
+        var outcome = operation.NewEntry(EntryType.OperationCompleted);
+        outcome.Attempt = operation.AttemptNumber;
+        return outcome;
     }
 
     static bool MaySucceedLater(Exception error) => RequestFailedException.Find(error) switch
@@ -146,7 +153,6 @@ sealed partial class Attempt(
 
     async Task<object?> WithTimeoutsAsync(Task<object?> running)
     {
-        if (Options is { Timeout: null, HeartbeatTimeout: null }) return await running;
         var expired = new TaskCompletionSource<string>();
         using var total = StartTimer(Options.Timeout, "return");
         using var heartbeats = _heartbeatTimer = StartTimer(Options.HeartbeatTimeout, "send a heartbeat");
