@@ -21,6 +21,7 @@ sealed partial class ReplacedObjects(WorkflowData data)
     /// <param name="changed">The variables that it has changed, with their values from before the code saw the result.</param>
     public List<Variable> FindKept(Operation step, List<(Variable Variable, object? Value)> changed)
     {
+        if (changed.Count == 0) return [];
         var replaced = new HashSet<object>(ReferenceEqualityComparer.Instance);
         foreach (var (variable, value) in changed.Where(old => !IsKept(old)))
         {

@@ -185,8 +185,9 @@ sealed class SharedData(WorkflowData data, ControlReplay control)
             undecided.RemoveAll(difference => Snapshot.HasReached(difference.Owner));
         }
 
-        foreach (var watch in _watches.Where(watch => watch.Hops.Count > 0))
+        foreach (var watch in _watches)
         {
+            if (watch.Hops.Count == 0) continue;
             watch.IsOutdated |= differences.Exists(one => !ofSteps.Contains(one.Number) && watch.Hops.Contains((one.Owner, one.Key)));
             if (watch.IsOutdated) watch.Obstacle ??= OutdatedReason;
         }
@@ -205,9 +206,10 @@ sealed class SharedData(WorkflowData data, ControlReplay control)
             if (watch.Discards) discarded.UnionWith(reached.Select(difference => difference.Number));
             else Record(watch, reached);
             if (reached.Exists(one => discarded.Contains(one.Number))) watch.Obstacle ??= "Parallel code discards its changes to the same object.";
-            foreach (var root in watch.Roots.Where(root => !watch.Changed.Contains(root.Variable!.Name)))
+            foreach (var root in watch.Roots)
             {
-                if (ReachedFrom([root], reached).Count > 0) watch.Changed.Add(root.Variable!.Name);
+                var name = root.Variable!.Name;
+                if (!watch.Changed.Contains(name) && ReachedFrom([root], reached).Count > 0) watch.Changed.Add(name);
             }
         }
 

@@ -31,7 +31,7 @@ sealed class Snapshot(WorkflowData data)
     }
 
     /// <summary>Updates the copies of everything that some variables reach.</summary>
-    public void Compare(IEnumerable<ObjectCopy> roots, bool needsDifferences)
+    public void Compare(List<ObjectCopy> roots, bool needsDifferences)
     {
         Comparisons++;
         Differences = needsDifferences ? [] : null;
@@ -40,7 +40,7 @@ sealed class Snapshot(WorkflowData data)
     }
 
     /// <summary>Finds the shortest path to each object that some variables reach.</summary>
-    public void Search(IEnumerable<ObjectCopy> roots, bool refreshes = false)
+    public void Search(List<ObjectCopy> roots, bool refreshes = false)
     {
         _searches++;
         foreach (var root in roots) Visit(root, owner: null, link: 0);
