@@ -1,4 +1,4 @@
-using ActorCluster.Calls;
+using ActorCluster.Grains.InMemory;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Actors;
@@ -31,6 +31,7 @@ sealed class CallDispatcher
         Scheduler = new TurnScheduler(turns.Grain, turns.Grain.Options.MaxWaiting ?? services.Options.MaxWaiting);
         Commits = new CommitPipeline(activation, turns, log, actor, services);
         Runner = new TurnRunner(turns, Commits, services);
+        RecentReplies = (log as WorkerLog)?.Replies;
     }
 
     public Activation Activation { get; }
@@ -55,7 +56,8 @@ sealed class CallDispatcher
 
     public BackgroundTasks? Background { get; set; }
 
-    public UnloggedReplies? UnloggedReplies { get; set; }
+    /// <summary>Gets or sets the replies that <see cref="Duplicates"/> keeps, or null.</summary>
+    public RecentReplies? RecentReplies { get; set; }
 
     /// <summary>Gets what lets an in-memory grain outlast its leader, or null for any other grain.</summary>
     public Survivor? Survivor { get; init; }
@@ -67,6 +69,8 @@ sealed class CallDispatcher
     public bool HasEnded { get; set; }
 
     public Replies Replies => new(this);
+
+    public DuplicateCalls Duplicates => new(this);
 
     public Interleaving Interleaving => new(this);
 
@@ -105,31 +109,11 @@ sealed class CallDispatcher
 
     public void Admit(Invocation call)
     {
-        if (Scheduler.Find(call.Key) is { } original && original.Request.Hash == call.Request.Hash)
-        {
-            call.Log(Services.CallLog, Turns.Grain, "joins its earlier attempt");
-            original.Attach(call);
-            return;
-        }
-
+        if (Duplicates.TryHandle(call)) return;
         if (call is { Retried.Work: var work, Request.Call.Chain: { } chain }
             && Services.Crashes.Check(work, chain, ErrorCode.GrainFailed) is { } crash)
         {
             call.Reply(CallResponse.Of(crash));
-            return;
-        }
-
-        if (Scheduler.FindOtherRun(call) is { } earlier)
-        {
-            // Only a callback is remembered after its reply. Any other call has a record by the time that this one is retried.
-            if (earlier.HasReplied) earlier.Attach(call);
-            else call.Reply(CallResponse.Of(Replies.NotStarted("an earlier run of its caller has made the same call, which is in progress")));
-            return;
-        }
-
-        if (CheckSlot(call) is { } taken)
-        {
-            call.Reply(CallResponse.Of(taken));
             return;
         }
 
@@ -226,16 +210,6 @@ sealed class CallDispatcher
         if (!call.HasChain) return;
         Deadlocks ??= DeadlockDetector.Start(this);
         if (call.Mode != CallMode.JoinsTransaction) Transactions?.Advance();
-    }
-
-    /// <summary>Returns why a call must not start, because of a call in its slot that has no record, or null.</summary>
-    Failure? CheckSlot(Invocation call)
-    {
-        if (Scheduler.FindRival(call) is not { Nested: { } earlier } rival) return null;
-        if (!rival.HasReplied) return Replies.NotStarted("an earlier run of its caller has made another call instead, which is in progress");
-
-        // It was a callback, whose changes are part of the open turn.
-        return rival.JoinedDepth > 0 ? CallPath.RejectionBy(earlier) : null;
     }
 
     void ContinueAlone(Batch group, Batch rest)

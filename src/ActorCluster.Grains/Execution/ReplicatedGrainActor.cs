@@ -47,7 +47,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         IContext context, ActivationMailbox mailbox, Activation activation, GrainTurns turns, IGrainLog log, ExecutionServices services, PID host)
     {
         var survivor = activation.Survives ? NewSurvivor(turns.Grain, activation, log, services) : null;
-        log = InMemoryLog.For(turns.Grain, survivor?.Log ?? log, services.InMemoryRecords);
+        log = InMemoryLog.For(turns.Grain, survivor?.Log ?? log);
         _calls = new CallDispatcher(activation, turns, log, this, services) { Survivor = survivor };
         _root = context.System.Root;
         _self = context.Self;
@@ -282,9 +282,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         }
         else if (request is not null)
         {
-            var known = _calls.Commits.Log.FindReply(request) ?? _calls.UnloggedReplies?.Find(request);
-            if (known is not null) caller.Answer(new CallResponse(known, null));
-            else _calls.Admit(NewCall(request, caller, local));
+            _calls.Admit(NewCall(request, caller, local));
         }
     }
 

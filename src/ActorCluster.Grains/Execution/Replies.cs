@@ -18,15 +18,12 @@ readonly struct Replies(CallDispatcher calls)
             replacement ?? CallResponse.Of(call.Result ?? throw new InvalidOperationException($"{call.Method} has no result.")));
         Record(call, response.Reply.Failure);
         if (call.ReportToCaller() is { } report) response = response with { Reply = new(response.Reply) { Nested = report } };
-        if (call.HasStarted && !call.Handler.IsReadOnly) response = calls.Commits.Log.Remember(call.Request, response);
         if (call.Transaction is { } transaction) response = new CallResponse(transaction.Report(call, response.Reply), null);
         // Its first attempt was the first that the caller sent, so nothing of the call can have happened elsewhere.
         if (call.Request.Call is { Repeated: false } && response.Reply.Failure is not null) response.Reply.ForAllAttempts = true;
 
-        // A callback's reply counts only if its turn commits, so the scheduler recognizes its retries.
-        var isNested = calls.Scheduler.Remove(call);
-        var isFromHandler = response.Reply.Failure is null or { Code: ErrorCode.GrainFailed };
-        if (!isNested && isFromHandler) UnloggedReplies.Remember(calls, call, response.Reply);
+        var isCallback = calls.Scheduler.Remove(call);
+        response = calls.Duplicates.Remember(call, response, isCallback);
         calls.Transfers.Release(call);
         if (call.Segments is { } segments) calls.Interleaving.End(call, segments);
         if (call is { IsPrepared: true, Turn.EndsActivation: true }) calls.Retire(Retire.OnRequest);

@@ -37,12 +37,6 @@ interface IGrainLog
     {
     }
 
-    /// <summary>Returns the reply to an earlier attempt of a call, if the log keeps it in memory.</summary>
-    GrainReply? FindReply(GrainRequest request) => null;
-
-    /// <summary>Receives the response to a writing call whose handler has started, and returns it as its caller must see it.</summary>
-    CallResponse Remember(GrainRequest request, CallResponse response) => response;
-
     /// <summary>Reads rows of the grain's collections from a remote leader, and blocks until it responds.</summary>
     PlacedReply ReadRows(ReadCollectionRows read) => new() { Failure = Failures.NotExecuted(ErrorCode.NotLeader, "the rows have left this node") };
 

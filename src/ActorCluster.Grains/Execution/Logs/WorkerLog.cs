@@ -1,13 +1,15 @@
+using ActorCluster.Grains.InMemory;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Grains.Actors;
 
-/// <summary>The log of a stateless worker. It has nothing to confirm, and rejects every change.</summary>
+/// <summary>The log of a kind's workers for the sessions of one partition. It has nothing to confirm, and rejects every change.</summary>
 sealed class WorkerLog : IGrainLog
 {
-    public static readonly WorkerLog Instance = new();
+    /// <summary>Gets the replies that the workers share, because a retry can reach another one.</summary>
+    public RecentReplies Replies { get; } = new();
 
     public bool NeedsConfirmation => false;
 

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Calls;
-using ActorCluster.Grains.InMemory;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;
@@ -17,9 +16,7 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
     readonly List<Worker> _workers = [];
     readonly LinkedList<Call> _waiting = [];
     readonly Dictionary<(string Identity, CallKey? Key), Call> _known = [];
-
-    /// <summary>The replies of calls that have written, because a retry can reach another worker. Each partition has its own session IDs.</summary>
-    readonly Dictionary<uint, RecentReplies> _replies = [];
+    readonly Dictionary<uint, WorkerLog> _logs = [];
 
     /// <summary>Makes the turn IDs of this pool's workers distinct from those of every other current or past pool in the cluster.</summary>
     readonly ulong _id = node.State.Self.Value ^ (ulong)node.Time.GetUtcNow().Ticks;
@@ -100,10 +97,6 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
             SetDeadline(context, original, envelope, Math.Max(original.ExpiresMs, call.ExpiresMs));
             OnReply(original.Reply, reply => call.Reply.CompleteWithoutContext(reply));
         }
-        else if (envelope is { Repeated: true, Session: { } session } && RepliesOf(call).FindStored(session, HashOf(call)) is { } stored)
-        {
-            call.Reply.CompleteWithoutContext(stored);
-        }
         else if (_waiting.Count >= maxWaiting)
         {
             call.Fail(
@@ -161,7 +154,7 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
 
     void Create(IContext context, Call call)
     {
-        var root = RootPartitionOf(call);
+        var root = node.State.Map?.Find(call.Identity).Root ?? 0;
         var activation = new Activation(kind, call.Identity, root, new Epoch(0, _id, ++_created), node.NowMs);
         var worker = new Worker(activation) { Call = call };
         _workers.Add(worker);
@@ -174,7 +167,7 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
                 return;
             }
 
-            activation.Pid = factory.Spawn(context, activation, turns, WorkerLog.Instance);
+            activation.Pid = factory.Spawn(context, activation, turns, LogOf(root));
             Forward(context, worker, activation.Pid, call);
         });
     }
@@ -201,21 +194,10 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
         }
 
         _known.Remove(call.Key);
-        if (call.Envelope is { Transaction: null, Session: { } session } && MustNotRunAgain(call, reply))
-            RepliesOf(call).Add(session, HashOf(call), reply);
         call.Reply.CompleteWithoutContext(reply);
     }
 
-    /// <summary>A failed message is retried under the same number, and must then run again.</summary>
-    static bool MustNotRunAgain(Call call, GrainReply reply) => reply.Failure is null
-        ? !reply.WroteNothing
-        : reply.Failure is { Code: ErrorCode.GrainFailed, Outcome: OutcomeKind.Unknown } && !call.Envelope.UsesNumber;
-
-    RecentReplies RepliesOf(Call call) => CollectionsMarshal.GetValueRefOrAddDefault(_replies, RootPartitionOf(call), out _) ??= new();
-
-    uint RootPartitionOf(Call call) => node.State.Map?.Find(call.Identity).Root ?? 0;
-
-    ulong HashOf(Call call) => RequestReader.HashOf(kind, call.Identity, call.Envelope);
+    WorkerLog LogOf(uint partition) => CollectionsMarshal.GetValueRefOrAddDefault(_logs, partition, out _) ??= new();
 
     async Task StopAsync(IContext context)
     {

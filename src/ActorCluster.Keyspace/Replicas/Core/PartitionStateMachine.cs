@@ -343,17 +343,9 @@ public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
         // A new leader can admit a request before it has applied the first step of a restore.
         if (IsRestoring && RestoreSteps.Excludes(command)) return new CommandReply { Failure = RestoreSteps.Unfinished() };
         if (command.Calls.Count > 0) return ApplyBatch(command);
-        if (command.IdempotencyKey.Length > 0) return ApplyOnce(command, IdempotencyTable.IdOf(command));
-        if (command.Session is not { } session) return Execute(command);
-        if (_nested.Find(session.Nested) is { } first) return first.Parse().Reply;
-        if (session.IdempotencyKey.Length > 0) return ApplyOnce(command, session.IdempotencyKey);
-        session.Principal = command.Principal;
-        if (_sessions.Begin(session, command.RequestHash, TimeMs, out var reply) != SessionVerdict.Execute) return reply!;
-        reply = session.MessageKey.Length == 0
-            ? ExecuteAndRecord(command)
-            : _answered.FindMessage(session, command.RequestHash) ?? ApplyOnce(command, session.MessageKey);
-        // A NotExecuted reply guarantees that nothing changed. It is not stored, so the same sequence number can be retried.
-        if (reply.Failure?.Outcome != OutcomeKind.NotExecuted) _sessions.Store(session, reply, command.RequestHash);
+        if (History.Begin(command, TimeMs) is { } known) return known;
+        var reply = Execute(command);
+        History.End(command, reply, Version);
         return reply;
     }
 
@@ -361,20 +353,9 @@ public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
     /// Returns the earlier reply to a command with a sequence number or an idempotency key, its rejection, or null if it should be executed. Does not
     /// modify the state.
     /// </summary>
-    public CommandReply? Look(SessionRef session, ulong requestHash)
-    {
-        if (_nested.Find(session.Nested) is { } first) return first.Parse().Reply;
-        if (LookInSession(session, requestHash) is { } stored) return stored;
-        return _nested.CheckSlotEarly(session.Nested) is { } repeat ? new CommandReply { Failure = repeat } : null;
-    }
+    public CommandReply? Look(SessionRef session, ulong requestHash) => History.Look(session, requestHash);
 
-    CommandReply? LookInSession(SessionRef session, ulong requestHash)
-    {
-        if (session.IdempotencyKey.Length > 0) return _answered.Find(session.IdempotencyKey, requestHash, session.Principal);
-        _sessions.Look(session, requestHash, out var reply);
-        if (reply is not null || session.MessageKey.Length == 0) return reply;
-        return _answered.FindMessage(session, requestHash);
-    }
+    CallHistory History => new(_sessions, _answered, _nested);
 
     /// <summary>Gets the deduplication of calls that share a command.</summary>
     internal BatchedCalls Batches => new(_sessions, _answered, _nested);
@@ -383,33 +364,6 @@ public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
     CommandReply ApplyBatch(PartitionCommand command) => command.Calls[0].Record == CallRecord.Whole
         ? Batches.Apply(command, TimeMs, Execute)
         : new ReentrantRecords(_sessions, _answered, _nested, TimeMs).Apply(command, Execute);
-
-    /// <summary>Applies a command with an idempotency key.</summary>
-    CommandReply ApplyOnce(PartitionCommand command, string id)
-    {
-        if (_answered.Find(id, command.RequestHash, command.Principal) is { } known) return known;
-        var reply = ExecuteAndRecord(command);
-        // As with a session: nothing changed, so the same request may be tried again.
-        if (reply.Failure is not null) return reply;
-        _answered.Store(new AnsweredRequest
-        {
-            Id = _answered.FreeIdOf(id, command.Principal),
-            Index = Version,
-            TimeMs = _answered.NowMs,
-            RequestHash = command.RequestHash,
-            Reply = reply,
-            Principal = command.Principal,
-        });
-        return reply;
-    }
-
-    CommandReply ExecuteAndRecord(PartitionCommand command)
-    {
-        if (_nested.CheckSlot(command.Session?.Nested) is { } repeat) return new CommandReply { Failure = repeat };
-        var reply = Execute(command);
-        if (reply.Failure is null) _nested.Store(command.Session, reply);
-        return reply;
-    }
 
     CommandReply Execute(PartitionCommand command)
     {

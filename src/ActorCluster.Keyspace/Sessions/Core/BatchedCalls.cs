@@ -25,7 +25,7 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered, N
         {
             var reply = new CommandReply { Found = executed.Found, Version = executed.Version, PartReply = call.PartReply };
             if (IsNumbered(call)) sessions.Store(call.Session, reply, call.RequestHash);
-            if (KeyOf(call) is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
+            if (CallHistory.KeyOf(call.Session) is { Length: > 0 } key) answered.Replace(key, call.RequestHash, call.Session.Principal, reply);
             nested.Store(call.Session, reply);
         }
 
@@ -37,6 +37,7 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered, N
     /// <summary>Returns for each call whether it is new and differs from those before it. It does not modify the state.</summary>
     public bool[] FindNew(IReadOnlyList<BatchedCall> calls)
     {
+        var history = new CallHistory(sessions, answered, nested);
         var numbers = new HashSet<(ulong Session, ulong Sequence)>(calls.Count);
         var keys = new HashSet<string>(StringComparer.Ordinal);
         var requests = new HashSet<(ulong Parent, ulong Request)>();
@@ -45,21 +46,16 @@ readonly struct BatchedCalls(SessionTable sessions, IdempotencyTable answered, N
         foreach (var (index, call) in calls.Index())
         {
             var session = call.Session;
-            var key = KeyOf(call);
-            var hasNewNumber = !IsNumbered(call)
-                || (numbers.Add((session.SessionId, session.Sequence)) && sessions.Look(session, call.RequestHash, out _) == SessionVerdict.Execute);
-            var hasNewKey = key.Length == 0 || (keys.Add(key) && answered.Find(key, call.RequestHash, session.Principal) is null);
-            var isNewRequest = session.Nested is not { } request
-                || (requests.Add((request.ParentLow, request.Request)) && nested.Find(request) is null);
-            var hasFreeSlot = session.Nested is not { Slot: not 0 } slotted || (slots.Add(slotted.Slot) && nested.CheckSlot(slotted) is null);
-            areNew[index] = hasNewNumber && hasNewKey && isNewRequest && hasFreeSlot;
+            var key = CallHistory.KeyOf(session);
+            var hasOwnNumber = !IsNumbered(call) || numbers.Add((session.SessionId, session.Sequence));
+            var hasOwnKey = key.Length == 0 || keys.Add(key);
+            var hasOwnId = session.Nested is not { } request || requests.Add((request.ParentLow, request.Request));
+            var hasOwnSlot = session.Nested is not { Slot: not 0 } slotted || slots.Add(slotted.Slot);
+            areNew[index] = hasOwnNumber && hasOwnKey && hasOwnId && hasOwnSlot && history.IsNew(call);
         }
 
         return areNew;
     }
 
     static bool IsNumbered(BatchedCall call) => call.Session.IdempotencyKey.Length == 0;
-
-    /// <summary>A sent message has a sequence number in addition to its key.</summary>
-    static string KeyOf(BatchedCall call) => IsNumbered(call) ? call.Session.MessageKey : call.Session.IdempotencyKey;
 }

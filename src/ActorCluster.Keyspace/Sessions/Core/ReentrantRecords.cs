@@ -1,4 +1,3 @@
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Keyspace;
@@ -16,11 +15,9 @@ readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answere
     /// <summary>Executes a command and stores the records of its calls, unless it begins a call that has a record already.</summary>
     public CommandReply Apply(PartitionCommand command, Func<PartitionCommand, CommandReply> execute)
     {
-        foreach (var call in command.Calls.Where(call => call.Record == CallRecord.First))
-        {
-            var isKnown = nested.Find(call.Session.Nested) is not null || nested.CheckSlot(call.Session.Nested) is not null;
-            if (isKnown || HasRecord(call)) return new CommandReply { Failure = BatchedCalls.Conflict() };
-        }
+        var history = new CallHistory(sessions, answered, nested);
+        if (command.Calls.Any(call => call.Record == CallRecord.First && history.HasBegun(call)))
+            return new CommandReply { Failure = BatchedCalls.Conflict() };
 
         var executed = execute(command);
         if (executed.Failure is not null) return executed;
@@ -34,8 +31,4 @@ readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answere
 
         return executed;
     }
-
-    bool HasRecord(BatchedCall call) => call.Session.IdempotencyKey is { Length: > 0 } key
-        ? answered.Find(key, call.RequestHash, call.Session.Principal) is not null
-        : sessions.Look(call.Session, call.RequestHash, out var reply) == SessionVerdict.Repeat || reply?.Failure.Code == ErrorCode.Conflict;
 }

@@ -25,6 +25,9 @@ sealed class RecentReplies
     /// <summary>The highest ID of a dropped session. A partition assigns rising IDs, so a newer session was never dropped.</summary>
     ulong _droppedSession;
 
+    /// <summary>Gets how many replies it has received.</summary>
+    public long Added { get; private set; }
+
     /// <summary>Returns the reply to an attempt of a call that must not run, or null.</summary>
     /// <param name="session">The call's session and sequence number.</param>
     /// <param name="hash">The hash of the request.</param>
@@ -47,6 +50,7 @@ sealed class RecentReplies
     /// <summary>Stores the reply of a call that has run, and drops those that its caller has acknowledged.</summary>
     public void Add(SessionRef session, ulong hash, GrainReply reply)
     {
+        Added++;
         var caller = Use(session);
         caller.LowestPending = Math.Max(caller.LowestPending, session.LowestPending);
         caller.Highest = Math.Max(caller.Highest, session.Sequence);
