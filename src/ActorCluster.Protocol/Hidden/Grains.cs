@@ -28,6 +28,7 @@ namespace ActorCluster.Protocol.Grains;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Locate;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class LookAtGrain;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class MovedReminder;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class RecordStart;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class NestedReport;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class OutboxReceipt;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class PendingMessage;
