@@ -113,6 +113,31 @@ public sealed class NestedRecordsTests
     }
 
     [Fact]
+    public void The_slot_of_an_evicted_record_rejects_other_runs_also_after_a_snapshot_and_a_merge()
+    {
+        for (ulong slot = 1; slot <= 500; slot++) _partition.Count("charge", SessionOf(InSlot(slot, run: 1)));
+        var records = _partition.Machine.Nested;
+        Assert.Null(records.Find(InSlot(1, run: 2)));
+        Assert.False(records.MayHaveEvicted(InSlot(1, run: 2)));
+        Assert.InRange(records.Bytes, CapacityKib * 1024, CapacityKib * 1536);
+
+        Assert.True(_partition.Count("charge", SessionOf(InSlot(1, run: 2))).Failure.WouldRepeat);
+        Assert.Equal(500, _partition.Effects("charge"));
+
+        var merged = new NestedRecords();
+        var captured = records.Capture().Select(NestedRecords.Parse).ToList();
+        foreach (var record in NestedRecords.Unite(captured, captured)) merged.Restore(record.ToByteString());
+        Assert.Equal(records.Bytes, merged.Bytes);
+        Assert.NotNull(merged.CheckSlot(InSlot(1, run: 2)));
+        Assert.Null(merged.CheckSlot(InSlot(1, run: 1)));
+
+        while (merged.Count > 0) merged.Pass(NestedRecords.MaxStepMs);
+        Assert.Equal(0, merged.Bytes);
+
+        static NestedRequest InSlot(ulong slot, ulong run) => new(Request(slot)) { Slot = slot, Run = run };
+    }
+
+    [Fact]
     public void A_merge_keeps_the_records_of_both_partitions_and_the_newer_reply_of_a_shared_one()
     {
         NestedRecord[] lower = [Record(request: 1, version: 5, ageMs: 30), Record(request: 2, version: 6, ageMs: 10)];

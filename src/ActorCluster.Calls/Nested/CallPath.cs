@@ -23,22 +23,31 @@ static class CallPath
         return numbers[0] == request.Request ? null : (numbers[0], numbers[1]);
     }
 
-    /// <summary>Returns whether a failure comes directly from <see cref="RejectionBy"/>, so that its message lacks the name of the call.</summary>
+    /// <summary>Returns whether a failure comes directly from <see cref="Rejection"/>, so that its message lacks the name of the call.</summary>
     public static bool IsRejection(Failure failure) => failure.Message.StartsWith(Rejected, StringComparison.Ordinal);
 
     /// <summary>Returns the rejection of a call whose slot an earlier call has.</summary>
     public static Failure RejectionBy(NestedRequest earlier)
     {
         var hasCalledBack = earlier.JoinedDepth > 0;
-        var reason = hasCalledBack
+        var failure = Rejection(hasCalledBack
             ? "and had called back into the lost turn. Return the result instead of calling back"
-            : "with other values, here or in a call above it. Use Turn.NewGuid() and Turn.RequestedAt for arguments";
-        var failure = Failures.NotExecuted(
-            ErrorCode.GrainFailed, $"{Rejected} {reason}, or put [Repeatable] on the interface's method if a repeat is harmless");
-        failure.WouldRepeat = true;
+            : "with other values, here or in a call above it. Use Turn.NewGuid() and Turn.RequestedAt for arguments");
 
         // Its reply would hide the loss of what the callback changed, so no caller must learn its ID.
         if (!hasCalledBack) failure.EarlierCall = Of(earlier);
+        return failure;
+    }
+
+    /// <summary>Returns the rejection of a call whose slot is all that remains of its record.</summary>
+    public static Failure RejectionAfterEviction() => Rejection("and its partition no longer has its reply. Give the nodes more memory");
+
+    /// <summary>Returns a rejection, whose reason continues the sentence "it has taken effect" and names a remedy.</summary>
+    public static Failure Rejection(string reason)
+    {
+        var message = $"{Rejected} {reason}, or put [Repeatable] on the interface's method if running it twice is harmless";
+        var failure = Failures.NotExecuted(ErrorCode.GrainFailed, message);
+        failure.WouldRepeat = true;
         return failure;
     }
 }

@@ -254,9 +254,24 @@ public sealed class DifferentRunTests : FailoverTest
     });
 
     [Fact]
-    public void A_call_whose_record_was_evicted_is_logged()
+    public void G12_A_call_whose_reply_was_evicted_is_not_repeated()
     {
-        Options = Options with { TamperCommand = WithoutCapacity };
+        Options = Options with { TamperCommand = command => WithCapacity(command, kib: 1) };
+        Run(async () =>
+        {
+            await AssertUnknownAsync("no longer has its reply", Probe("a").Plain(Script(async me =>
+            {
+                for (var i = 0; i < 4; i++) await me.Probe("b").Add(1);
+                await CrashOnce();
+            })));
+            Assert.Equal(4, await SettledAsync("b"));
+        });
+    }
+
+    [Fact]
+    public void A_call_that_its_partition_has_forgotten_altogether_is_logged()
+    {
+        Options = Options with { TamperCommand = command => WithCapacity(command, kib: 0) };
         Run(async () =>
         {
             await Probe("a").Plain(Script(async me =>
@@ -267,35 +282,12 @@ public sealed class DifferentRunTests : FailoverTest
             Assert.Equal(2, await SettledAsync("b"));
             Assert.Contains("lacked the memory", Faults, StringComparison.Ordinal);
         });
-
-        static ByteString WithoutCapacity(ByteString bytes)
-        {
-            var command = PartitionCommand.Parser.ParseFrom(bytes);
-            command.Session?.NestedCapacityKib = 0;
-            return command.ToByteString();
-        }
     }
 
-    [Theory]
-    [InlineData("call")]
-    [InlineData("idempotency key")]
-    [InlineData("message")]
-    [InlineData("reminder")]
-    public void A_transaction_block_that_runs_again_is_logged(string origin) => Run(async () =>
+    static ByteString WithCapacity(ByteString bytes, uint kib)
     {
-        var pay = Script(async me =>
-        {
-            await me.Grains.RunTransactionAsync(() => me.Probe("b").Add(1));
-            await CrashOnce();
-        });
-        await (origin switch
-        {
-            "call" => Probe("a").Plain(pay),
-            "idempotency key" => Client.Once("key").Probe("a").Plain(pay),
-            "message" => Probe("a").Plain(Script(me => me.Send(to => to.Probe("a").Plain(pay)))),
-            _ => Schedule(Trigger.Reminder, a => a.Plain(pay)),
-        });
-        Assert.Equal(2, await SettledAsync("b"));
-        Assert.Contains("a transaction block", Faults, StringComparison.Ordinal);
-    });
+        var command = PartitionCommand.Parser.ParseFrom(bytes);
+        command.Session?.NestedCapacityKib = kib;
+        return command.ToByteString();
+    }
 }

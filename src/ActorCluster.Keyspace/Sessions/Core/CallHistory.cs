@@ -10,7 +10,8 @@ namespace ActorCluster.Keyspace;
 readonly struct CallHistory(SessionTable sessions, IdempotencyTable answered, NestedRecords nested)
 {
     /// <summary>Returns the earlier reply to a request, its rejection, or null if its handler may start. It does not modify the state.</summary>
-    public CommandReply? Look(SessionRef session, ulong hash) => FindReply(session, hash) ?? ReplyOf(nested.CheckSlotEarly(session.Nested));
+    public CommandReply? Look(SessionRef session, ulong hash) =>
+        FindReply(session, hash) ?? ReplyOf(nested.CheckSlotEarly(session.Nested) ?? nested.CheckEvicted(session.Nested));
 
     /// <summary>Returns whether a call of a batch may commit. It does not modify the state.</summary>
     public bool IsNew(BatchedCall call) => FindReply(call.Session, call.RequestHash) is null && nested.CheckSlot(call.Session.Nested) is null;

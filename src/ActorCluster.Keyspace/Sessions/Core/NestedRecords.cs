@@ -28,14 +28,16 @@ sealed class NestedRecords
 
     readonly ConcurrentDictionary<ulong, StoredRecord> _bySlot = new(concurrencyLevel: 1, capacity: 0);
     readonly Queue<StoredRecord> _oldest = new();
+    readonly EvictedSlots _evicted = new();
+    long _recordBytes;
     long _nowMs;
 
-    /// <summary>When the newest of the records was stored that were removed before they expired.</summary>
-    long _evictedMs = long.MinValue;
+    /// <summary>When the newest of the records was stored that were forgotten before they expired, together with their slots.</summary>
+    long _forgottenMs = long.MinValue;
 
     public int Count => _oldest.Count;
 
-    public long Bytes { get; private set; }
+    public long Bytes => _recordBytes + _evicted.Bytes;
 
     /// <exception cref="InvalidDataException">The bytes are not a record.</exception>
     public static NestedRecord Parse(ByteString captured)
@@ -52,8 +54,8 @@ sealed class NestedRecords
 
     /// <summary>Returns the records of two partitions, oldest first. A split has copied records to both, and only their owner updates them.</summary>
     public static IEnumerable<NestedRecord> Unite(IEnumerable<NestedRecord> lower, IEnumerable<NestedRecord> upper) => lower.Concat(upper)
-        .OrderByDescending(record => record.Reply.Version)
-        .DistinctBy(record => NestedKey.OfRequest(record.Request))
+        .OrderByDescending(record => record.Reply?.Version)
+        .DistinctBy(record => (NestedKey.OfRequest(record.Request), record.Reply is null ? record.Request.Slot : 0))
         .OrderByDescending(record => record.AgeMs);
 
     /// <summary>Returns whether any run of a request's handler has left a record at its target.</summary>
@@ -64,7 +66,11 @@ sealed class NestedRecords
         : null;
 
     /// <summary>Returns why a request must not take effect, because another one has done so in its slot, or null.</summary>
-    public Failure? CheckSlot(NestedRequest? request) => RivalOf(request) is { } rival ? CallPath.RejectionBy(rival) : null;
+    public Failure? CheckSlot(NestedRequest? request) => RivalOf(request) is { } rival ? CallPath.RejectionBy(rival) : CheckEvicted(request);
+
+    /// <summary>The part of <see cref="CheckSlot"/> for a record that was evicted. Like it, it needs the thread that changes the records.</summary>
+    public Failure? CheckEvicted(NestedRequest? request) =>
+        request is not null && _evicted.HasRivalOf(request) && Find(request) is null ? CallPath.RejectionAfterEviction() : null;
 
     /// <summary>
     /// Like <see cref="CheckSlot"/>, for a request that has changed nothing so far. If the earlier run had a rejected call in the slot first, this
@@ -83,28 +89,33 @@ sealed class NestedRecords
             if (record.Run != request.Run) yield return record.Method;
     }
 
-    /// <summary>Returns whether a record was removed early that may have belonged to an earlier run of a request.</summary>
-    public bool MayHaveEvicted(NestedRequest request) => Volatile.Read(ref _evictedMs) >= Volatile.Read(ref _nowMs) - request.KeepMs;
+    /// <summary>Returns whether a record was forgotten early that may have belonged to an earlier run of a request.</summary>
+    public bool MayHaveEvicted(NestedRequest request) => Volatile.Read(ref _forgottenMs) >= Volatile.Read(ref _nowMs) - request.KeepMs;
 
-    /// <summary>Stores or replaces the reply to a session's nested request, and removes the oldest records beyond the capacity.</summary>
+    /// <summary>Stores or replaces the reply to a session's nested request, and evicts old records. Their slots get half the capacity again.</summary>
     public void Store(SessionRef? session, CommandReply reply)
     {
         if (session?.Nested is not { } request) return;
         if (Find(request) is { } known)
         {
-            Bytes -= known.Bytes;
+            _recordBytes -= known.Bytes;
             known.Replace(reply);
-            Bytes += known.Bytes;
+            _recordBytes += known.Bytes;
         }
         else
         {
             Add(new StoredRecord(request, reply, _nowMs));
         }
 
-        while (Bytes > session.NestedCapacityKib * 1024L)
+        var capacity = session.NestedCapacityKib * 1024L;
+        while (_recordBytes > capacity)
         {
-            if (RetireOldest() is { } evicted && !HasExpired(evicted)) Volatile.Write(ref _evictedMs, evicted.StoredMs);
+            if (RetireOldest() is not { } evicted || HasExpired(evicted.StoredMs, evicted.KeepMs)) continue;
+            if (evicted.Slot == 0) Volatile.Write(ref _forgottenMs, evicted.StoredMs);
+            else _evicted.Add(evicted.Slot, evicted.Run, evicted.StoredMs, evicted.KeepMs);
         }
+
+        while (_evicted.Bytes > capacity / 2) Volatile.Write(ref _forgottenMs, Math.Max(_forgottenMs, _evicted.RemoveOldest().StoredMs));
     }
 
     /// <summary>Returns whether <see cref="Renew"/> would change something.</summary>
@@ -114,9 +125,9 @@ sealed class NestedRecords
     public void Renew(NestedRequest request)
     {
         if (NeededBy(request) is not { IsRenewed: false } record) return;
-        Bytes -= record.Bytes;
+        _recordBytes -= record.Bytes;
         record.Renew();
-        Bytes += record.Bytes;
+        _recordBytes += record.Bytes;
     }
 
     /// <summary>Advances the time. Records expire in their order, so one that is kept for long delays those behind it.</summary>
@@ -124,7 +135,8 @@ sealed class NestedRecords
     {
         if (ms == 0) return;
         Volatile.Write(ref _nowMs, _nowMs + (long)Math.Min(ms, MaxStepMs));
-        while (_oldest.TryPeek(out var oldest) && HasExpired(oldest)) RetireOldest();
+        while (_oldest.TryPeek(out var oldest) && HasExpired(oldest.StoredMs, oldest.KeepMs)) RetireOldest();
+        while (_evicted.Oldest is { } slot && HasExpired(slot.StoredMs, slot.KeepMs)) _evicted.RemoveOldest();
     }
 
     /// <summary>Returns the present records, each a serialized <see cref="NestedRecord"/>. Any thread may enumerate them later.</summary>
@@ -132,7 +144,8 @@ sealed class NestedRecords
     {
         var captured = new List<(byte[] Content, ulong AgeMs)>(_oldest.Count);
         foreach (var record in _oldest) captured.Add((record.Content, (ulong)(_nowMs - record.StoredMs)));
-        return captured.Select(record => WithAge(record.Content, record.AgeMs));
+        var slots = _evicted.Capture(_nowMs).Select(slot => slot.ToByteString());
+        return slots.Concat(captured.Select(record => WithAge(record.Content, record.AgeMs)));
     }
 
     /// <summary>Adds a record of a snapshot as the newest one.</summary>
@@ -140,6 +153,12 @@ sealed class NestedRecords
     public void Restore(ByteString captured)
     {
         var record = Parse(captured);
+        if (record is { Request: { Slot: not 0 } evicted, Reply: null })
+        {
+            _evicted.Add(evicted.Slot, evicted.Run, _nowMs - (long)record.AgeMs, evicted.KeepMs);
+            return;
+        }
+
         if (record is not { Request: not null, Reply: not null } || Find(record.Request) is not null)
             throw new InvalidDataException("partition snapshot: the record of a nested call is incomplete or a duplicate");
         Add(new StoredRecord(record.Request, record.Reply, _nowMs - (long)record.AgeMs));
@@ -155,7 +174,7 @@ sealed class NestedRecords
         return UnsafeByteOperations.UnsafeWrap(bytes);
     }
 
-    bool HasExpired(StoredRecord record) => _nowMs - record.StoredMs >= record.KeepMs + (long)MarginMs;
+    bool HasExpired(long storedMs, uint keepMs) => _nowMs - storedMs >= keepMs + (long)MarginMs;
 
     /// <summary>Returns the record that is a request's own or carries its reply.</summary>
     StoredRecord? Holder(NestedRequest request)
@@ -189,7 +208,7 @@ sealed class NestedRecords
         _newestByTarget[target] = record;
         if (record.Slot != 0) _bySlot[record.Slot] = record;
         _oldest.Enqueue(record);
-        Bytes += record.Bytes;
+        _recordBytes += record.Bytes;
     }
 
     StoredRecord? NeededBy(NestedRequest request) => Holder(request) ?? _bySlot.GetValueOrDefault(request.Slot);
@@ -208,7 +227,7 @@ sealed class NestedRecords
     StoredRecord RemoveOldest()
     {
         var record = _oldest.Dequeue();
-        Bytes -= record.Bytes;
+        _recordBytes -= record.Bytes;
         _bySlot.TryRemove(KeyValuePair.Create(record.Slot, record));
         if (record.Next is not { } next)
         {
