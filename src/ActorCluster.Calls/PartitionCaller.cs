@@ -97,13 +97,17 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         var mayHaveWritten = true;
         try
         {
-            var (answer, failure) = hold is not null && await hold.PassAsync().ConfigureAwait(false) is { } held
-                ? (null, held)
-                : await RunAsync(request, ct, turn).ConfigureAwait(false);
+            var held = hold is null ? null : await hold.PassAsync().ConfigureAwait(false);
+            var run = held is null && scope is { Transaction: null } && untimed is { IsRunning: true } ? untimed.Nested : null;
+            var write = run is { HasSlots: true } && request.Effect != Effect.Harmless ? NestedWrite.Of(request, run) : null;
+            var (answer, failure) = held is not null ? (null, held)
+                : write is null ? await RunAsync(request, ct, turn).ConfigureAwait(false)
+                : await RunWriteAsync(write, request, run!, turn, ct).ConfigureAwait(false);
             mayHaveWritten = failure is null ? answer!.GrainReply is not { WroteNothing: true } : failure.Outcome != OutcomeKind.NotExecuted;
-            if (mayHaveWritten && scope is not null && request is { Effect: Effect.Once, IsGrainCall: false })
-                turn?.Nested?.NoteUnprotectedWrite();
-            if (failure is not null && !request.IsGrainCall) turn?.Nested?.NoteFailure(failure);
+            if (request.IsGrainCall || write is not null) return (answer, failure);
+
+            if (mayHaveWritten && scope is not null && request.Effect == Effect.Once) turn?.Nested?.NoteUnprotectedWrite();
+            if (failure is not null) turn?.Nested?.NoteFailure(failure);
             return (answer, failure);
         }
         finally
@@ -113,6 +117,11 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             Interlocked.Decrement(ref _inFlight);
         }
     }
+
+    /// <summary>Only such a write allocates the closure.</summary>
+    ValueTask<(LinkMessage? Answer, Failure? Failure)> RunWriteAsync(
+        NestedWrite write, PartitionRequest request, NestedCalls run, ICallingTurn? turn, CancellationToken ct) =>
+        write.SendAsync(request, run, recorded => RunAsync(recorded, ct, turn), time, ct);
 
     /// <summary>Executes a request until <see cref="CallOptions.RequestTimeout"/> elapses or <paramref name="ct"/> cancels it earlier.</summary>
     public ValueTask<(LinkMessage? Answer, Failure? Failure)> CallInTimeAsync(PartitionRequest request, CancellationToken ct) =>

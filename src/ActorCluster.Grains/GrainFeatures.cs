@@ -67,7 +67,7 @@ sealed class GrainFeatures
         var statistics = new GrainStatistics(kinds, node.Time);
         var execution = NewExecution(hosts, statistics, environment);
         Hosting = new GrainHosting(
-            system, node, execution, kinds, hosts, statistics, client, lookup, environment.Keyspace.Memory.State, environment.CountsLosses);
+            system, node, execution, kinds, hosts, statistics, client, lookup, environment.Keyspace, environment.CountsLosses);
         var calls = Hosting.Calls;
         Configure(client, environment);
 
@@ -77,7 +77,10 @@ sealed class GrainFeatures
         _polls.Start();
         _stops.Push(() => Task.WhenAll(hub.StopAsync(), _polls.DisposeAsync().AsTask()));
 
-        var transactions = new NodeTransactions(node, kinds, hosts, Hosting.Attachments, Hosting.Placed, calls, environment.Transactions);
+        var transactions = new NodeTransactions(node, kinds, hosts, Hosting.Attachments, Hosting.Placed, calls, environment.Transactions)
+        {
+            Records = new PartitionRecords(node.State, environment.Keyspace, node.Deadlines),
+        };
         execution.Transactions = calls.Transactions = transactions;
         var locks = transactions.Keeper;
         LockKeeper = locks;

@@ -17,6 +17,7 @@ namespace ActorCluster.TableStore.Actors;
 public sealed class TableService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
 {
     readonly RequestDispatcher _dispatcher = new(state, deadlines);
+    readonly PartitionRecords _records = new(state, options, deadlines);
 
     /// <summary>Gets the source of the commit times that a caller has omitted. If it is null, each partition uses its own clock.</summary>
     internal CommitTimes? CommitTimes { get; init; }
@@ -27,18 +28,20 @@ public sealed class TableService(KeyspaceState state, KeyspaceOptions options, D
     public void Serve(LinkHandlers handlers) => _dispatcher.Register(
         handlers,
         LinkMessage.ContentOneofCase.TableRequest,
-        (_, message) => ExecuteAsync(message.TableRequest, RequestDispatcher.TimeLeft(message)),
+        (_, message) => ExecuteAsync(message.TableRequest, message.Nested, RequestDispatcher.TimeLeft(message)),
         reply => new LinkMessage { TableReply = reply },
         reply => reply.Failure,
-        forClients: true);
+        forClients: true,
+        recordsAt: message => TargetOf(message.TableRequest));
 
-    async ValueTask<TableReply> ExecuteAsync(TableRequest request, TimeSpan timeLeft)
+    async ValueTask<TableReply> ExecuteAsync(TableRequest request, Protocol.Keyspace.NestedRequest? nested, TimeSpan timeLeft)
     {
         if (RequestChecks.Check(request) is { } invalid) return Fail(invalid);
         var isRead = request.RequestCase is Op.Read or Op.Range or Op.ReadCatalog or Op.Stream or Op.Look or Op.ReadTogether or Op.AskTransaction;
         var admission = _dispatcher.Admit(TargetOf(request), anyReplica: isRead);
         if (admission.IsRejected) return Fail(admission.Failure);
         var replica = admission.Replica;
+        _records.Attach(replica, request.Session, nested);
         if (!request.HasPartition) replica.Asked(request.Route);
         // otherwise the request spans many hashes
         else if (request.HasLastHash && request.LastHash == request.FirstHash) replica.Asked(request.LastHash);

@@ -261,9 +261,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
                     : await partitions.CallAsync(request, ct).ConfigureAwait(false));
             }
 
-            if (nested is null || reply.Failure is not { WouldRepeat: true } repeat) break;
-            var isReassigned = await nested.Run.TryReassignAsync(nested, repeat, Time, ct).ConfigureAwait(false);
-            reply = isReassigned ? null : nested.Run.Diverge(nested, $"{method} of {target.Kind}/{target.Identity}", repeat);
+            if (nested is null || reply.Failure is not { } failure) break;
+            if (await nested.MustResendAsync(failure, Time, ct).ConfigureAwait(false)) reply = null;
+            else if (failure.WouldRepeat) reply = nested.Run.Diverge(nested, $"{method} of {target.Kind}/{target.Identity}", failure);
         }
         while (reply is null);
 

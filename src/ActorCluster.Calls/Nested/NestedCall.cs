@@ -74,5 +74,9 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
         return true;
     }
 
+    /// <summary>Returns whether it must be sent again after a failure, which may take a wait and may change its slot or ID.</summary>
+    public Task<bool> MustResendAsync(Failure failure, TimeProvider time, CancellationToken ct) =>
+        failure.WouldRepeat ? run.TryReassignAsync(this, failure, time, ct) : Task.FromResult(false);
+
     public void End(GrainReply reply) => run.End(this, reply);
 }

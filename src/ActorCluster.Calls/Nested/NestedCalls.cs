@@ -7,8 +7,8 @@ using Google.Protobuf;
 namespace ActorCluster.Calls;
 
 /// <summary>
-/// Gives each grain call of one run of a handler an ID that every other run computes too, and collects what the callees know about earlier runs
-/// (guarantee G12). This class is thread-safe.
+/// Gives each grain call and each <see cref="NestedWrite"/> of one run of a handler an ID that every other run computes too, and collects what the
+/// callees know about earlier runs (guarantee G12). This class is thread-safe.
 /// </summary>
 /// <param name="origin">The fields that all requests of the run share.</param>
 /// <param name="chainLength">The number of turns that wait for the handler.</param>
@@ -29,6 +29,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
 
     /// <summary>What the next request follows.</summary>
     ByteString _unrecorded = origin.Follows;
+    HashSet<string>? _locks;
     int _writes;
     uint _joinedDepth;
     bool _hasUnprotectedWrite;
@@ -36,6 +37,9 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
 
     /// <summary>Gets the position in the chain, from 1, of the outermost turn above this one that a callback has changed, or 0.</summary>
     public uint JoinedDepth => Volatile.Read(ref _joinedDepth);
+
+    /// <summary>Gets whether the handler declares that running twice is harmless, which includes all its calls.</summary>
+    public bool IsRepeatable { get; init; }
 
     /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
     public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing)
@@ -46,7 +50,8 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         var series = Combine(targetHash, methodHash);
         var key = StableHash.Of(target.IdempotencyKey);
         var content = Combine(series, Combine(key, arguments));
-        var hasSlot = HasSlots && !timing.IsRepeatable;
+        var isRepeatable = IsRepeatable || timing.IsRepeatable;
+        var hasSlot = HasSlots && !isRepeatable;
         var values = hasSlot ? Combine(key, CallValues.Of(message)) : 0;
         lock (_calls)
         {
@@ -86,7 +91,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
                 Series = series,
                 Position = position.Count,
                 IsAwaited = !timing.IsOneWay,
-                IsRepeatable = timing.IsRepeatable,
+                IsRepeatable = isRepeatable,
                 JoinsOthers = Volatile.Read(ref _active) > 0,
             };
             _calls.Add(call);
@@ -96,7 +101,18 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         }
     }
 
-    /// <summary>Notes a write to a key or a table, a transaction block or a stream that writes, which every run executes again.</summary>
+    /// <summary>Notes that the run uses a key as a lock, so that none of its writes to that key are recorded.</summary>
+    public void NoteLock(string key)
+    {
+        lock (_calls) (_locks ??= new(StringComparer.Ordinal)).Add(key);
+    }
+
+    public bool HasLock(string key)
+    {
+        lock (_calls) return _locks?.Contains(key) == true;
+    }
+
+    /// <summary>Notes a request without a record, such as that of a lease or of a stream that writes, which every run executes again.</summary>
     public void NoteUnprotectedWrite()
     {
         lock (_calls)

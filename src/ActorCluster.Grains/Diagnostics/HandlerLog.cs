@@ -155,7 +155,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         Repetition.OtherReads => "it read other values before a call that had taken effect. Check and change in one call, or in a transaction",
         Repetition.Callback => "a grain that had called back into the lost turn was called twice. Return the result instead of calling back",
         Repetition.Evicted => "a grain call may have taken effect twice, because its partition lacked the memory to remember it",
-        Repetition.Unprotected => "a write to a key or a table, a transaction block or a stream may have taken effect twice",
+        Repetition.Unprotected => "a request without a record, such as that of a lock, a lease or a stream, may have taken effect twice",
         Repetition.DividedBatch => "the grain calls of a batch that failed or deleted its state take effect again for each event. Use Send",
         Repetition.NewRun => "it may have undone its grain calls after a failure of the cluster, so its retry makes all of them again",
         _ => null,

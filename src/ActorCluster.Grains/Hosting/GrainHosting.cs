@@ -1,6 +1,6 @@
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Grains.Statistics;
-using ActorCluster.Protocol;
+using ActorCluster.Keyspace.Actors;
 using Proto;
 
 namespace ActorCluster.Grains.Actors;
@@ -16,7 +16,7 @@ sealed class GrainHosting
 
     public GrainHosting(
         ActorSystem system, NodeContext node, ExecutionServices execution, GrainKinds kinds, KindHosts hosts, GrainStatistics statistics,
-        GrainClient client, ReplicatedIdentityLookup lookup, MemoryShare stateMemory, bool countsLosses)
+        GrainClient client, ReplicatedIdentityLookup lookup, KeyspaceOptions keyspace, bool countsLosses)
     {
         Node = node;
         Execution = execution;
@@ -27,7 +27,7 @@ sealed class GrainHosting
         Rejections = new ActivationRejections(node.Time);
         Topics = new TopicMonitor(identity => node.State.Led.Any(led => led.Partition.Id == node.State.Map?.Find(identity).Id));
         Losses = new HostLosses(node, hosts) { IsEnabled = countsLosses };
-        _factory = new GrainInstanceFactory(node, execution, kinds, client, new ShardEnvironment(node, hosts, Topics, stateMemory));
+        _factory = new GrainInstanceFactory(node, execution, kinds, client, new ShardEnvironment(node, hosts, Topics, keyspace.Memory.State));
         _finder = new GrainFinder(system, node, kinds, hosts);
 
         var pins = new GrainPins();
@@ -36,8 +36,9 @@ sealed class GrainHosting
         var mover = new GrainMover(system, node, kinds, hosts, Directory, pins);
         var workers = new LocalWorkers(system, node, kinds, execution, _factory);
         var router = new CallRouter(system, node, execution.CallLog, hosts, Directory, Losses, _finder, lookup, mover, workers);
+        var records = new PartitionRecords(node.State, keyspace, node.Deadlines);
         Calls = new GrainService(
-            system, node, hosts, Directory, _finder, mover, router, new PartitionRecords(node, hosts, stateMemory), workers,
+            system, node, hosts, Directory, _finder, mover, router, records, workers,
             kind => new KindCalls(kind, node, kinds, hosts, Directory, statistics));
     }
 

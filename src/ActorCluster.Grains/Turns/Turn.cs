@@ -209,7 +209,8 @@ public sealed class Turn : ICallingTurn
     {
         if (Grain.Scope.Level() < Capabilities.NestedCalls || TurnIds.OriginOfCalls(this) is not { } origin) return null;
         var call = _request.Call!;
-        Interlocked.CompareExchange(ref _nested, new NestedCalls(origin, call.Chain.Count) { LateCalls = call.LateCalls }, null);
+        var calls = new NestedCalls(origin, call.Chain.Count) { LateCalls = call.LateCalls, IsRepeatable = _request.Handler.Traits.IsRepeatable };
+        Interlocked.CompareExchange(ref _nested, calls, null);
         return _nested;
     }
 

@@ -24,23 +24,32 @@ sealed class RequestDispatcher(KeyspaceState state, DeadlineTokens deadlines)
     /// reply is sent unchanged.
     /// </param>
     /// <param name="forClients">Whether clients may send the request. Nodes always may.</param>
+    /// <param name="recordsAt">Returns the partition that records a handler's request (<see cref="PartitionRecords"/>), or is null.</param>
     public void Register<TReply>(
         LinkHandlers handlers,
         LinkMessage.ContentOneofCase content,
         Func<LinkPeer, LinkMessage, ValueTask<TReply>> execute,
         Func<TReply, LinkMessage> envelope,
         Func<TReply, Failure?>? failureOf = null,
-        bool forClients = false)
+        bool forClients = false,
+        Func<LinkMessage, RequestTarget>? recordsAt = null)
     {
         handlers.Answer(content, RespondAsync, forClients);
 
         async ValueTask<LinkMessage> RespondAsync(LinkPeer from, LinkMessage request)
         {
+            if (request.Nested is not null && !from.RunsGrains) request.Nested = null;
             var reply = await execute(from, request);
             state.Complete(failureOf?.Invoke(reply));
-            return envelope(reply);
+            var response = envelope(reply);
+            if (request.Nested is { } nested && recordsAt is not null) response.NestedReport = ReplicaOf(recordsAt(request))?.Nested.ReportOn(nested);
+            return response;
         }
     }
+
+    /// <summary>Returns this node's replica of a request's partition, whether it leads or not, or null.</summary>
+    public PartitionReplica? ReplicaOf(in RequestTarget target) =>
+        state.Map is { } map && Find(map, target) is { } partition ? state.Replica(partition.Group) : null;
 
     /// <summary>
     /// Admits a valid request. Clients can observe the order of the checks: the node is not fenced, it knows the map, the partition exists and is

@@ -14,6 +14,7 @@ namespace ActorCluster.Keyspace.Actors;
 public sealed class KvService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
 {
     readonly RequestDispatcher _dispatcher = new(state, deadlines);
+    readonly PartitionRecords _records = new(state, options, deadlines);
 
     /// <summary>Registers the handlers for key-value and route requests.</summary>
     public void Serve(LinkHandlers handlers)
@@ -21,10 +22,11 @@ public sealed class KvService(KeyspaceState state, KeyspaceOptions options, Dead
         _dispatcher.Register(
             handlers,
             Content.KvRequest,
-            (_, message) => StartAsync(message.KvRequest, RequestDispatcher.TimeLeft(message), asked: null, addsMapVersion: false),
+            (_, message) => StartAsync(message.KvRequest, RequestDispatcher.TimeLeft(message), asked: null, addsMapVersion: false, message.Nested),
             reply => new LinkMessage { KvReply = reply },
             reply => reply.Failure,
-            forClients: true);
+            forClients: true,
+            recordsAt: message => TargetOf(message.KvRequest, asked: null));
         handlers.Answer(Content.GetRoutes, (_, _) => ValueTask.FromResult(new LinkMessage { Routes = Routes() }), forClients: true);
     }
 
@@ -39,12 +41,13 @@ public sealed class KvService(KeyspaceState state, KeyspaceOptions options, Dead
     /// The dispatcher adds the map version to the failures of the requests that it passes on. On a leader, such a request then needs no further step
     /// here, which saves an asynchronous method per request.
     /// </summary>
-    ValueTask<KvReply> StartAsync(KvRequest request, TimeSpan timeLeft, PartitionView? asked, bool addsMapVersion)
+    ValueTask<KvReply> StartAsync(KvRequest request, TimeSpan timeLeft, PartitionView? asked, bool addsMapVersion, NestedRequest? nested = null)
     {
         if ((RequestValidation.Check(request) ?? RequestValidation.CheckUnbound(request.IdempotencyKey)) is { } invalid) return Fail(invalid);
         // The replica checks the memory budget before each proposal, because a put may first wait for its turn.
         var admission = _dispatcher.Admit(TargetOf(request, asked), anyReplica: request.Get is not null, Commands.LevelOf(request));
         if (admission.IsRejected) return Fail(admission.Failure, admission.Partition?.Id ?? 0);
+        _records.Attach(admission.Replica, request.Session, nested);
         var wait = TimeSpan.FromMilliseconds(request.Turn?.WaitMs ?? request.Watch?.WaitMs ?? 0);
         var deadline = _dispatcher.Deadline(options.RequestTimeout + wait, timeLeft);
         return admission.IsLeader && !addsMapVersion

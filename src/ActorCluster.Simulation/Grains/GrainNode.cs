@@ -129,6 +129,9 @@ sealed class GrainNode : IDisposable
     /// <summary>Calls tables as an application on this node does.</summary>
     public TableCaller Tables { get; }
 
+    /// <summary>Uses keys as an application on this node does.</summary>
+    public KeyOperations Keys => _keys;
+
     /// <summary>What this node knows about the code of all nodes.</summary>
     public BuildExchange Builds => _features.Hosts.Exchange;
 

@@ -323,6 +323,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
         new(place.Route, effect, session => new LinkMessage { TableRequest = Attempt(request, place, session) })
         {
             Partition = place.Partition,
+            OnlyReads = request.Prepare?.Transaction is not null,
             Remedy = refusal => refusal.Code == ErrorCode.TableUnknown && tables.Count > 0
                 ? tables.Select(table => RequestOf(place, Effect.Harmless, new TableRequest { Define = table }, []))
                 : null,

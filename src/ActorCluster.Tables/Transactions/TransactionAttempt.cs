@@ -67,7 +67,7 @@ sealed class TransactionAttempt(
         if (failure is not null)
         {
             // If the decision may have been made, its outcome is unknown, so do not abort.
-            if (failure.Outcome == OutcomeKind.NotExecuted) Tell(id, parts, commit: false);
+            if (failure.Outcome == OutcomeKind.NotExecuted || failure.WouldRepeat) Tell(id, parts, commit: false);
             throw new TableCallException(failure);
         }
 

@@ -211,7 +211,7 @@ public sealed class DifferentRunTests : FailoverTest
             await me.Probe("b").Streaming(add).ToListAsync();
             await CrashOnce();
         }));
-        Assert.Contains("a stream may have taken effect twice", Faults, StringComparison.Ordinal);
+        Assert.Contains("a stream, may have taken effect twice", Faults, StringComparison.Ordinal);
     });
 
     [Theory]

@@ -5,6 +5,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains.Transactions;
@@ -19,7 +20,10 @@ sealed class BlockService(NodeTransactions node)
     readonly Dictionary<(ulong Principal, ulong Block), Block> _blocks = [];
     long _bytes;
 
-    public async ValueTask<BlockReply> ExecuteAsync(BlockRequest request, LinkPeer from)
+    /// <param name="request">The step.</param>
+    /// <param name="from">The caller.</param>
+    /// <param name="nested">For the commit of a handler's block, the ID that keeps a later run from committing it again, or null.</param>
+    public async ValueTask<BlockReply> ExecuteAsync(BlockRequest request, LinkPeer from, NestedRequest? nested)
     {
         if (Check(request) is { } invalid) return new BlockReply { Failure = invalid };
         var admission = node.Admit(request.Anchor);
@@ -30,6 +34,7 @@ sealed class BlockService(NodeTransactions node)
         var (block, earlier) = Begin(request, step.Task);
         if (earlier is not null) return await earlier.JoinAsync().ConfigureAwait(false);
         if (block is null) return request.Commit ? await CloseAsync(admission.Replica, request).ConfigureAwait(false) : Lost();
+        node.Records.Attach(admission.Replica, request.Session, nested);
         var reply = request.HasCommit
             ? await EndAsync(block, request).ConfigureAwait(false)
             : await StepAsync(block, request, from).ConfigureAwait(false);

@@ -35,10 +35,11 @@ sealed class NodeTransactions : ITransactionHost
         Dispatcher.Register(
             context.Links.Handlers,
             LinkMessage.ContentOneofCase.BlockRequest,
-            (from, message) => blocks.ExecuteAsync(message.BlockRequest, from),
+            (from, message) => blocks.ExecuteAsync(message.BlockRequest, from, message.Nested),
             reply => new LinkMessage { BlockReply = reply },
             reply => reply.Failure,
-            forClients: true);
+            forClients: true,
+            recordsAt: message => RequestTarget.OfKey(message.BlockRequest.Anchor));
         Dispatcher.Register(
             context.Links.Handlers,
             LinkMessage.ContentOneofCase.CommitRequest,
@@ -53,6 +54,8 @@ sealed class NodeTransactions : ITransactionHost
     public PartitionCaller Caller { get; }
 
     public RequestDispatcher Dispatcher { get; }
+
+    public required PartitionRecords Records { get; init; }
 
     public LocalAttempts Attempts { get; }
 

@@ -90,12 +90,14 @@ sealed class GrainService(
             return attempt;
         }
 
-        if (records.Covers(request))
+        // An in-memory grain keeps its own records, which end with its data.
+        if (request.Call is { Nested: { } nested, Session: { } session, Transaction: null } && !hosts.IsInMemory(request.Kind))
         {
-            var applied = records.Of(request);
-            if (records.Begin(applied, request) is { } first) return Finish(attempt, first);
+            var replica = _dispatcher.ReplicaOf(RequestTarget.OfKey(request.Identity));
+            records.Attach(replica, session, nested);
+            if (replica is not null && NestedReplies.Find(replica.Nested, nested) is { } first) return Finish(attempt, first);
 
-            attempt.Records = applied;
+            attempt.Records = replica?.Nested;
         }
 
         if (from is not null && IsRetryUnderOverload(request)) Shorten(attempt);

@@ -39,9 +39,6 @@ static class GrainLimits
     /// <summary>The size up to which each read gets its own copy of a plain state. Reads of a larger one reuse a copy that is unchanged.</summary>
     public const int CopiedStateBytes = 16 * 1024;
 
-    /// <summary>The most that the recorded replies to nested calls take in one partition, in KiB.</summary>
-    public const int NestedRecordsKib = 16 * 1024;
-
     /// <summary>The maximum number of messages that one turn can send.</summary>
     public const int MessagesPerTurn = 1_000;
 

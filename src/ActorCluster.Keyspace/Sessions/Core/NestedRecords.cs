@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
@@ -17,6 +18,9 @@ sealed class NestedRecords
 
     /// <summary>How long a record outlives the deadline of its outermost call.</summary>
     public const ulong MarginMs = 30_000;
+
+    /// <summary>The most that the replies take in one partition, in KiB.</summary>
+    public const int MaxCapacityKib = 16 * 1024;
 
     /// <summary>The number of a target's newest records that <see cref="MethodsOfOtherRuns"/> examines.</summary>
     const int MaxExamined = 64;
@@ -91,6 +95,26 @@ sealed class NestedRecords
 
     /// <summary>Returns whether a record was forgotten early that may have belonged to an earlier run of a request.</summary>
     public bool MayHaveEvicted(NestedRequest request) => Volatile.Read(ref _forgottenMs) >= Volatile.Read(ref _nowMs) - request.KeepMs;
+
+    /// <summary>Returns what a handler must know about a request that has ended.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="ofCallee">What the requests of the called handler have reported, or null.</param>
+    /// <param name="hasChanged">Whether the request has had an effect, in case it has no record.</param>
+    public NestedReport ReportOn(NestedRequest request, NestedReport? ofCallee = null, bool hasChanged = false)
+    {
+        var report = ofCallee?.Clone() ?? new NestedReport();
+        if (Find(request) is { } first)
+        {
+            if (first.Run == request.Run) report.Wrote = true;
+            else report = new NestedReport { WasReplayed = true, Follows = { PackedNumbers.Unpack(first.Parse().Request.Follows) } };
+            report.IsRecorded = true;
+        }
+
+        var hasWritten = report.IsRecorded ? report.Wrote : hasChanged;
+        report.MayBeEvicted = request.IsRetry && hasWritten && MayHaveEvicted(request);
+        report.EarlierMethods.Add(MethodsOfOtherRuns(request));
+        return report;
+    }
 
     /// <summary>Stores or replaces the reply to a session's nested request, and evicts old records. Their slots get half the capacity again.</summary>
     public void Store(SessionRef? session, CommandReply reply)

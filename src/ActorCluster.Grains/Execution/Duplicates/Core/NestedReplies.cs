@@ -8,7 +8,12 @@ namespace ActorCluster.Grains.Actors;
 /// <summary>Replies to the calls of handlers from the records of their earlier runs, and reports to each handler what the records contain.</summary>
 static class NestedReplies
 {
-    /// <summary>Returns the reply that a request has got before, or null if it must be passed to its grain.</summary>
+    /// <summary>Returns the reply that a request has got before, its rejection, or null if it must be passed to its grain.</summary>
+    /// <remarks>A leader needs no confirmation for this. A record that it finds is committed, and the state machine finds any that it misses.</remarks>
+    public static GrainReply? Find(NestedRecords records, NestedRequest request) =>
+        Replay(records, request) ?? (records.CheckSlotEarly(request) is { } rejection ? new GrainReply { Failure = rejection } : null);
+
+    /// <summary>Returns the reply that a request has got before, or null.</summary>
     public static GrainReply? Replay(NestedRecords records, NestedRequest request)
     {
         if (!records.HasAnyFor(request)) return null;
@@ -26,23 +31,14 @@ static class NestedReplies
 
         // The record that carries this read may have been applied while the read was waiting.
         if (reply is { Failure: null, WroteNothing: true } && ReplayRead(records, request) is { } read) return read;
-        var report = reply.Nested?.Clone() ?? new NestedReport();
-        if (records.Find(request) is { } first)
-        {
-            if (first.Run == request.Run) report.Wrote = true;
-            else report = new NestedReport { WasReplayed = true, Follows = { PackedNumbers.Unpack(first.Parse().Request.Follows) } };
-            report.IsRecorded = true;
-        }
-        else if (!reply.WroteNothing && records.Find(Unrepeatable(request, joinedDepth: 0)) is { } unrepeatable)
+        var report = records.ReportOn(request, reply.Nested, hasChanged: reply is { Failure: null, WroteNothing: false });
+        if (!report.IsRecorded && !reply.WroteNothing && records.Find(Unrepeatable(request, joinedDepth: 0)) is { } unrepeatable)
         {
             // The reply may come from the session, which does not store the report.
             report.Wrote = true;
             report.JoinedDepth = unrepeatable.Parse().Request.JoinedDepth;
         }
 
-        var hasWritten = report.IsRecorded ? report.Wrote : reply is { Failure: null, WroteNothing: false };
-        report.MayBeEvicted = request.IsRetry && hasWritten && records.MayHaveEvicted(request);
-        report.EarlierMethods.Add(records.MethodsOfOtherRuns(request));
         return new GrainReply(reply) { Nested = report };
     }
 

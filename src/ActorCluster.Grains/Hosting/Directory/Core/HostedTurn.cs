@@ -142,7 +142,7 @@ static class HostedTurn
 
     static string? CheckSession(SessionRef session) => RequestValidation.CheckCall(session)?.Message
         ?? TooLong("session.message_key", session.MessageKey.Length, KeyspaceLimits.CallIdLength)
-        ?? TooLong("session.nested_capacity_kib", session.NestedCapacityKib, GrainLimits.NestedRecordsKib);
+        ?? TooLong("session.nested_capacity_kib", session.NestedCapacityKib, NestedRecords.MaxCapacityKib);
 
     static string? TooLong(string field, long length, long limit) => length > limit ? $"{field} has the size {length}; the limit is {limit}" : null;
 

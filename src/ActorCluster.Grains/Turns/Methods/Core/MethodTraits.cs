@@ -12,6 +12,8 @@ sealed record MethodTraits(bool IsReadOnly, bool IsReentrant, TransactionOption?
 
     public bool HasGroupCommit { get; init; }
 
+    public bool IsRepeatable { get; init; }
+
     public static MethodTraits Of(Delegate handler) =>
         handler.Method.DeclaringType is null ? None : OfDelegates.GetOrAdd(handler.Method, static method => Read(method));
 
@@ -27,6 +29,7 @@ sealed record MethodTraits(bool IsReadOnly, bool IsReentrant, TransactionOption?
         return new MethodTraits(Find<ReadOnlyAttribute>() is not null, Find<ReentrantAttribute>() is not null, transaction, timeout)
         {
             HasGroupCommit = Find<GroupCommitAttribute>() is not null,
+            IsRepeatable = Find<RepeatableAttribute>() is not null,
         };
 
         T? Find<T>()
