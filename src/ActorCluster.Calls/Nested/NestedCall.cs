@@ -53,6 +53,9 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
     /// <summary>Gets or sets its position among the calls that have ended with an effect, or null if it is not one of them.</summary>
     public int? WriteNumber { get; set; }
 
+    /// <summary>Gets or sets how long it has waited for a full queue.</summary>
+    public int WaitedMs { get; set; }
+
     uint ShortId => (uint)(Request.ParentLow ^ Request.Request);
 
     /// <summary>Returns whether an item of <see cref="NestedRequest.Follows"/> stands for this call, whatever its reply was.</summary>
@@ -76,7 +79,7 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
 
     /// <summary>Returns whether it must be sent again after a failure, which may take a wait and may change its slot or ID.</summary>
     public Task<bool> MustResendAsync(Failure failure, TimeProvider time, CancellationToken ct) =>
-        failure.WouldRepeat ? run.TryReassignAsync(this, failure, time, ct) : Task.FromResult(false);
+        failure.WouldRepeat ? run.TryReassignAsync(this, failure, time, ct) : run.TryWaitOutAsync(this, failure, time, ct);
 
     public void End(GrainReply reply) => run.End(this, reply);
 }

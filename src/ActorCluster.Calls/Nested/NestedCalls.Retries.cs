@@ -9,6 +9,10 @@ sealed partial class NestedCalls
     /// <summary>The number of late calls that a retry is compared with. The last ones are kept, because a compensation comes last.</summary>
     const int MaxLateCalls = 64;
 
+    const int MinPauseMs = 20;
+    const int MaxPauseMs = 500;
+    const int LongestWaitMs = 10_000;
+
     /// <summary>How many calls the run had made at its first transient failure, or null. All later ones are late calls.</summary>
     int? _firstSetback;
 
@@ -21,8 +25,27 @@ sealed partial class NestedCalls
     public ByteString LateCalls { get; init; } = ByteString.Empty;
 
     /// <summary>Returns whether the cluster's condition has caused a failure, and not the application.</summary>
-    public static bool IsSetback(Failure failure) => Failures.IsTransient(failure.Code) || failure.ContinuesRun
-        || (failure.Outcome == OutcomeKind.NotExecuted && Failures.IsTransient(failure.Cause));
+    public static bool IsSetback(Failure failure) => IsOfCluster(failure.Code) || failure.ContinuesRun
+        || (failure.Outcome == OutcomeKind.NotExecuted && (failure.AwaitsDeployment || IsOfCluster(failure.Cause)));
+
+    /// <summary>
+    /// Waits before a call that has met a full queue is sent again, or returns false if its handler must see the failure. A parallel call of a
+    /// delivery waits, because a call after its failure could be either a compensation or another branch, and only one of them may be omitted.
+    /// </summary>
+    internal async Task<bool> TryWaitOutAsync(NestedCall call, Failure failure, TimeProvider time, CancellationToken ct)
+    {
+        // A full backlog may be waiting for this very delivery, which only its outbox can tell.
+        if (!origin.IsOfDelivery || failure is not { Code: ErrorCode.Overloaded, Outcome: OutcomeKind.NotExecuted, FullBacklogs.Count: 0 }) return false;
+        bool isParallel;
+        lock (_calls) isParallel = call.JoinsOthers || _calls[^1] != call;
+        if (!isParallel || !call.IsAwaited || call.WaitedMs >= LongestWaitMs) return false;
+
+        // The ID spreads the calls that were rejected together.
+        var pauseMs = Math.Min(MinPauseMs + (call.WaitedMs / 2), MaxPauseMs) + (int)(call.Request.Request % MinPauseMs);
+        call.WaitedMs += pauseMs;
+        await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), time, CancellationToken.None).ConfigureAwait(false);
+        return !ct.IsCancellationRequested;
+    }
 
     /// <summary>Notes the failure of a request that is not a grain call.</summary>
     public void NoteFailure(Failure failure)
@@ -49,8 +72,7 @@ sealed partial class NestedCalls
     public bool IsRepeatedAfter(Failure ofHandler)
     {
         if (ofHandler.ContinuesRun || ofHandler.WouldRepeat || Failures.IsTransient(ofHandler.Code)) return false;
-        var isOfCluster = Failures.IsTransient(ofHandler.Cause) || ofHandler.Cause is ErrorCode.Interrupted or ErrorCode.Deadlock;
-        lock (_calls) return (isOfCluster || _firstSetback is not null) && _calls.Exists(MayHaveEffect);
+        lock (_calls) return (IsOfCluster(ofHandler.Cause) || _firstSetback is not null) && _calls.Exists(MayHaveEffect);
     }
 
     /// <summary>
@@ -80,6 +102,9 @@ sealed partial class NestedCalls
         if (hasCalleeGivenUp || _hasLateUnprotectedWrite) return true;
         return _lastSetback is { } last && _calls.Skip(last).Any(call => call.WriteNumber is not null || !call.IsAwaited);
     }
+
+    static bool IsOfCluster(ErrorCode code) =>
+        Failures.IsTransient(code) || code is ErrorCode.Interrupted or ErrorCode.Deadlock or ErrorCode.UnknownKind;
 
     static bool MayHaveEffect(NestedCall call)
     {

@@ -76,6 +76,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
                 KeepMs = origin.KeepMs,
                 Follows = _unrecorded,
                 IsRetry = origin.IsRetry,
+                IsOfDelivery = origin.IsOfDelivery,
             };
             if (hasSlot)
             {

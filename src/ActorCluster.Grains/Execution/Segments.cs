@@ -37,8 +37,8 @@ sealed class Segments
     {
         Outcome = OutcomeKind.Unknown,
         Code = Failures.IsTransient(failure.Code) ? ErrorCode.Interrupted : failure.Code,
+        Cause = failure.ContinuesRun && Failures.IsTransient(failure.Cause) ? ErrorCode.Interrupted : failure.Cause,
         AwaitsDeployment = false,
-        ContinuesRun = false,
         Message = $"{failure.Message}; the changes that it made before its last await remain",
     };
 }

@@ -40,7 +40,7 @@ public sealed class TransientFailureTests : FailoverTest
     public void A_parallel_branch_may_charge_after_the_failure() => Run(async () =>
     {
         var slow = Script(me => me.Delay(50));
-        await DeliverAsync(me => Task.WhenAll(me.Probe("stock").Add(1), ChargeAsync(me)));
+        await DeliverAsync(me => Task.WhenAll(me.Probe("stock").Add(1), ChargeAsync(me)), whileFull: OutlastWaitsAsync);
         await AssertBoughtOnceAsync();
 
         async Task ChargeAsync(ProbeGrain me)
@@ -49,6 +49,74 @@ public sealed class TransientFailureTests : FailoverTest
             await me.Probe("card").Add(1);
         }
     });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Parallel_calls_wait_for_the_queue_so_that_no_compensation_runs(bool isForwarded) => Run(async () =>
+    {
+        var buy = Script(BuyInParallelAsync);
+        await DeliverAsync(isForwarded ? me => me.Probe("middle").Plain(buy) : BuyInParallelAsync, leastAttempts: 1);
+        await AssertBoughtOnceAsync();
+        Assert.Equal((1, 0), (_attempts, await Probe("refunds").Balance()));
+    });
+
+    [Fact]
+    public void G12_A_deadlock_is_not_the_handlers_failure()
+    {
+        ProbeOptions = new GrainKindOptions { Callbacks = CallbackMode.Rejected };
+        Run(async () =>
+        {
+            var callBack = Script(me => _attempts < 3 ? me.Probe("a").Add(0) : me.Probe("stock").Add(1));
+            var buy = Script(async me =>
+            {
+                _attempts++;
+                await me.Probe("card").Add(1);
+                await me.Probe("middle").Plain(callBack);
+                me.State.Cents++;
+            });
+            await Schedule(Trigger.Send, a => a.Plain(buy));
+            await AssertBoughtOnceAsync();
+        });
+    }
+
+    [Fact]
+    public void G12_Neither_is_a_kind_that_is_not_deployed_yet() => Run(async () =>
+    {
+        var buy = Script(async me =>
+        {
+            await me.Probe("card").Add(1);
+            await me.Grains.Probe("stock", ++_attempts < 3 ? "next-release" : ProbeGrain.KindName).Add(1);
+            me.State.Cents++;
+        });
+        await Schedule(Trigger.Send, a => a.Plain(buy));
+        await AssertBoughtOnceAsync();
+    });
+
+    [Fact]
+    public void G12_A_reentrant_callee_that_was_interrupted_leaves_a_dead_letter()
+    {
+        Options = Options with { Nodes = 3, Partitions = 4, Grains = new() { Patience = TimeSpan.FromSeconds(2) } };
+        Run(async () =>
+        {
+            var stock = await ElsewhereAsync();
+            var reserve = Script(async me =>
+            {
+                me.State.Cents++;
+                await me.Delay(200);
+                await CrashOnce(stock);
+                await me.Delay(200);
+            });
+            var buy = Script(async me =>
+            {
+                await me.Probe("card").Add(1);
+                await me.Probe(stock).Interleaved(reserve);
+            });
+            await Schedule(Trigger.Send, a => a.Plain(buy));
+            Assert.Equal((1, 1), (await SettledAsync("card"), await Probe(stock).Balance()));
+            Assert.Contains("stopped at an await", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+        });
+    }
 
     [Fact]
     public void The_first_reply_is_kept_for_as_long_as_the_message_is_retried()
@@ -79,12 +147,15 @@ public sealed class TransientFailureTests : FailoverTest
     public void A_compensation_that_looked_like_a_parallel_branch_causes_no_success(Trigger trigger, bool isForwarded) => Run(async () =>
     {
         var buy = Script(BuyInParallelAsync);
-        await DeliverAsync(isForwarded ? me => me.Probe("middle").Plain(buy) : BuyInParallelAsync, trigger);
+        await DeliverAsync(isForwarded ? me => me.Probe("middle").Plain(buy) : BuyInParallelAsync, trigger, OutlastWaitsAsync);
         Assert.Equal((0, 0), (await SettledAsync("a"), await Probe("card").Balance() - await Probe("refunds").Balance()));
         Assert.Contains("made after a failure", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
-
-        static Task BuyInParallelAsync(ProbeGrain me) => RefundOnFailureAsync(me, Task.WhenAll(me.Probe("card").Add(1), me.Probe("stock").Add(1)));
     });
+
+    static Task BuyInParallelAsync(ProbeGrain me) => RefundOnFailureAsync(me, Task.WhenAll(me.Probe("card").Add(1), me.Probe("stock").Add(1)));
+
+    /// <summary>A parallel call fails only after it has waited for ten seconds.</summary>
+    Task OutlastWaitsAsync() => Delay(25_000);
 
     static async Task BuyAsync(ProbeGrain me)
     {
@@ -106,7 +177,7 @@ public sealed class TransientFailureTests : FailoverTest
     }
 
     /// <summary>Has the grain "a" handle a delivery while the queue of "stock" is full.</summary>
-    async Task DeliverAsync(Func<ProbeGrain, Task> handler, Trigger trigger = Trigger.Send, Func<Task>? whileFull = null)
+    async Task DeliverAsync(Func<ProbeGrain, Task> handler, Trigger trigger = Trigger.Send, Func<Task>? whileFull = null, int leastAttempts = 3)
     {
         var isFull = true;
         var block = Script(me => me.Delay(isFull ? 1_000 : 0));
@@ -126,7 +197,7 @@ public sealed class TransientFailureTests : FailoverTest
         await (whileFull?.Invoke() ?? Delay(500));
         isFull = false;
         await load;
-        Assert.InRange(_attempts, 3, int.MaxValue);
+        Assert.InRange(_attempts, leastAttempts, int.MaxValue);
     }
 
     async Task AssertBoughtOnceAsync()

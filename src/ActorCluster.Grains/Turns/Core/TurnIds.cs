@@ -34,6 +34,7 @@ static class TurnIds
             IsRetry = call is { MayHaveRun: true } or { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true },
         };
         if (turn.Grain.Scope.Level() < Capabilities.ComparedCalls) return origin;
+        origin.IsOfDelivery = turn.Request.Origin.IsDelivery() || call.Nested is { IsOfDelivery: true };
 
         // Slots do not depend on values, so a callee also sees a difference in a call above it that has committed nothing itself. Calls that no
         // handler awaits can form an endless chain, whose path must begin again.
