@@ -31,7 +31,7 @@ static class Receipts
         var receipt = new OutboxReceipt { Tags = { settled.SelectMany(message => message.Message.Receipt.Tags) } };
         if (failure is not null) receipt.Failure = string.Concat(failure.Message.EnumerateRunes().Take(MaxFailureLength));
         receipt.AwaitsDeployment = failure?.AwaitsDeployment == true;
-        receipt.WouldRepeat = failure?.WouldRepeat == true;
+        receipt.WouldRepeat = failure is { WouldRepeat: true } or { ContinuesRun: true };
         return new OutgoingMessage
         {
             Partition = settled[0].Message.Receipt.Partition,

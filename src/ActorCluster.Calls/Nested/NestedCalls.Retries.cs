@@ -34,8 +34,10 @@ sealed partial class NestedCalls
     /// </summary>
     internal async Task<bool> TryWaitOutAsync(NestedCall call, Failure failure, TimeProvider time, CancellationToken ct)
     {
+        if (!origin.IsOfDelivery || failure is not { Code: ErrorCode.Overloaded, Outcome: OutcomeKind.NotExecuted }) return false;
+
         // A full backlog may be waiting for this very delivery, which only its outbox can tell.
-        if (!origin.IsOfDelivery || failure is not { Code: ErrorCode.Overloaded, Outcome: OutcomeKind.NotExecuted, FullBacklogs.Count: 0 }) return false;
+        if (failure.FullBacklogs.Count > 0) return false;
         bool isParallel;
         lock (_calls) isParallel = call.JoinsOthers || _calls[^1] != call;
         if (!isParallel || !call.IsAwaited || call.WaitedMs >= LongestWaitMs) return false;
@@ -59,13 +61,20 @@ sealed partial class NestedCalls
     {
         lock (_calls)
         {
-            if (!HasSlots || _firstSetback is not { } first || MayHaveCompensated()) return;
-            var ofCallees = _calls.SelectMany(call => Unpack(call.Failure?.LateCalls ?? ByteString.Empty));
-            var own = _calls.Skip(first).Where(MayHaveEffect).Select(call => (Parent: origin.ParentLow, call.Request.Request));
-            ofHandler.ContinuesRun = true;
-            foreach (var (parent, request) in Unpack(LateCalls).Union(ofCallees).Union(own).TakeLast(MaxLateCalls))
-                ofHandler.LateCalls = PackedNumbers.Append(PackedNumbers.Append(ofHandler.LateCalls, parent), request);
+            if (HasSlots && _firstSetback is { } first && !MayHaveCompensated()) Continue(ofHandler, firstLateCall: first);
         }
+    }
+
+    /// <summary>Makes the retry of a handler that has failed by itself get the first replies. Any of its calls may be a compensation.</summary>
+    public void MarkAsContinued(Failure ofHandler)
+    {
+        lock (_calls) Continue(ofHandler, firstLateCall: 0);
+    }
+
+    /// <summary>Returns whether a call has or may have had an effect that is not declared to be repeatable.</summary>
+    public bool HasUnrepeatableEffect()
+    {
+        lock (_calls) return _calls.Exists(call => !call.IsRepeatable && MayHaveEffect(call));
     }
 
     /// <summary>Returns whether a delivery's retry makes new calls although the cluster has caused its failure, and so may repeat effects.</summary>
@@ -88,6 +97,15 @@ sealed partial class NestedCalls
             var omitsOne = own.Except(_calls.Select(call => call.Request.Request)).Any();
             return omitsOne ? "it omits a call that an earlier run made after a failure, which may have undone another one" : null;
         }
+    }
+
+    void Continue(Failure ofHandler, int firstLateCall)
+    {
+        var ofCallees = _calls.SelectMany(call => Unpack(call.Failure?.LateCalls ?? ByteString.Empty));
+        var own = _calls.Skip(firstLateCall).Where(MayHaveEffect).Select(call => (Parent: origin.ParentLow, call.Request.Request));
+        ofHandler.ContinuesRun = true;
+        foreach (var (parent, request) in Unpack(LateCalls).Union(ofCallees).Union(own).TakeLast(MaxLateCalls))
+            ofHandler.LateCalls = PackedNumbers.Append(PackedNumbers.Append(ofHandler.LateCalls, parent), request);
     }
 
     void NoteSetback(bool isParallel)

@@ -16,6 +16,8 @@ readonly struct Replies(CallDispatcher calls)
         call.TryDrop();
         var response = call.WithAccurateOutcome(
             replacement ?? CallResponse.Of(call.Result ?? throw new InvalidOperationException($"{call.Method} has no result.")));
+        if (response.Reply.Failure is { } failure && DeliveryFailures.Restrict(call, failure) is { } restricted)
+            response = CallResponse.Of(restricted);
         Record(call, response.Reply.Failure);
         if (call.ReportToCaller() is { } report) response = response with { Reply = new(response.Reply) { Nested = report } };
         if (call.Transaction is { } transaction) response = new CallResponse(transaction.Report(call, response.Reply), null);
@@ -83,8 +85,7 @@ readonly struct Replies(CallDispatcher calls)
 
         if (call is { IsPrepared: true, Turn.Nested: { } nested })
         {
-            var isDivided = failure is not null && !calls.HasEnded && BatchHandlers.IsDivisible(call.Request)
-                && Effects.DeliveryLimits.IsRefusal(failure) && !failure.WouldRepeat && nested.Summarize().Wrote;
+            var isDivided = failure is not null && !calls.HasEnded && DeliveryFailures.IsDivided(call, failure) && nested.HasUnrepeatableEffect();
             var runs = isDivided ? new RunComparison(Replays: 0, Repetition.DividedBatch, Conflict: null) : nested.CompareRuns();
             if (!isDivided && failure is not null && call.Request.Origin.IsDelivery() && nested.IsRepeatedAfter(failure))
                 runs = new RunComparison(runs?.Replays ?? 0, Repetition.NewRun, Conflict: null);

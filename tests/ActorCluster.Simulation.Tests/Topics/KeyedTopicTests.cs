@@ -242,14 +242,62 @@ public sealed class KeyedTopicTests : RuleTest
     });
 
     [Fact]
-    public void A_batch_whose_grain_calls_are_made_again_for_single_events_is_logged() => Run(kinds => kinds.Add<Closer>("closer"), async () =>
+    public void G12_A_batch_that_has_called_a_grain_is_divided_only_by_an_operator() => Run(kinds => kinds.Add<Closer>("closer"), async () =>
     {
         await Client.PublishAsync(Topic, Postings("a", 1, 2, 3));
-        await Delay(10_000);
 
-        var node = Cluster.Run.Running(Cluster.Run.Nodes[0])!;
-        Assert.Contains(node.Faults, fault => fault.Contains("take effect again for each event", StringComparison.Ordinal));
+        var parked = Assert.Single((await UntilAsync(status => status.Parked.Count > 0)).Parked);
+        Assert.Contains("would repeat its grain calls", parked.Failure, StringComparison.Ordinal);
+        Assert.Equal(3, await Probe("a").Balance());
+
+        await Operator.RetryAsync(Topic.Name, "closer", "a");
+        await UntilAsync(status => status.Subscriptions[0].Lag == 0);
+        Assert.Equal(6, await Probe("a").Balance());
     });
+
+    [Theory]
+    [InlineData(3, 0)]
+    [InlineData(int.MaxValue, 1)]
+    public void G12_A_batch_that_throws_after_a_grain_call_is_retried_whole_with_the_first_reply(int failures, int parked)
+    {
+        var runs = 0;
+        Run(kinds => kinds.Add("relay", () => new BatchRelay(ChargeAsync)), async () =>
+        {
+            await Client.PublishAsync(Topic, Postings("a", 1, 2, 3));
+
+            var status = await UntilAsync(status => status.Parked.Count > 0 || status.Subscriptions[0].Lag == 0);
+            Assert.Equal((3, parked), (await Probe("card").Balance(), status.Parked.Count));
+            Assert.InRange(runs, 4, int.MaxValue);
+        });
+
+        async Task ChargeAsync(IGrainCaller grains, int events)
+        {
+            await grains.Probe("card").Add(events);
+            if (++runs <= failures) throw new TimeoutException();
+        }
+    }
+
+    [Fact]
+    public void A_batch_does_not_succeed_with_a_payment_that_it_has_refunded()
+    {
+        var runs = 0;
+        Run(kinds => kinds.Add("relay", () => new BatchRelay(ChargeAsync)), async () =>
+        {
+            await Client.PublishAsync(Topic, Postings("a", 1, 2, 3));
+
+            var parked = Assert.Single((await UntilAsync(status => status.Parked.Count > 0)).Parked);
+            Assert.Contains("omits a call", parked.Failure, StringComparison.Ordinal);
+            Assert.Equal((3, 3), (await Probe("card").Balance(), await Probe("refunds").Balance()));
+        });
+
+        async Task ChargeAsync(IGrainCaller grains, int events)
+        {
+            await grains.Probe("card").Add(events);
+            if (++runs > 1) return;
+            await grains.Probe("refunds").Add(events);
+            throw new TimeoutException();
+        }
+    }
 
     [Fact]
     public void A_batch_that_runs_differently_after_a_failover_parks_its_key_and_is_not_divided()

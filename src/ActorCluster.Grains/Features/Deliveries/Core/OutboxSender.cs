@@ -268,7 +268,10 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     bool ReturnsEarly(OutboxReceipt receipt, DeliveryRetry retry)
     {
         var hasWaited = (long)(retry.Attempts.LastFailedMs - retry.FirstFailedMs) >= limits.PatienceMs;
-        return DeliveryLimits.AwaitsDeployment(retry.Last) ? hasWaited : receipt.FailsFast && DeliveryLimits.IsRefusal(retry.Last);
+        if (DeliveryLimits.AwaitsDeployment(retry.Last)) return hasWaited;
+
+        // The parts of a divided message would not get the first replies.
+        return receipt.FailsFast && DeliveryLimits.IsRefusal(retry.Last) && !retry.Last.ContinuesRun;
     }
 
     /// <summary>A channel's window starts at its lowest pending number, so a line that stays in place would eventually stop all others.</summary>

@@ -1,0 +1,42 @@
+using ActorCluster.Grains.Effects;
+using ActorCluster.Protocol;
+
+namespace ActorCluster.Grains.Actors;
+
+/// <summary>
+/// Handles a message, a reminder or a batch of events whose handler has failed by itself. Its retry normally makes new calls, so this class marks the
+/// failure where that would repeat an effect that the handler cannot know about.
+/// </summary>
+static class DeliveryFailures
+{
+    /// <summary>Returns the failure that the sender must see instead, or null.</summary>
+    public static Failure? Restrict(Invocation call, Failure failure)
+    {
+        if (!call.Request.Origin.IsDelivery() || !call.IsPrepared || call.Turn.Nested is not { HasSlots: true } nested) return null;
+
+        // These failures concern the attempt. The next one continues the same run, if there is one.
+        if (Failures.IsTransient(failure.Code) || failure.Code is ErrorCode.Conflict or ErrorCode.SessionExpired || failure.WouldRepeat) return null;
+        if (failure.ContinuesRun || !IsDivided(call, failure) || !nested.HasUnrepeatableEffect()) return null;
+
+        // The handler has returned, as after DeleteState, so the same batch would be rejected again.
+        if (call.Outcome is { Error: null })
+            return Final(failure, "delivering its events one by one would repeat its grain calls, so use Send or [Repeatable], or retry the key");
+        var continued = new Failure(failure);
+        nested.MarkAsContinued(continued);
+        return continued;
+    }
+
+    /// <summary>Returns whether a failure makes a shard deliver the events of a batch one by one.</summary>
+    public static bool IsDivided(Invocation call, Failure failure) =>
+        BatchHandlers.IsDivisible(call.Request) && DeliveryLimits.IsRefusal(failure) && failure is { WouldRepeat: false, ContinuesRun: false };
+
+    static Failure Final(Failure failure, string why) => new(failure)
+    {
+        Outcome = OutcomeKind.Unknown,
+        Code = ErrorCode.GrainFailed,
+        Cause = ErrorCode.None,
+        AwaitsDeployment = false,
+        WouldRepeat = true,
+        Message = $"{failure.Message}; {why}",
+    };
+}
