@@ -210,6 +210,7 @@ sealed class GrainFeatures
     PID StartDeliveries(GrainEnvironment environment)
     {
         var options = _node.Options;
+        new StartService(_node.State, environment.Keyspace, _node.Deadlines).Serve(_node.Links.Handlers);
         new ChannelService(_node.State, environment.Keyspace, _node.Deadlines).Serve(_node.Links.Handlers);
         var services = new EffectsActor.Services(
             _node.State, environment.Deliveries, Hosting.Calls, Hosts.HandlesUndelivered, options.ToDeliveryLimits(), options,

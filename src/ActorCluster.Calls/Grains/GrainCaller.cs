@@ -73,6 +73,13 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>Waits for the one-way calls that are in flight, for at most the request timeout.</summary>
     public Task DrainAsync() => OneWay.DrainAsync(partitions.RequestTimeout);
 
+    /// <summary>Records that a handler starts. The failure is <c>Conflict</c> if another run of the same call has started.</summary>
+    public async Task<Failure?> RecordStartAsync(RecordStart start, CancellationToken ct)
+    {
+        var request = new PartitionRequest(start.Identity, Effect.Numbered, _ => new LinkMessage { RecordStart = start });
+        return (await partitions.CallAsync(request, ct).ConfigureAwait(false)).Failure;
+    }
+
     /// <summary>Sends the bytes of a message that is already serialized. A failure is returned in the reply.</summary>
     public ValueTask<GrainReply> ExecuteAsync(GrainTarget target, string method, object? message, ByteString bytes, CancellationToken ct) =>
         filters is null

@@ -34,12 +34,18 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     uint _joinedDepth;
     bool _hasUnprotectedWrite;
     bool _hasMetEarlierRun;
+    volatile bool _hasAtMostOnceEffect;
 
     /// <summary>Gets the position in the chain, from 1, of the outermost turn above this one that a callback has changed, or 0.</summary>
     public uint JoinedDepth => Volatile.Read(ref _joinedDepth);
 
     /// <summary>Gets whether the handler declares that running twice is harmless, which includes all its calls.</summary>
     public bool IsRepeatable { get; init; }
+
+    /// <summary>Gets whether this handler, or one that it has called at any depth, has started although it must run at most once.</summary>
+    public bool HasAtMostOnceEffect => _hasAtMostOnceEffect;
+
+    public void NoteAtMostOnce() => _hasAtMostOnceEffect = true;
 
     /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
     public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing)
@@ -145,6 +151,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         {
             summary.Wrote = _writes > 0;
             summary.JoinedDepth = _joinedDepth;
+            summary.IsAtMostOnce = _hasAtMostOnceEffect;
             if (!_hasMetEarlierRun) return summary;
             var replays = _calls.Select(call => call.Report).OfType<NestedReport>().Where(report => report.WasReplayed).ToList();
             summary.WasReplayed = replays.Count > 0;
@@ -159,6 +166,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         if (!call.IsAwaited) return;
         Interlocked.Decrement(ref _active);
         var report = reply.Nested ?? NoReport;
+        if (report.IsAtMostOnce) NoteAtMostOnce();
         lock (_calls)
         {
             call.Report = report;

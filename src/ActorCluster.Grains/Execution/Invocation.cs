@@ -70,9 +70,10 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     public RetriedCall? Retried { get; init; }
 
     /// <summary>Gets the session under which its turn is recorded.</summary>
-    public SessionRef? RecordedSession => request.Session is { Nested: { } nested } session && _turn?.Nested?.JoinedDepth is > 0 and { } depth
-        ? new SessionRef(session) { Nested = NestedReplies.Unrepeatable(nested, depth) }
-        : request.Session;
+    public SessionRef? RecordedSession => request.Session is { Nested: { } nested } session
+        && _turn?.Nested is ({ JoinedDepth: > 0 } or { HasAtMostOnceEffect: true }) and var run
+            ? new SessionRef(session) { Nested = NestedReplies.RecordOf(nested, run.JoinedDepth, run.HasAtMostOnceEffect) }
+            : request.Session;
 
     /// <summary>Gets whether it must be looked up before it starts, so that a retry has no second effect outside the state.</summary>
     public bool MayHaveCommitted => (IsRetry || IsFromRetry) && Mode != CallMode.Read && !HasStarted;

@@ -340,13 +340,18 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         {
             Mode = isWorkerInTransaction ? CallMode.Turn : request.Mode,
             Transaction = isWorkerInTransaction ? Services.Transactions.NewWorkerPart() : null,
-            Timeout = request.Handler.Traits.Timeout ?? (isBackground ? Services.Options.BackgroundTimeout : null),
+            Timeout = request.Handler.Traits.Timeout ?? (isBackground ? BackgroundTimeoutOf(request.Handler) : null),
             NeedsConfirmation = checksVersion && local?.IsConfirmed(_calls.Turns.Version, request.Handler) != true,
             Cancellation = (local as ForwardedCall)?.Cancellation ?? default,
             Timer = timer,
             Retried = IsRetriedByRuntime(request) ? new(new RetriedWork(request.Hash | 1, Grain.Kind, Grain.Identity, request.MessageType)) : null,
         };
     }
+
+    TimeSpan BackgroundTimeoutOf(GrainHandler handler) =>
+        handler.Traits.IsAtMostOnce && Services.Options.BackgroundTimeout > GrainLimits.LongestAtMostOnce
+            ? GrainLimits.LongestAtMostOnce
+            : Services.Options.BackgroundTimeout;
 
     /// <summary>The call of a handler may stem from a delivery. A long poll is always in progress, so it says nothing about a crash.</summary>
     static bool IsRetriedByRuntime(GrainRequest request) =>

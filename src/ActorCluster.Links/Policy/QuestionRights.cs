@@ -39,7 +39,7 @@ public static class QuestionRights
 
     /// <summary>Returns whether a request is one that only members and application nodes send. Its handler checks what it may do.</summary>
     internal static bool IsForHosts(LinkMessage question) =>
-        question.ContentCase is Content.ApplicationRequest or Content.PlacedGrain or Content.CommitRequest;
+        question.ContentCase is Content.ApplicationRequest or Content.PlacedGrain or Content.CommitRequest or Content.RecordStart;
 
     /// <summary>Returns the right that the request of an application node requires. Its code may scan grains, as it may on a member.</summary>
     internal static AccessRight OfApplication(LinkMessage question) =>

@@ -16,7 +16,9 @@ static class DeliveryFailures
 
         // These failures concern the attempt. The next one continues the same run, if there is one.
         if (Failures.IsTransient(failure.Code) || failure.Code is ErrorCode.Conflict or ErrorCode.SessionExpired || failure.WouldRepeat) return null;
-        if (failure.ContinuesRun || !IsDivided(call, failure) || !nested.HasUnrepeatableEffect()) return null;
+        if (nested.HasAtMostOnceEffect && (!failure.ContinuesRun || call.Handler.Traits.IsAtMostOnce))
+            return Final(failure, "a retry would run an [AtMostOnce] handler again");
+        if (!IsDivided(call, failure) || !nested.HasUnrepeatableEffect()) return null;
 
         // The handler has returned, as after DeleteState, so the same batch would be rejected again.
         if (call.Outcome is { Error: null })

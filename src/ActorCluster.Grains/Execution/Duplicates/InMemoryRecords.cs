@@ -36,7 +36,7 @@ sealed class InMemoryRecords(Func<long> nowMs)
     {
         request = Within(activation, request);
         if (reply.Failure is null)
-            Store(reply.Nested?.JoinedDepth is > 0 and { } depth ? NestedReplies.Unrepeatable(request, depth) : request, reply);
+            Store(NestedReplies.RecordOf(request, reply.Nested?.JoinedDepth ?? 0, reply.Nested?.IsAtMostOnce == true), reply);
         return NestedReplies.Complete(_records, request, reply);
     }
 

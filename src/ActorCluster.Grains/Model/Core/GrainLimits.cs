@@ -39,6 +39,9 @@ static class GrainLimits
     /// <summary>The size up to which each read gets its own copy of a plain state. Reads of a larger one reuse a copy that is unchanged.</summary>
     public const int CopiedStateBytes = 16 * 1024;
 
+    /// <summary>How long an <see cref="AtMostOnceAttribute"/> handler may run. Its partition remembers the start for twice as long.</summary>
+    public static readonly TimeSpan LongestAtMostOnce = TimeSpan.FromMilliseconds(Keyspace.IdempotencyTable.KeptMs / 2);
+
     /// <summary>The maximum number of messages that one turn can send.</summary>
     public const int MessagesPerTurn = 1_000;
 

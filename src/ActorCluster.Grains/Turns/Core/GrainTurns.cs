@@ -95,7 +95,7 @@ public sealed class GrainTurns
 
         var turn = NewTurn(request with { Handler = handler }, tokens: null);
         var work = BeginWork(_grain.Committed, handler.IsReadOnly);
-        Consume(request, work);
+        Consume(turn.Request, work);
         turn.Now = now;
         turn.Bind(work);
         return Complete(work, request.MessageType, ReplyOf(turn, HandlerOutcome.OfSynchronous(turn)), request);
@@ -120,6 +120,9 @@ public sealed class GrainTurns
     {
         if (request.Call?.Tick is { } tick) work.Effects.Settle(tick);
         work.IsAlwaysLogged |= request.Call is { UsesNumber: true, Transaction: null };
+
+        // Only a stored reply lets a retry succeed.
+        work.IsAlwaysLogged |= request.Handler.Traits.IsAtMostOnce && request.Session is not null && !work.IsReadOnly;
     }
 
     /// <summary>Serializes what a handler has returned, or converts what it has thrown.</summary>
@@ -296,6 +299,7 @@ public sealed class GrainTurns
     internal TurnResult Failed(string method, Exception e)
     {
         if (e is GrainRefusedException refused) return TurnResult.Of(refused.ToFailure());
+        if (e is StartedBeforeException started) return TurnResult.Of(started.ToFailure()) with { Error = e };
         if (e is RetryLaterException later) return TurnResult.Of(later.ToFailure());
         var failure = Failures.OfHandler(_grain.Kind, _grain.Identity, method, e).CausedBy(e);
         failure.AwaitsDeployment |= e is Actors.GrainCallException { Failure.AwaitsDeployment: true };

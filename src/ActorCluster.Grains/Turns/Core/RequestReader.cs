@@ -29,6 +29,12 @@ static class RequestReader
         {
             var argument = handler.Read(CallSignature.MessageOf(call));
             handler = handler.Select?.Invoke(argument) ?? handler;
+            if (handler.Traits.IsAtMostOnce)
+            {
+                if (AtMostOnceHandler.Check(handler, mode, grain.Scope.Level()) is { } impossible) return (null, impossible);
+                handler = AtMostOnceHandler.Wrap(handler);
+            }
+
             // Without a message, the request derives one from the call.
             var request = new GrainRequest((argument as IMessage)!, name, call.Session, HashOf(grain.Kind, grain.Identity, call))
             {

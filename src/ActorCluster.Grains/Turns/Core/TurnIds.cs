@@ -26,7 +26,7 @@ static class TurnIds
         {
             ParentHigh = high,
             ParentLow = low,
-            Run = turn.Grain.FirstEpoch.HashWith(turn.Number),
+            Run = RunOf(turn),
             KeepMs = Math.Max(patienceMs, call.Nested?.KeepMs ?? 0),
             Follows = call.Nested?.Follows ?? ByteString.Empty,
 
@@ -44,6 +44,21 @@ static class TurnIds
         origin.Ancestors = CallPath.Of(above);
         origin.ReusesSlot = above.ReusesSlot;
         return origin;
+    }
+
+    /// <summary>Returns the request that records the start of a turn's handler, or null if its call is never retried.</summary>
+    public static RecordStart? StartOf(Turn turn)
+    {
+        // A caller that calls again with the same idempotency key means the same call.
+        var name = turn.Request.Call switch
+        {
+            { Session: { IdempotencyKey.Length: > 0 } session } => $"{Math.Max(session.Principal, Principals.Node):x}{session.IdempotencyKey}",
+            { } call => NameOf(call),
+            null => null,
+        };
+        if (name is null) return null;
+        var (high, low) = Digest(name);
+        return new RecordStart { Kind = turn.Grain.Kind, Identity = turn.Grain.Identity, CallHigh = high, CallLow = low, Run = RunOf(turn) };
     }
 
     /// <summary>Computes <see cref="Turn.NewGuid"/>, as a UUID of version 8.</summary>
@@ -82,6 +97,8 @@ static class TurnIds
         if (request.Call?.Tick is { } tick) return $"{turn.Grain.Kind}/{turn.Grain.Identity}/{tick.Name}/{tick.DueMs}";
         return $"{turn.Grain.Address}/{turn.Number}";
     }
+
+    static ulong RunOf(Turn turn) => turn.Grain.FirstEpoch.HashWith(turn.Number);
 
     static string NameOf(NestedRequest nested) => $"{nested.ParentHigh:x16}{nested.ParentLow:x16}/{nested.Request:x16}";
 

@@ -108,6 +108,7 @@ sealed class NestedRecords
             if (first.Run == request.Run) report.Wrote = true;
             else report = new NestedReport { WasReplayed = true, Follows = { PackedNumbers.Unpack(first.Parse().Request.Follows) } };
             report.IsRecorded = true;
+            report.IsAtMostOnce |= first.IsAtMostOnce;
         }
 
         var hasWritten = report.IsRecorded ? report.Wrote : hasChanged;
@@ -116,7 +117,7 @@ sealed class NestedRecords
         return report;
     }
 
-    /// <summary>Stores or replaces the reply to a session's nested request, and evicts old records. Their slots get half the capacity again.</summary>
+    /// <summary>Stores or replaces the reply to a session's nested request, and evicts old records, whose slots take half as much again.</summary>
     public void Store(SessionRef? session, CommandReply reply)
     {
         if (session?.Nested is not { } request) return;

@@ -31,6 +31,8 @@ sealed class StoredRecord(NestedRequest request, CommandReply reply, long stored
 
     public uint KeepMs { get; } = request.KeepMs;
 
+    public bool IsAtMostOnce { get; } = request.IsAtMostOnce;
+
     /// <summary>Gets whether a later run has needed it, so that its time begins again instead of ending.</summary>
     public bool IsRenewed { get; private set; } = request.IsRenewed;
 

@@ -1,5 +1,4 @@
 using ActorCluster.Keyspace;
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
@@ -9,7 +8,7 @@ namespace ActorCluster.Grains.Actors;
 static class NestedReplies
 {
     /// <summary>Returns the reply that a request has got before, its rejection, or null if it must be passed to its grain.</summary>
-    /// <remarks>A leader needs no confirmation for this. A record that it finds is committed, and the state machine finds any that it misses.</remarks>
+    /// <remarks>This needs no confirmation. A record that it finds is committed, and the state machine finds any that it misses.</remarks>
     public static GrainReply? Find(NestedRecords records, NestedRequest request) =>
         Replay(records, request) ?? (records.CheckSlotEarly(request) is { } rejection ? new GrainReply { Failure = rejection } : null);
 
@@ -42,11 +41,18 @@ static class NestedReplies
         return new GrainReply(reply) { Nested = report };
     }
 
+    /// <summary>Returns the ID under which a call is recorded, given what its handler's own calls have done.</summary>
+    public static NestedRequest RecordOf(NestedRequest request, uint joinedDepth, bool isAtMostOnce)
+    {
+        if (joinedDepth > 0) request = Unrepeatable(request, joinedDepth);
+        return isAtMostOnce ? new NestedRequest(request) { IsAtMostOnce = true } : request;
+    }
+
     /// <summary>
     /// Returns the ID under which a call is recorded that has changed a waiting turn through a callback. If that turn is lost, the reply would hide
     /// the loss. So no later run gets the reply, but it can see that the call runs twice.
     /// </summary>
-    public static NestedRequest Unrepeatable(NestedRequest request, uint joinedDepth) =>
+    static NestedRequest Unrepeatable(NestedRequest request, uint joinedDepth) =>
         new(request) { Request = request.Request ^ request.Run, JoinedDepth = joinedDepth };
 
     static GrainReply? ReplayRead(NestedRecords records, NestedRequest request)

@@ -14,6 +14,8 @@ sealed record MethodTraits(bool IsReadOnly, bool IsReentrant, TransactionOption?
 
     public bool IsRepeatable { get; init; }
 
+    public bool IsAtMostOnce { get; init; }
+
     public static MethodTraits Of(Delegate handler) =>
         handler.Method.DeclaringType is null ? None : OfDelegates.GetOrAdd(handler.Method, static method => Read(method));
 
@@ -23,13 +25,17 @@ sealed record MethodTraits(bool IsReadOnly, bool IsReentrant, TransactionOption?
     {
         var transaction = Find<TransactionAttribute>()?.Option;
         var timeout = Find<GrainTimeoutAttribute>()?.Timeout;
-        var longest = transaction is null ? GrainLimits.LongestDeclaredTimeout : GrainLimits.LongestCall;
+        var isAtMostOnce = Find<AtMostOnceAttribute>() is not null;
+        var longest = isAtMostOnce ? GrainLimits.LongestAtMostOnce
+            : transaction is null ? GrainLimits.LongestDeclaredTimeout
+            : GrainLimits.LongestCall;
         if (timeout <= TimeSpan.Zero || timeout > longest)
             throw new InvalidOperationException($"[GrainTimeout] of {places[0]?.Name} is {timeout}; it must be above 0 and at most {longest}.");
         return new MethodTraits(Find<ReadOnlyAttribute>() is not null, Find<ReentrantAttribute>() is not null, transaction, timeout)
         {
             HasGroupCommit = Find<GroupCommitAttribute>() is not null,
             IsRepeatable = Find<RepeatableAttribute>() is not null,
+            IsAtMostOnce = isAtMostOnce,
         };
 
         T? Find<T>()

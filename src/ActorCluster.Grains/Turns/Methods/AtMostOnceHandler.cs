@@ -1,0 +1,50 @@
+using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+
+namespace ActorCluster.Grains;
+
+/// <summary>Has the partition of a grain record the start of an <see cref="AtMostOnceAttribute"/> handler, and runs it only the first time.</summary>
+static class AtMostOnceHandler
+{
+    /// <summary>Returns why a call of such a handler is rejected, or null.</summary>
+    public static Failure? Check(GrainHandler handler, CallMode mode, uint level)
+    {
+        var conflict = mode == CallMode.JoinsTransaction ? "be part of a transaction, whose code runs again after a conflict; Send to it instead"
+            : handler.Shape is { IsStream: true } ? "return a stream; return a list instead"
+            : null;
+        if (conflict is not null) return Failures.NotExecuted(ErrorCode.InvalidArgument, $"{handler.Key} has [AtMostOnce], so it cannot {conflict}");
+        return level >= Capabilities.ComparedCalls ? null : Failures.NotExecuted(
+            ErrorCode.Refused,
+            $"{handler.Key} has [AtMostOnce], which needs capability level {Capabilities.ComparedCalls}; "
+                + $"the cluster has level {level} until all members are upgraded");
+    }
+
+    public static GrainHandler Wrap(GrainHandler handler) =>
+        handler with { Run = null, NeverAwaits = false, RunAsync = (argument, ct) => RunAsync(handler, argument, ct) };
+
+    static async ValueTask<object?> RunAsync(GrainHandler handler, object argument, CancellationToken ct)
+    {
+        var turn = Turn.Required;
+
+        // Nothing retries a call without a name.
+        if (TurnIds.StartOf(turn) is { } start && turn.Grain.Client is { } client)
+        {
+            var failure = await client.RecordStartAsync(start, turn.Expired);
+            if (failure is { Code: ErrorCode.Conflict }) throw new StartedBeforeException(turn);
+            if (failure is not null) throw new GrainCallException(failure);
+        }
+
+        ((ICallingTurn)turn).Nested?.NoteAtMostOnce();
+        return handler.RunAsync is { } run ? await run(argument, ct) : handler.Run?.Invoke(argument);
+    }
+}
+
+/// <summary>An earlier run of an <see cref="AtMostOnceAttribute"/> handler has started, and has left no reply.</summary>
+sealed class StartedBeforeException(Turn turn) : Exception(
+    $"{turn.Request.MessageType} of {turn.Grain.Kind}/{turn.Grain.Identity} has [AtMostOnce] and has started before, so it does not run again. "
+        + "Find out whether its effect has happened")
+{
+    public Failure ToFailure() => new(Failures.Unknown(ErrorCode.GrainFailed, Message)) { WouldRepeat = true };
+}
