@@ -79,6 +79,7 @@ sealed class GrainFeatures
 
         var transactions = new NodeTransactions(node, kinds, hosts, Hosting.Attachments, Hosting.Placed, calls, environment.Transactions)
         {
+            Grains = client.Caller,
             Records = new PartitionRecords(node.State, environment.Keyspace, node.Deadlines),
         };
         execution.Transactions = calls.Transactions = transactions;

@@ -73,6 +73,35 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>Waits for the one-way calls that are in flight, for at most the request timeout.</summary>
     public Task DrainAsync() => OneWay.DrainAsync(partitions.RequestTimeout);
 
+    /// <summary>Sends a one-way call of a transaction that has committed.</summary>
+    public void SendOneWay(CallGrain postponed)
+    {
+        var target = new GrainTarget(postponed.Kind, postponed.Identity, IdempotencyKey: "");
+        var made = postponed.Call;
+        _ = OneWay.Start(target, made.MessageType, made.Message.Length, mayWait: false, async () =>
+        {
+            // The call has the context of the code that made it, and none of the code that has committed it.
+            CallScope.Current = null;
+            System.Diagnostics.Activity.Current = null;
+            RequestContext.Clear();
+            var timing = new CallTiming(TokenRole.Cancellation, OneWayCalls.LongestWait, IsOneWay: true);
+            ThrowIfFailed(await SendAsync(target, made.MessageType, made.Message, Add, timing, default).ConfigureAwait(false), default);
+        });
+
+        // It may come from an application node, so only what such a caller may claim is copied.
+        void Add(GrainCall call)
+        {
+            call.OneWay = true;
+            call.OnlyReads = made.OnlyReads;
+            call.Caller = made.Caller;
+            call.RequestedMs = made.RequestedMs;
+            call.Context = made.Context;
+            call.TypeArguments = made.TypeArguments;
+            (call.TraceParent, call.TraceState) = (made.TraceParent, made.TraceState);
+            call.Headers.Add(made.Headers);
+        }
+    }
+
     /// <summary>Records that a handler starts. The failure is <c>Conflict</c> if another run of the same call has started.</summary>
     public async Task<Failure?> RecordStartAsync(RecordStart start, CancellationToken ct)
     {
@@ -106,7 +135,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     Task<TReply> CallOneWay<TMessage, TReply>(GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct)
     {
         var scope = CallScope.Current;
-        if (scope?.Transaction is not null) throw Invalid($"{method.Name} is one-way, so it cannot be part of a transaction; use Send in a grain");
+        if (scope?.Transaction is not null) return PostponeOneWay(target, method, message, ct);
         var bytes = method.Message.Write(message);
         if (Validate(target, bytes, isWorker: false, chainLength: 0) is { } invalid) throw profile.FailureException(invalid);
         var grain = profile.CurrentGrain;
@@ -138,6 +167,25 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         static async Task<TReply> ReplyAsync(Task accepted)
         {
             await accepted.ConfigureAwait(false);
+            return default!;
+        }
+    }
+
+    /// <summary>Passes a one-way call to the current transaction, whose coordinator calls <see cref="SendOneWay"/> after the commit.</summary>
+    Task<TReply> PostponeOneWay<TMessage, TReply>(GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct)
+    {
+        var passed = FailTransactionWith(
+            filters is null ? PassAsync(null) : filters.RunAsync(target.Kind, target.Identity, method.Name, message, PassAsync));
+
+        // The caller of a void method has no task to observe.
+        _ = OneWay.Start(target, method.Name, bytes: 0, mayWait: false, () => passed);
+        return passed;
+
+        async Task<TReply> PassAsync(Action<GrainCall>? add)
+        {
+            add += call => call.OneWay = true;
+            add += TypeArgumentsOf(method.GenericContract);
+            ThrowIfFailed(await SendAsync(target, method.Name, method.Message.Write(message), add, UntypedTiming, ct).ConfigureAwait(false), ct);
             return default!;
         }
     }

@@ -17,9 +17,13 @@ sealed class BlockAttempt(PartitionCaller partitions, BlockRun run, bool isRetry
 {
     readonly Lock _gate = new();
     readonly ulong _block = partitions.DrawNumber();
+
+    /// <summary>The one-way calls, which nothing awaits. They are passed on before the commit.</summary>
+    readonly Queue<CallGrain> _oneWay = new(0);
     string? _anchor;
     ulong _attempt;
     int _inFlight;
+    bool _hasReturned;
     bool _hasEnded;
 
     /// <summary>Why the attempt cannot commit, if only this process may know it.</summary>
@@ -31,6 +35,7 @@ sealed class BlockAttempt(PartitionCaller partitions, BlockRun run, bool isRetry
 
     public async ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken ct)
     {
+        if (request.Call.OneWay) return Postpone(request);
         var reply = await StepAsync(new BlockRequest { Call = request }, request.Identity, ct).ConfigureAwait(false);
         return reply.Reply ?? new GrainReply { Failure = reply.Rejection };
     }
@@ -49,6 +54,13 @@ sealed class BlockAttempt(PartitionCaller partitions, BlockRun run, bool isRetry
     /// <summary>Commits the attempt, or releases its grains.</summary>
     public async Task<BlockReply> EndAsync(bool commits)
     {
+        while (TakeOneWay() is { } call)
+        {
+            if (!commits) continue;
+            var step = await StepAsync(new BlockRequest { Call = call }, call.Identity, CancellationToken.None).ConfigureAwait(false);
+            if (step.Reply?.Failure is { } failure) Fail(failure);
+        }
+
         BlockReply? failed;
         bool isAbandoned;
         lock (_gate)
@@ -67,6 +79,25 @@ sealed class BlockAttempt(PartitionCaller partitions, BlockRun run, bool isRetry
 
         var end = await SendAsync(new BlockRequest { Commit = commits && failed is null }, deadline).ConfigureAwait(false);
         return end.Retry ? end : failed ?? end;
+    }
+
+    GrainReply Postpone(CallGrain oneWay)
+    {
+        lock (_gate)
+        {
+            if (_hasReturned) return new GrainReply { Failure = TransactionFailures.NotAwaited() };
+            _oneWay.Enqueue(oneWay);
+            return new GrainReply();
+        }
+    }
+
+    CallGrain? TakeOneWay()
+    {
+        lock (_gate)
+        {
+            _hasReturned = true;
+            return _oneWay.TryDequeue(out var call) ? call : null;
+        }
     }
 
     async Task<BlockReply> StepAsync(BlockRequest step, string key, CancellationToken ct)

@@ -78,8 +78,8 @@ public sealed class OneWayTests : IDisposable
     public async Task An_invalid_call_throws_at_once()
     {
         Assert.Throws<GrainCallException>(() => _test.Bell("").Tap("x"));
-        var error = await Assert.ThrowsAsync<GrainCallException>(() => _test.RunTransactionAsync(() => _test.Bell("test").Ring("x", 0)));
-        Assert.Contains("use Send", error.Message, StringComparison.Ordinal);
+        var error = await Assert.ThrowsAsync<GrainCallException>(() => _test.RunTransactionAsync(() => _test.Bell("").Ring("x", 0)));
+        Assert.Contains("identity", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

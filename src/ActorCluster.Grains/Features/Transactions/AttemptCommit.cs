@@ -32,6 +32,8 @@ readonly record struct AttemptEnd(Failure? Failure, bool Retries = false, Comman
 /// </summary>
 sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionReport report, CommitAnchor anchor)
 {
+    List<CallGrain>? _oneWayCalls;
+
     /// <summary>Gets whether the attempt has reserved its table items.</summary>
     public bool HasReservations { get; init; }
 
@@ -59,17 +61,34 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         // The report may come from an application node.
         foreach (var item in report.Items.AsSpan())
             if (home.Replica.Part<ITransactionTables>().CheckForm(item) is { } malformed) return new(AttemptEnd.Rejected(malformed));
+        if (!TryReadOneWayCalls()) return new(AttemptEnd.Rejected(TransactionFailures.Invalid("one_way_calls has an item that is not a call")));
         var shares = Divide(home.Map);
         if (reply is null || !Writes()) return ValidateAsync([.. shares.Values]);
         var own = shares.Remove(home.Partition.Id, out var share) ? share : new TransactionShare();
         return CommitAsync(home.Replica, home.Map.RangeOf(home.Partition), own, [.. shares.Values], reply);
     }
 
+    bool TryReadOneWayCalls()
+    {
+        if (report.OneWayCalls.Count == 0) return true;
+        try
+        {
+            _oneWayCalls = [.. report.OneWayCalls.Select(call => CallGrain.Parser.ParseFrom(call))];
+            return _oneWayCalls.TrueForAll(request => request.Call is not null);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return false;
+        }
+    }
+
     bool Writes()
     {
         foreach (var participant in report.Participants.AsSpan())
             if (participant.MayWrite) return true;
-        return report.Items.Any(item => item.Changes.Count > 0);
+
+        // Only a stored reply keeps the retry of a transaction from making its one-way calls again.
+        return report.OneWayCalls.Count > 0 || report.Items.Any(item => item.Changes.Count > 0);
     }
 
     /// <summary>
@@ -107,6 +126,7 @@ sealed class AttemptCommit(NodeTransactions node, ulong attempt, TransactionRepo
         var isCommitted = failure is null && stored!.Version == version;
         if (failure is null) node.Shares.End(command, isCommitted ? version : 0);
         var resolved = ResolveAsync(others, prepared, isCommitted ? (ulong)stored!.Number : null);
+        if (isCommitted) _oneWayCalls?.ForEach(node.Grains.SendOneWay);
         if (!resolved.IsCompleted) resolved = resolved.WaitAsync(node.Context.Deadlines.After(node.Caller.AttemptTimeout / 2));
         await resolved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (failure is null) return new AttemptEnd(null, Stored: stored);

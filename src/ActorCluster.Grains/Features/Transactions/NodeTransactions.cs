@@ -55,6 +55,9 @@ sealed class NodeTransactions : ITransactionHost
 
     public RequestDispatcher Dispatcher { get; }
 
+    /// <summary>Gets the node's own caller, which sends the one-way calls of committed transactions.</summary>
+    public required GrainCaller Grains { get; init; }
+
     public required PartitionRecords Records { get; init; }
 
     public LocalAttempts Attempts { get; }

@@ -1,7 +1,9 @@
 using ActorCluster.Calls;
 using ActorCluster.Links;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains.Transactions;
 
@@ -45,6 +47,7 @@ sealed class TransactionScope : ITransactionScope
         lock (_ledger)
         {
             if (WhyNot() is { } failure) return new GrainReply { Failure = failure };
+            if (request.Call.OneWay) return Postpone(request);
             if (!_node.Attempts.TryBeginCall(Attempt, request)) return Add(new GrainReply { Failure = Aborted });
             request.Call.Transaction = ContextWith(_ledger.Items);
             request.Call.Transaction.Origin = Origin;
@@ -133,6 +136,15 @@ sealed class TransactionScope : ITransactionScope
         lock (_ledger) ended = WhyNot();
         if (ended is not null) _node.Reservations.Release(Attempt, item);
         return (item, ended);
+    }
+
+    /// <summary>Keeps a one-way call until the commit, because an attempt that runs again or aborts must not have made it.</summary>
+    GrainReply Postpone(CallGrain oneWay)
+    {
+        // An older node between here and the transaction's coordinator would drop the call.
+        if (_node.Context.Capability >= Capabilities.ComparedCalls) _ledger.AddOneWay(oneWay.ToByteString());
+        else Fail(TransactionFailures.Invalid($"{oneWay.Call.MessageType} is one-way, which a transaction supports from capability level 9 on"));
+        return new GrainReply { Failure = _ledger.FirstFailure };
     }
 
     /// <summary>A handler that cancels a call would do so again in a retry, unless it reacts to an abort or to its deadline.</summary>

@@ -68,8 +68,8 @@ static class CallRules
 
     static CallRule DecideTransaction(GrainForm grain, MethodForm method, CallOrigin origin)
     {
-        if (grain == GrainForm.InMemory)
-            return Reject("belongs to an in-memory grain, which a transaction cannot roll back; use Send, or derive from Grain<T>");
+        if (grain == GrainForm.InMemory && method < MethodForm.Transaction)
+            return Reject("belongs to an in-memory grain, whose fields a transaction cannot roll back; accept that with [Transaction], or use Send");
         if (origin == CallOrigin.InTransaction && method == MethodForm.TransactionCreate)
             return Reject("creates a transaction, so it cannot be called inside one; use CreateOrJoin");
         if (origin is CallOrigin.OwnTransaction or CallOrigin.InTransaction) return new(CallMode.JoinsTransaction);

@@ -9,6 +9,9 @@ static class TransactionLimits
     /// <summary>The maximum number of table items in one transaction.</summary>
     public const int Items = 100;
 
+    /// <summary>The maximum number and size of the one-way calls that wait for the commit of a transaction.</summary>
+    public const int OneWayCalls = 1_000, OneWayBytes = 1024 * 1024;
+
     /// <summary>The maximum size of a transaction's table items, in bytes. Each of its calls carries them.</summary>
     public const int ItemBytes = 2 * 1024 * 1024;
 

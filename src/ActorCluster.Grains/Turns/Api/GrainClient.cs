@@ -65,9 +65,6 @@ public sealed class GrainClient : IGrainCaller, IGrainQueryProvider, IObserverHo
     /// <inheritdoc cref="GrainCaller.DrainAsync"/>
     internal Task DrainAsync() => _caller.DrainAsync();
 
-    /// <inheritdoc cref="GrainCaller.RecordStartAsync"/>
-    internal Task<Failure?> RecordStartAsync(RecordStart start, CancellationToken ct) => _caller.RecordStartAsync(start, ct);
-
     /// <inheritdoc cref="IGrainCaller.Once"/>
     public GrainClient Once(string idempotencyKey) => new(_caller, idempotencyKey);
 

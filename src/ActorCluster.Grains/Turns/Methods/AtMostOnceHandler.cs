@@ -31,7 +31,7 @@ static class AtMostOnceHandler
         // Nothing retries a call without a name.
         if (TurnIds.StartOf(turn) is { } start && turn.Grain.Client is { } client)
         {
-            var failure = await client.RecordStartAsync(start, turn.Expired);
+            var failure = await client.Caller.RecordStartAsync(start, turn.Expired);
             if (failure is { Code: ErrorCode.Conflict }) throw new StartedBeforeException(turn);
             if (failure is not null) throw new GrainCallException(failure);
         }

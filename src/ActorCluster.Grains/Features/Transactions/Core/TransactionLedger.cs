@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 
 namespace ActorCluster.Grains.Transactions;
@@ -8,6 +9,8 @@ namespace ActorCluster.Grains.Transactions;
 /// <summary>Collects what the calls of one handler or block have done in a transaction. It never changes a message that it was given.</summary>
 sealed class TransactionLedger
 {
+    int _oneWayBytes;
+
     public AttemptHealth Health => Report.Health;
 
     /// <summary>Gets why the attempt cannot commit, or null.</summary>
@@ -28,6 +31,20 @@ sealed class TransactionLedger
         if (report.FirstFailure is { } failure) Fail(failure, report.Health);
         for (var i = 0; i < report.Participants.Count; i++) Add(report.Participants[i]);
         for (var i = 0; i < report.Items.Count; i++) Add(report.Items[i]);
+        for (var i = 0; i < report.OneWayCalls.Count; i++) AddOneWay(report.OneWayCalls[i]);
+    }
+
+    /// <summary>Adds a serialized call that leaves after the commit.</summary>
+    public void AddOneWay(ByteString call)
+    {
+        if (Report.OneWayCalls.Count == TransactionLimits.OneWayCalls || _oneWayBytes + call.Length > TransactionLimits.OneWayBytes)
+        {
+            Invalid($"a transaction can make at most {TransactionLimits.OneWayCalls} one-way calls, with {TransactionLimits.OneWayBytes} bytes");
+            return;
+        }
+
+        Report.OneWayCalls.Add(call);
+        _oneWayBytes += call.Length;
     }
 
     public void Add(Participant participant)
