@@ -310,8 +310,8 @@ public sealed partial class ClusterNode : IAsyncDisposable
 
     /// <summary>
     /// Prepares the node to stop while it continues to serve requests. It leaves the cluster if <see cref="ActorClusterOptions.OnStop"/> requires it,
-    /// transfers its leaderships, and gives load balancers time to react. An application node moves its grains to others. Call
-    /// <see cref="StopAsync"/> next.
+    /// transfers its leaderships, and gives load balancers time to react. An application node moves its grains to others. Running handlers and
+    /// workflow steps get <see cref="ActorClusterOptions.ShutdownTimeout"/> to finish. Call <see cref="StopAsync"/> next.
     /// </summary>
     /// <param name="ct">Ends the preparation early, without loss of data.</param>
     public Task PrepareStopAsync(CancellationToken ct = default) =>

@@ -42,24 +42,28 @@ sealed partial class NodeDeparture(
         }
     }
 
-    /// <summary>Leaves the cluster if so configured, transfers the node's leaderships, and gives load balancers time to react.</summary>
+    /// <summary>Leaves the cluster if so configured, transfers the leaderships, lets running work finish, and gives load balancers time.</summary>
     public async Task PrepareAsync(CancellationToken ct)
     {
         if (!TryBegin() || failed.IsCompleted) return; // a failed node can only stop
         var delay = Task.Delay(options.StopDelay, time, ct);
+        state.Handovers.BeginStop(options.ShutdownTimeout, time);
         LogPrepares(options.Name, options.OnStop);
         var isMember = member.Membership.Joined.IsCompletedSuccessfully;
         if (isMember && options.OnStop == StopMeaning.Leave && !member.Membership.Left.IsCompleted) await LeaveAsync(ct).ConfigureAwait(false);
         else if (isMember) await WaitForOthersAsync(ct).ConfigureAwait(false);
-        await HandOverAsync().ConfigureAwait(false);
+        await HandOverAsync(ct).ConfigureAwait(false);
+        await WithinStepAsync(state.Handovers.FinishRunningAsync(time), ct).ConfigureAwait(false);
         await delay.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Transfers the node's leaderships if the stop was not prepared, and waits for the handlers that still run here.</summary>
     public async Task FinishAsync()
     {
-        if (TryBegin()) await HandOverAsync().ConfigureAwait(false);
-        if (!failed.IsCompleted) await WithinStepAsync(state.Handovers.ShutAsync(time)).ConfigureAwait(false);
+        state.Handovers.BeginStop(failed.IsCompleted ? TimeSpan.Zero : options.ShutdownTimeout / 4, time);
+        if (TryBegin()) await HandOverAsync(CancellationToken.None).ConfigureAwait(false);
+        if (failed.IsCompleted) return;
+        await state.Handovers.ShutAsync(time).WaitAsync(options.ShutdownTimeout / 4, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Transfers leaderships away while this member is Leaving or Removed. Called on every change of the member table.</summary>
@@ -79,14 +83,19 @@ sealed partial class NodeDeparture(
         return Interlocked.Exchange(ref _preparing, 1) == 0;
     }
 
-    Task HandOverAsync() => WithinStepAsync(ResignAsync());
+    Task HandOverAsync(CancellationToken ct) => WithinStepAsync(ResignAsync(), ct);
 
-    /// <summary>Waits for at most a quarter of the shutdown timeout, which leaves time for the later steps.</summary>
-    async Task WithinStepAsync(Task step) =>
-        await step.WaitAsync(options.ShutdownTimeout / 4, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>Waits for the time of the running work and a quarter of the shutdown timeout, which leaves time for the later steps.</summary>
+    async Task WithinStepAsync(Task step, CancellationToken ct)
+    {
+        Task stepOrFailure = Task.WhenAny(step, failed);
+        var longest = state.Handovers.StopTimeLeft + (options.ShutdownTimeout / 4);
+        await stepOrFailure.WaitAsync(longest, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
-    Task ResignAsync() =>
-        state.Handovers.RunAsync(HandoverGate.AllPartitions, time, () => _leaves || IsPreparing ? member.Raft!.ResignAsync() : Task.CompletedTask);
+    Task ResignAsync() => member.Raft is { } raft
+        ? state.Handovers.ResignAsync(raft, [.. state.Led.Select(led => led.Partition)], time, () => _leaves || IsPreparing)
+        : Task.CompletedTask;
 
     /// <summary>
     /// Waits while other nodes copy this node's replicas. During a rolling replacement, the cluster may have no other complete copy.

@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Membership;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Tests;
@@ -56,6 +59,57 @@ public sealed class DrainTests : IAsyncLifetime
         await AssertDrainsAsync(host, host.StopAsync);
     }
 
+    [Fact]
+    public async Task A_stop_transfers_the_idle_partitions_and_keeps_that_of_a_slow_handler()
+    {
+        await StartAsync(nodes: 3, partitions: 12);
+        var node = await BalancedLeaderOfAsync("a");
+        var partition = node.Keyspace.Map!.Find("a").Id;
+        node.Keyspace.Handovers.LongestWait = TimeSpan.FromMilliseconds(20);
+        var call = _client.Grains.CallAsync<Empty>("slow", "a", new Empty());
+        await _started.Task.WaitAsync(Soon);
+
+        var prepared = node.PrepareStopAsync(Soon);
+        while (!prepared.IsCompleted && node.Keyspace.Led.Count() > 1) await Task.Delay(10);
+        await _client.Grains.CallAsync<CounterValue>("counter", "a", new CounterAdd { Amount = 1 });
+        Assert.Equal((false, partition), (prepared.IsCompleted, Assert.Single(node.Keyspace.Led).Partition.Id));
+        _mayReturn.SetResult();
+
+        await Task.WhenAll(call, prepared).WaitAsync(Soon);
+        Assert.Equal(1, _runs);
+    }
+
+    [Fact]
+    public async Task A_node_that_drains_sends_reads_to_the_leader_because_its_replica_may_hear_from_none()
+    {
+        await StartAsync(nodes: 4);
+        var leader = await LeaderAsync();
+        var follower = _cluster.Nodes.First(node => node != leader && leader.Keyspace.Map!.Partitions[0].HasReplica(node.Uid));
+        var (state, deadline) = (follower.Keyspace, Soon);
+        while (state.Whom(partition: 0, isRead: true, attempt: 0) != state.Address) await Task.Delay(10, deadline);
+        var targets = new ConcurrentQueue<string?>();
+        follower.Membership.Changed += _ =>
+        {
+            if (state.Members.Find(follower.Uid) is { State: MemberState.Leaving }) targets.Enqueue(state.Whom(0, isRead: true, attempt: 0));
+        };
+
+        await leader.DecideLeaveAsync(follower.Name, stay: false, Soon);
+        await follower.Left.WaitAsync(Soon);
+
+        Assert.NotEmpty(targets);
+        Assert.DoesNotContain(state.Address, targets);
+    }
+
+    /// <summary>Waits until all preferred leaders lead, and returns that of an identity.</summary>
+    async Task<ClusterNode> BalancedLeaderOfAsync(string identity)
+    {
+        var deadline = Soon;
+        while (CountPreferred() < _cluster.Nodes[0].Keyspace.Map!.Partitions.Count) await Task.Delay(10, deadline);
+        return _cluster.Nodes.Single(node => node.Uid == node.Keyspace.Map!.Find(identity).PreferredLeader);
+
+        int CountPreferred() => _cluster.Nodes.Sum(node => node.Keyspace.Led.Count(led => led.Partition.PreferredLeader == node.Uid));
+    }
+
     async Task AssertDrainsAsync(ClusterNode node, Func<Task> change)
     {
         var gate = node.Keyspace.Handovers;
@@ -73,12 +127,12 @@ public sealed class DrainTests : IAsyncLifetime
         Assert.Equal(1, _runs);
     }
 
-    async Task StartAsync(int nodes, IGrainPlacement? placement = null)
+    async Task StartAsync(int nodes, IGrainPlacement? placement = null, int partitions = 1)
     {
         _cluster = await InProcessCluster.StartAsync(
             nodes,
             kinds => kinds.Add("slow", () => new SlowGrain(this), new GrainKindOptions { Placement = placement }),
-            options => options.Partitions = 1);
+            options => options.Partitions = partitions);
         _client = await ActorClusterClient.ConnectAsync([.. _cluster.Addresses], new() { RequestTimeout = WaitTimeout });
     }
 

@@ -11,13 +11,16 @@ readonly struct PlannedTransfers(CallDispatcher calls)
     ExecutionServices Services => calls.Services;
 
     /// <summary>Returns whether a call must start at the next activation instead, because this one is about to end.</summary>
-    public static bool Defers(GrainCall? call, Activation activation, IGrainLog log, ExecutionServices services)
+    public static bool Defers(GrainCall? call, TimeSpan? declaredTimeout, Activation activation, IGrainLog log, ExecutionServices services)
     {
         // Nothing retries a plain actor message.
         if (call is not ({ Session: not null } or { Tick: not null })) return false;
 
         // In this order, no call starts between the end of a change and the end of its activation.
-        return services.State.Handovers.Defers(activation.Partition, call.Chain, services.Time) || log.IsSuperseded;
+        var gate = services.State.Handovers;
+        return gate.Defers(activation.Partition, call.Chain, services.Time)
+            || (gate.IsStopping && gate.DefersSlow(activation.Kind, call, PatienceOf(call, declaredTimeout, services), services.Time))
+            || log.IsSuperseded;
     }
 
     public static Failure Deferral(Activation activation) => Replies.NotStarted(activation, "its partition is getting another leader");
@@ -26,7 +29,15 @@ readonly struct PlannedTransfers(CallDispatcher calls)
     /// <returns>The result of <see cref="Defer"/> for such a call, and otherwise null.</returns>
     public Failure? Admit(Invocation call)
     {
-        if (!CanRepeat(call)) return null;
+        if (call is not { Mode: CallMode.Turn, Handler: { MayAwait: true, IsReadOnly: false }, IsOwn: false }) return null;
+
+        // A survivor or a worker keeps its turn until the node stops.
+        if (calls is not { Survivor: null, Turns.Grain.Options.Workers: 0 })
+        {
+            call.DelaysTransfers = true;
+            Services.State.Handovers.EnterLocal(call, Describe(call));
+            return null;
+        }
 
         // In this order, a change either sees the call or defers it.
         WaitFor(call);
@@ -35,15 +46,14 @@ readonly struct PlannedTransfers(CallDispatcher calls)
 
     /// <summary>Returns the failure that sends a call to the next activation, or null.</summary>
     public Failure? Defer(Invocation call) =>
-        Defers(call.Request.Call, calls.Activation, calls.Commits.Log, Services) ? Deferral(calls.Activation) : null;
+        Defers(call.Request.Call, call.Handler.Traits.Timeout, calls.Activation, calls.Commits.Log, Services) ? Deferral(calls.Activation) : null;
 
     /// <summary>Has changes wait until a call has replied.</summary>
     public void WaitFor(Invocation call)
     {
         if (call.DelaysTransfers) return;
         call.DelaysTransfers = true;
-        var activation = calls.Activation;
-        Services.State.Handovers.Enter(call, new DrainedCall(activation.Partition, activation.Kind, activation.Identity, call.Method));
+        Services.State.Handovers.Enter(call, Describe(call));
     }
 
     public void Release(Invocation call)
@@ -51,8 +61,12 @@ readonly struct PlannedTransfers(CallDispatcher calls)
         if (call.DelaysTransfers) Services.State.Handovers.Leave(call);
     }
 
-    /// <summary>Returns whether a call that is not reentrant could await and then lose its turn. A survivor or a worker keeps it.</summary>
-    bool CanRepeat(Invocation call) =>
-        call is { Mode: CallMode.Turn, Handler: { MayAwait: true, IsReadOnly: false }, IsOwn: false }
-        && calls is { Survivor: null, Turns.Grain.Options.Workers: 0 };
+    /// <summary>Returns how much longer the outermost caller waits. A delivery is retried without limit.</summary>
+    static TimeSpan PatienceOf(GrainCall call, TimeSpan? declaredTimeout, ExecutionServices services)
+    {
+        if (CallOrigins.Of(call).IsDelivery() || call.Nested is { IsOfDelivery: true }) return TimeSpan.MaxValue;
+        return call.PatienceMs == 0 && declaredTimeout is { } timeout ? timeout : services.CallTimeouts.Of(call);
+    }
+
+    DrainedCall Describe(Invocation call) => new(calls.Activation.Partition, calls.Activation.Kind, calls.Activation.Identity, call.Method);
 }

@@ -142,10 +142,14 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
         if (_map?.ById(partition) is not { } view) return null;
         var route = Route(view);
         var replica = Replica(view.Group);
-        if (route.Local is not null || (isRead && attempt == 0 && route.IsKnown && replica is not null)) return Address;
+        if (route.Local is not null || (isRead && attempt == 0 && route.IsKnown && replica is not null && KeepsReplicaOf(view))) return Address;
         if (route.Address is not null || replica is not null) return route.Address;
         return AddressOf(view.Replicas[attempt % view.Replicas.Count]);
     }
+
+    /// <summary>A replica that its group removes hears from no leader anymore, and this node may learn of that late.</summary>
+    bool KeepsReplicaOf(PartitionView partition) =>
+        partition.HasReplica(self) && _members.Find(self) is not { State: MemberState.Leaving or MemberState.Removed };
 
     public bool HasEnded(uint partition) => _map is { } map && partition <= map.HighestId && map.ById(partition) is null;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Raft.Actors;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Keyspace.Actors;
@@ -12,6 +13,10 @@ readonly record struct DrainedCall(uint Partition, string Kind, string Identity,
 /// Lets the calls that await finish before a planned change ends their activations: a stop, a transfer of leadership, a split, a merge or a move.
 /// They would otherwise run again or remain half done. This class is thread-safe.
 /// </summary>
+/// <remarks>
+/// New calls cannot start elsewhere before the change, so it defers them only briefly. During a stop, a call that needs longer gets the stop's time.
+/// Its partition then serves calls again, and the change tries once more when that call has ended.
+/// </remarks>
 sealed partial class HandoverGate
 {
     /// <summary>Stands for all partitions of the node.</summary>
@@ -23,23 +28,71 @@ sealed partial class HandoverGate
     static readonly ILogger Logger = Proto.Log.CreateLogger("ActorCluster.Grains");
 
     readonly ConcurrentDictionary<object, DrainedCall> _calls = new();
+
+    /// <summary>The work that outlasts a change of its partition, and ends only with the node.</summary>
+    readonly ConcurrentDictionary<object, DrainedCall> _local = new();
+
     readonly ConcurrentDictionary<long, long> _closedAt = new();
+
+    /// <summary>The methods that have held up the stop.</summary>
+    readonly ConcurrentDictionary<(string Kind, string Method), bool> _slow = new();
+
+    volatile Stop? _stop;
     volatile bool _isShut;
 
-    /// <summary>Gets or sets how long a change waits for the calls. It defers new calls for at most twice as long.</summary>
+    /// <summary>Gets or sets how long a change waits for the calls while it defers new ones. It defers them for at most twice as long.</summary>
     public TimeSpan LongestWait { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Gets whether the node has begun to stop.</summary>
+    public bool IsStopping => _stop is not null;
+
+    /// <summary>Gets how much longer the stop waits for work. It is zero before a stop.</summary>
+    public TimeSpan StopTimeLeft => _stop is { } stop && stop.Elapsed < stop.Patience ? stop.Patience - stop.Elapsed : TimeSpan.Zero;
 
     public void Enter(object call, DrainedCall description) => _calls[call] = description;
 
-    public void Leave(object call) => _calls.TryRemove(call, out _);
+    /// <summary>Has only the node's stop wait for some work.</summary>
+    public void EnterLocal(object work, DrainedCall description) => _local[work] = description;
+
+    public void Leave(object call)
+    {
+        if (!_calls.TryRemove(call, out _)) _local.TryRemove(call, out _);
+    }
+
+    /// <summary>Gives the work on this node some time from now on. A later call can only shorten it.</summary>
+    public void BeginStop(TimeSpan patience, TimeProvider time)
+    {
+        if (_stop is not { } stop) _stop = new Stop(time, time.GetTimestamp(), patience);
+        else if (patience < StopTimeLeft) _stop = stop with { Patience = stop.Elapsed + patience };
+    }
 
     /// <summary>Returns whether a new call should start after the change. A call passes if the change waits for a turn in its chain.</summary>
     public bool Defers(uint partition, IReadOnlyList<TurnRef> chain, TimeProvider time) =>
-        IsClosed(partition, time) && !chain.Any(turn => _calls.Any(call => Is(call.Value, turn) && IsClosed(call.Value.Partition, time)));
+        IsClosed(partition, time) && !IsAwaitedByChange(chain, time);
+
+    /// <summary>
+    /// Returns whether a new call of a slow method should start after the stop, which would otherwise never find its partition idle. The stop has
+    /// waited about as long as such a call takes, so a caller with less than twice that time left cannot afford it.
+    /// </summary>
+    public bool DefersSlow(string kind, GrainCall call, TimeSpan patience, TimeProvider time) =>
+        _stop is { } stop && _slow.ContainsKey((kind, call.MessageType)) && patience > 2 * stop.Elapsed && !IsAwaitedByChange(call.Chain, time);
 
     /// <summary>Transfers the leadership of one partition to a node, after the calls in progress.</summary>
     public Task TransferAsync(PartitionReplica replica, NodeUid to, TimeProvider time) =>
         RunAsync(replica.Partition.Id, time, () => replica.Group.TransferLeadershipAsync(to));
+
+    /// <summary>Gives up all leaderships of a node, each as soon as the calls of its own partition have ended.</summary>
+    /// <param name="raft">The node's groups.</param>
+    /// <param name="led">The partitions that it leads.</param>
+    /// <param name="time">The node's clock.</param>
+    /// <param name="isWanted">Returns whether the node still departs.</param>
+    public Task ResignAsync(RaftHost raft, IReadOnlyList<PartitionView> led, TimeProvider time, Func<bool> isWanted)
+    {
+        var others = raft.ResignAsync(except: [.. led.Select(partition => partition.Group)]);
+        return Task.WhenAll([others, .. led.Select(partition => RunAsync(partition.Id, time, () => ResignFromAsync(partition)))]);
+
+        Task ResignFromAsync(PartitionView partition) => isWanted() ? raft.ResignAsync(partition.Group) : Task.CompletedTask;
+    }
 
     /// <summary>Waits for the calls in progress, and then makes a change. New calls are deferred until it has ended.</summary>
     /// <param name="partition">The partition, or <see cref="AllPartitions"/>.</param>
@@ -49,29 +102,61 @@ sealed partial class HandoverGate
     /// </param>
     public async Task RunAsync(long partition, TimeProvider time, Func<Task> change)
     {
-        var began = _closedAt[partition] = time.GetTimestamp();
-        await DrainAsync(partition, time).ConfigureAwait(false);
+        var closedAt = await CloseAsync(partition, time).ConfigureAwait(false);
         await change().ConfigureAwait(false);
-        _closedAt.TryRemove(KeyValuePair.Create(partition, began));
+        _closedAt.TryRemove(KeyValuePair.Create(partition, closedAt));
     }
 
-    /// <summary>Defers all new calls from now on, and waits for those in progress, because the node stops its grains next.</summary>
-    public Task ShutAsync(TimeProvider time)
+    /// <summary>Waits for the work that is in progress now, for as long as the stop allows, and defers nothing.</summary>
+    public Task FinishRunningAsync(TimeProvider time) => WaitForAsync([.. _calls.Keys, .. _local.Keys], time);
+
+    /// <summary>Waits for the work in progress and defers all new calls, because the node stops its grains next.</summary>
+    public async Task ShutAsync(TimeProvider time)
     {
+        var local = _local.ToArray();
+        await WaitForAsync([.. local.Select(work => work.Key)], time).ConfigureAwait(false);
+        Report([.. local.Where(work => IsRunning(work.Key))]);
+        await CloseAsync(AllPartitions, time).ConfigureAwait(false);
         _isShut = true;
-        return DrainAsync(AllPartitions, time);
     }
 
-    async Task DrainAsync(long partition, TimeProvider time)
+    /// <summary>Defers new calls until those in progress have ended or had their time, and returns the timestamp of the deferral.</summary>
+    async Task<long> CloseAsync(long partition, TimeProvider time)
     {
-        var began = time.GetTimestamp();
-        var running = _calls.Select(call => call.Value).Where(call => partition == AllPartitions || call.Partition == partition);
-        while (running.Any() && time.GetElapsedTime(began) < LongestWait) await Task.Delay(CheckInterval, time).ConfigureAwait(false);
+        var running = _calls.Where(call => partition == AllPartitions || call.Value.Partition == partition);
+        while (true)
+        {
+            var closedAt = _closedAt[partition] = time.GetTimestamp();
+            while (running.Any() && time.GetElapsedTime(closedAt) < LongestWait) await Task.Delay(CheckInterval, time).ConfigureAwait(false);
+            var late = running.ToList();
+            if (late.Count == 0 || StopTimeLeft == TimeSpan.Zero)
+            {
+                Report(late);
+                return closedAt;
+            }
 
-        var late = running.ToList();
-        foreach (var call in late.Take(MaxLoggedCalls))
-            LogCutOff(Logger, Printable.Of(call.Method), call.Kind, Printable.Of(call.Identity), LongestWait, late.Count);
+            foreach (var (_, call) in late) _slow[(call.Kind, call.Method)] = true;
+            _closedAt.TryRemove(KeyValuePair.Create(partition, closedAt));
+            await WaitForAsync([.. late.Select(call => call.Key)], time).ConfigureAwait(false);
+        }
     }
+
+    async Task WaitForAsync(List<object> work, TimeProvider time)
+    {
+        while (work.Exists(IsRunning) && StopTimeLeft > TimeSpan.Zero) await Task.Delay(CheckInterval, time).ConfigureAwait(false);
+    }
+
+    bool IsRunning(object work) => _calls.ContainsKey(work) || _local.ContainsKey(work);
+
+    void Report(List<KeyValuePair<object, DrainedCall>> late)
+    {
+        foreach (var (_, call) in late.Take(MaxLoggedCalls))
+            LogCutOff(Logger, Printable.Of(call.Method), call.Kind, Printable.Of(call.Identity), _stop?.Elapsed ?? LongestWait, late.Count);
+    }
+
+    /// <summary>A stop waits for the calls of all partitions.</summary>
+    bool IsAwaitedByChange(IReadOnlyList<TurnRef> chain, TimeProvider time) =>
+        chain.Any(turn => _calls.Any(call => Is(call.Value, turn) && (IsStopping || IsClosed(call.Value.Partition, time))));
 
     bool IsClosed(long partition, TimeProvider time) =>
         (_closedAt.TryGetValue(partition, out var closedAt) && time.GetElapsedTime(closedAt) < 2 * LongestWait)
@@ -83,4 +168,9 @@ sealed partial class HandoverGate
         Level = LogLevel.Warning,
         Message = "A planned change interrupts {Method} of grain {GrainKind}/{GrainIdentity}, which still runs after {Wait} ({Count} such calls)")]
     static partial void LogCutOff(ILogger logger, string method, string grainKind, string grainIdentity, TimeSpan wait, int count);
+
+    sealed record Stop(TimeProvider Time, long BeganAt, TimeSpan Patience)
+    {
+        public TimeSpan Elapsed => Time.GetElapsedTime(BeganAt);
+    }
 }

@@ -44,6 +44,9 @@ public sealed partial class RaftHost : IAsyncDisposable
     /// <summary>The background tasks that block on disk I/O.</summary>
     readonly ConcurrentDictionary<Task, bool> _blocking = new();
     volatile ReplicaGroup[] _groups = [];
+
+    /// <summary>The groups that keep their priority although the node has resigned.</summary>
+    HashSet<GroupId> _exempt = [];
     readonly long _clockStart;
     Task _checking = Task.CompletedTask;
     int _ticking;
@@ -283,43 +286,63 @@ public sealed partial class RaftHost : IAsyncDisposable
     /// replicas otherwise keep running. The task completes when other nodes lead and all local proposals have an outcome, or after two election
     /// timeouts at most.
     /// </summary>
-    public Task ResignAsync()
+    public Task ResignAsync() => ResignAsync(except: []);
+
+    /// <summary>Resigns from all groups but some, which keep their priority until <see cref="ResignAsync(GroupId)"/>.</summary>
+    internal Task ResignAsync(HashSet<GroupId> except)
     {
-        ChangePriority(0);
-        return HandOverAsync();
+        var resigned = Array.FindAll(_groups, group => !except.Contains(group.Id));
+        ChangePriority(0, except);
+        return HandOverAsync(resigned);
     }
 
-    /// <summary>Restores the leader priority that the node had before <see cref="ResignAsync"/>, for a node that is not leaving after all.</summary>
-    public void Return() => ChangePriority(Options.LeaderPriority);
+    internal Task ResignAsync(GroupId group)
+    {
+        lock (_gate)
+        {
+            if (_exempt.Remove(group) && !_stopping) NotifyPriority(GroupsWith(group));
+        }
 
-    void ChangePriority(int priority)
+        return HandOverAsync(GroupsWith(group));
+    }
+
+    /// <summary>Restores the leader priority from before <see cref="ResignAsync()"/>, for a node that is not leaving after all.</summary>
+    public void Return() => ChangePriority(Options.LeaderPriority, exempt: []);
+
+    void ChangePriority(int priority, HashSet<GroupId> exempt)
     {
         lock (_gate)
         {
             if (_stopping || _priority == priority) return;
-            _priority = priority;
-            NotifyPriority();
+            (_priority, _exempt) = (priority, exempt);
+            NotifyPriority(_groups);
         }
     }
 
     int Priority => _disk.IsFull ? 0 : _priority;
 
-    void NotifyPriority()
+    ReplicaGroup[] GroupsWith(GroupId id) => Array.FindAll(_groups, group => group.Id == id);
+
+    void NotifyPriority(ReplicaGroup[] groups)
     {
-        foreach (var group in _groups) _system.Root.Send(group.Pid!, new ChangePriority(Priority));
+        foreach (var group in groups)
+        {
+            var isExempt = _exempt.Contains(group.Id) && !_disk.IsFull;
+            _system.Root.Send(group.Pid!, new ChangePriority(isExempt ? Options.LeaderPriority : Priority));
+        }
     }
 
     void CheckDisk()
     {
         lock (_gate)
         {
-            if (_disk.Tick(Log.IsShortOfSpace)) NotifyPriority();
+            if (_disk.Tick(Log.IsShortOfSpace)) NotifyPriority(_groups);
         }
     }
 
-    async Task HandOverAsync()
+    async Task HandOverAsync(ReplicaGroup[] groups)
     {
-        var handedOver = _groups.Select(group => group.HandOverAsync(NodeUid.None)).ToList();
+        var handedOver = groups.Select(group => group.HandOverAsync(NodeUid.None)).ToList();
 
         // A group that cannot reply because its actor is stopping must not block the others.
         var bound = Options.Tick * (2 * Options.ElectionTicks);
@@ -339,7 +362,7 @@ public sealed partial class RaftHost : IAsyncDisposable
             _stopped.TrySetResult();
         }
 
-        await HandOverAsync().ConfigureAwait(false);
+        await HandOverAsync(_groups).ConfigureAwait(false);
         await _ticker.DisposeAsync().ConfigureAwait(false);
         Log.SnapshotWanted -= AskForSnapshot;
         await Task.WhenAll(_groups.Select(group => _system.Root.StopAsync(group.Pid!))).ConfigureAwait(false);

@@ -106,12 +106,12 @@ sealed class ApplicationHost
         await Runtime.StopAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Moves the activations to other nodes, and gives load balancers time to react.</summary>
+    /// <summary>Moves the activations to other nodes, lets running work finish, and gives load balancers time to react.</summary>
     public async Task PrepareStopAsync(CancellationToken ct)
     {
         if (Interlocked.Exchange(ref _isPreparing, 1) != 0 || _role is null) return;
         var delay = Task.Delay(_options.StopDelay, _setup.Time, ct);
-        await Task.WhenAll(_role.DrainAsync(), delay).WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_role.DrainAsync(_options.ShutdownTimeout), delay).WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Lets the turns and the calls in progress end, and detaches.</summary>

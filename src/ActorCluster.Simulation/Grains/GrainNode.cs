@@ -196,7 +196,7 @@ sealed class GrainNode : IDisposable
     /// <summary>Ends the activations of an application node gracefully, and detaches it.</summary>
     public async Task DetachAsync(TimeSpan patience)
     {
-        await _features.Role!.DrainAsync().ConfigureAwait(false);
+        await _features.Role!.DrainAsync(patience).ConfigureAwait(false);
         await _features.Role.DetachAsync(patience).ConfigureAwait(false);
     }
 
@@ -243,6 +243,9 @@ sealed class GrainNode : IDisposable
     {
         if (Replica(group) is { } replica) _ = _state.Handovers.TransferAsync(replica, to, _time);
     }
+
+    /// <summary>Gives the work on this node some time, as a graceful stop does before it transfers the leaderships.</summary>
+    public void BeginStop(TimeSpan patience) => _state.Handovers.BeginStop(patience, _time);
 
     /// <summary>Takes a replica out of service.</summary>
     public void Remove(GroupId group)

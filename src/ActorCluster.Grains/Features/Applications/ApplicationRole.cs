@@ -28,16 +28,21 @@ sealed class ApplicationRole(IRootContext root, PID host, NodeContext node, Stor
         root.Send(host, new Guests.Shed(Math.Max(1, guests.Count / 100)));
     }
 
-    /// <summary>Moves the activations to other nodes. This node still runs the grains whose code no other node has.</summary>
-    public async Task DrainAsync()
+    /// <summary>
+    /// Moves the activations to other nodes, and gives the work in progress some time. This node still runs the grains whose code no other node has.
+    /// </summary>
+    public async Task DrainAsync(TimeSpan patience)
     {
+        node.State.Handovers.BeginStop(patience, node.Time);
         await storage.AnnounceAsync(ApplicationStage.Draining).ConfigureAwait(false);
         root.Send(host, new Guests.Drain());
+        await node.State.Handovers.FinishRunningAsync(node.Time).ConfigureAwait(false);
     }
 
     /// <summary>Ends all activations after their turns, and detaches. What remains after <paramref name="patience"/> is lost, and retried.</summary>
     public async Task DetachAsync(TimeSpan patience)
     {
+        node.State.Handovers.BeginStop(patience, node.Time);
         var endMs = node.NowMs + (long)patience.TotalMilliseconds;
         await storage.AnnounceAsync(ApplicationStage.Closed).ConfigureAwait(false);
         for (var retireMs = 0L; (guests.Count > 0 || !relay.IsEmpty) && node.NowMs < endMs && storage.WhyDetached is null;)

@@ -23,6 +23,9 @@ sealed class PlacedLink(
     /// <summary>How long the first attempt waits if no caller retries. The time doubles, because most handlers are quick and few are slow.</summary>
     const long FirstAttemptMs = 1000;
 
+    /// <summary>How long a planned change waits for the next attempt of a call whose handler may still run.</summary>
+    static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(1);
+
     readonly Activation _activation = placed.Activation;
     readonly Attachment _host = placed.Host ?? throw new ArgumentException("The activation has no node.", nameof(placed));
     readonly string _id = placed.Activation.Address.Id;
@@ -32,6 +35,9 @@ sealed class PlacedLink(
 
     /// <summary>The reads that wait for their confirmation, and the calls behind them. Its lock orders all sends.</summary>
     readonly Queue<Attempt> _unsent = new();
+
+    /// <summary>The calls that planned changes wait for. A slow handler outlasts several attempts. The same lock protects them.</summary>
+    readonly Dictionary<CallKey, RunningCall> _running = [];
 
     public void Forward(GrainCall call, ReplyTarget caller)
     {
@@ -98,7 +104,7 @@ sealed class PlacedLink(
 
         // The transaction may now hold the grain, and its commit does not pass through the activation's log.
         if (call.Transaction is not null) placed.Collections?.KeepCurrent();
-        if (!attempt.IsRead) execution.State.Handovers.Leave(attempt);
+        if (attempt.Running is { } running) End(running, reply.Failure);
         if (reply.Failure is not { } failure || !Failures.IsTransient(failure.Code)) losses.Acquit(_activation, call);
         else if (failure.Outcome == OutcomeKind.Unknown) losses.Count(_host, _activation, call);
         if (IsOver(reply.Failure)) reportEnd(reply.Failure.Message);
@@ -107,13 +113,44 @@ sealed class PlacedLink(
     }
 
     /// <summary>Has a planned change of the partition wait for an attempt, and returns false if the call must start after the change.</summary>
-    bool TryBegin(GrainCall call, object attempt)
+    bool TryBegin(GrainCall call, Attempt attempt)
     {
         if (_activation.Survives || call.Transaction is not null || call.IsCancellation() || call is { Session: null, Tick: null }) return true;
-        execution.State.Handovers.Enter(attempt, new DrainedCall(_activation.Partition, _activation.Kind, _activation.Identity, call.MessageType));
+        var key = CallKey.Of(call)!.Value;
+        var gate = execution.State.Handovers;
+        lock (_unsent)
+        {
+            // The handler may be running, so its retry must reach it.
+            if (_running.TryGetValue(key, out var earlier))
+            {
+                earlier.Attempts++;
+                attempt.Running = earlier;
+                return true;
+            }
 
-        // A retry may belong to a handler that is running.
-        return call is { Repeated: true, UsesNumber: false } || !PlannedTransfers.Defers(call, _activation, placed.Log, execution);
+            _running[key] = attempt.Running = new RunningCall(key);
+            gate.Enter(attempt.Running, new DrainedCall(_activation.Partition, _activation.Kind, _activation.Identity, call.MessageType));
+        }
+
+        var timeoutMs = gate.IsStopping ? hosts.Catalog.Find(_activation.Kind)?.Find(call.MessageType)?.TimeoutMs : null;
+        return !PlannedTransfers.Defers(call, timeoutMs > 0 ? TimeSpan.FromMilliseconds((long)timeoutMs) : null, _activation, placed.Log, execution);
+    }
+
+    void End(RunningCall call, Failure? failure)
+    {
+        if (failure is { Code: ErrorCode.DeadlineExceeded, Outcome: OutcomeKind.Unknown })
+            execution.After(BetweenAttempts, () => Release(call, hasEnded: false));
+        else Release(call, hasEnded: true);
+    }
+
+    void Release(RunningCall call, bool hasEnded)
+    {
+        lock (_unsent)
+        {
+            if (--call.Attempts > 0 && !hasEnded) return;
+            if (_running.GetValueOrDefault(call.Key) == call) _running.Remove(call.Key);
+            execution.State.Handovers.Leave(call);
+        }
     }
 
     /// <summary>The leader sends a tick or the start of a transaction only once and waits for minutes, so a lost reply would stall it.</summary>
@@ -177,5 +214,16 @@ sealed class PlacedLink(
         public bool IsRead => isRead;
 
         public bool IsReady { get; set; }
+
+        public RunningCall? Running { get; set; }
+    }
+
+    /// <summary>Stands for all attempts of a call in the <see cref="HandoverGate"/>.</summary>
+    sealed class RunningCall(CallKey key)
+    {
+        public CallKey Key => key;
+
+        /// <summary>Gets or sets how many are in flight, or have just timed out.</summary>
+        public int Attempts { get; set; } = 1;
     }
 }

@@ -1,0 +1,143 @@
+using ActorCluster.Grains;
+using ActorCluster.Simulation.Tests.Nested;
+using ActorCluster.Simulation.Tests.Rules;
+
+namespace ActorCluster.Simulation.Tests.Grains;
+
+public interface ISlowJob : IGrain
+{
+    [GrainTimeout(20)]
+    Task Work(int number, int ms);
+}
+
+/// <summary>Guarantee G7: a node that stops gives slow handlers its time, and keeps serving the other calls of their partition.</summary>
+public sealed class GracefulStopTests : FailoverTest
+{
+    readonly List<int> _started = [];
+
+    public GracefulStopTests() => Options = Options with { Partitions = 1 };
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    public void G7_A_slow_handler_runs_once_while_other_calls_continue(int applicationNodes, bool isSent)
+    {
+        Options = Options with { ApplicationNodes = applicationNodes };
+        Run(AddJobs, async () =>
+        {
+            await Probe("a").Balance();
+            var call = StartAsync(number: 0, ms: 8_000, isSent);
+            await Delay(500);
+
+            var stop = StopAsync(TimeSpan.FromSeconds(60));
+            var quick = Script(me => me.Delay(5));
+            while (!stop.IsCompleted) Assert.InRange(await SecondsOfAsync(Probe("b").Batched(quick)), 0, 2);
+            await call;
+
+            Assert.InRange(await stop, 7, 10);
+            await SettledAsync("a");
+            Assert.Equal([0], _started);
+        });
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    public void G7_New_slow_work_starts_at_the_next_leader(int applicationNodes, bool isSent)
+    {
+        const int Jobs = 30;
+        Options = Options with { ApplicationNodes = applicationNodes };
+        Run(AddJobs, async () =>
+        {
+            var jobs = InParallel(Jobs, async number =>
+            {
+                await Delay(500 * number);
+                await StartAsync(number, ms: 3_000, isSent);
+            });
+            await Delay(4_000);
+
+            Assert.InRange(await StopAsync(TimeSpan.FromSeconds(60)), 2, 7);
+            await jobs;
+            await SettledAsync("a");
+            Assert.Equal(Enumerable.Range(0, Jobs), _started.Order());
+        });
+    }
+
+    [Fact]
+    public void A_handler_that_needs_longer_than_the_stop_runs_again() => Run(AddJobs, async () =>
+    {
+        await StartAsync(number: 0, ms: 15_000, isSent: true);
+        await Delay(500);
+
+        Assert.InRange(await StopAsync(TimeSpan.FromSeconds(5)), 5, 7);
+        await SettledAsync("a");
+        Assert.Equal([0, 0], _started);
+    });
+
+    [Fact]
+    public void G7_An_application_node_waits_for_the_call_of_a_stateless_worker()
+    {
+        Options = Options with { ApplicationNodes = 1 };
+        Run(kinds => kinds.Add("jar", () => new Worker(this), new GrainKindOptions { Workers = 1 }), async () =>
+        {
+            var call = Client.Jar("a").Put(0);
+            while (_started.Count == 0) await Delay(10);
+
+            await Cluster.Run.Applications.StopAsync(0);
+            await call;
+            Assert.Equal([0], _started);
+        });
+    }
+
+    GrainKinds AddJobs(GrainKinds kinds) => kinds.Add("slowjob", () => new SlowJob(this));
+
+    Task StartAsync(int number, int ms, bool isSent) => isSent
+        ? Probe("sender").Batched(Script(me => me.Send(to => to.SlowJob($"{number}").Work(number, ms))))
+        : Client.SlowJob($"{number}").Work(number, ms);
+
+    /// <summary>Begins to stop the leader, and returns the seconds until another node leads.</summary>
+    Task<double> StopAsync(TimeSpan patience)
+    {
+        var leader = Cluster.Run.Nodes.First(node => node == Cluster.Run.LeaderOf("a"));
+        var next = Cluster.Run.Nodes.First(node => node != leader);
+        Cluster.Run.Running(leader)!.BeginStop(patience);
+        Cluster.Run.PlanTransfer("a", next);
+        return SecondsOfAsync(UntilMovedAsync());
+
+        async Task UntilMovedAsync()
+        {
+            while (Cluster.Run.LeaderOf("a") != next) await Delay(10);
+        }
+    }
+
+    async Task<double> SecondsOfAsync(Task task)
+    {
+        var began = Cluster.Time.GetTimestamp();
+        await task;
+        return Cluster.Time.GetElapsedTime(began).TotalSeconds;
+    }
+
+    sealed class SlowJob(GracefulStopTests test) : Grain<Money>, ISlowJob
+    {
+        public async Task Work(int number, int ms)
+        {
+            test._started.Add(number);
+            await test.Delay(ms);
+            State.Cents++;
+        }
+    }
+
+    sealed class Worker(GracefulStopTests test) : InMemoryGrain, IJar
+    {
+        public async Task<int> Put(int cents)
+        {
+            test._started.Add(cents);
+            await test.Delay(3_000);
+            return cents;
+        }
+    }
+}
