@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
@@ -70,7 +71,8 @@ sealed class BackgroundTasks(CallDispatcher calls) : SynchronizationContext
         RequestContext.Clear();
         try
         {
-            await work(new BackgroundWork(turn => RunTurnAsync(turn, captured), Services.Time, _ended.Token));
+            var description = new DrainedCall(calls.Activation.Partition, calls.Activation.Kind, calls.Activation.Identity, Name);
+            await work(new BackgroundWork(turn => RunTurnAsync(turn, captured), Services.State.Handovers, description, Services.Time, _ended.Token));
         }
         catch (Exception e)
         {

@@ -51,7 +51,7 @@ sealed class WorkflowHost
         Memory = new RunnerMemory(Options.MaxRunnerBytes);
         Steps = new Slots(Options.MaxSteps);
         Calls = new CallSlots(Options.MaxCallsPerName);
-        Stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
+        Stopped = services.GetService<IHostApplicationLifetime>()?.ApplicationStopped ?? default;
         Telemetry = new WorkflowTelemetry(loggers.CreateLogger(WorkflowTelemetry.Name));
     }
 
@@ -65,7 +65,7 @@ sealed class WorkflowHost
 
     public bool ReplaysAfterEveryOperation => Options.ReplaysAfterEveryOperation ?? IsInTest;
 
-    public CancellationToken Stopping { get; }
+    public CancellationToken Stopped { get; }
 
     public Slots Queries { get; } = new(MaxQueries);
 

@@ -13,7 +13,9 @@ sealed partial class Attempt
     /// <summary>Gets a text that distinguishes this attempt from one with the same number that replaces it.</summary>
     public string Owner { get; } = grain.NewAttemptOwner();
 
-    public bool CanOutliveActivation => operation.CanOutliveActivation && !IsQueued;
+    /// <summary>A node that shuts down lets all its steps finish, while their instances continue elsewhere.</summary>
+    public bool CanOutliveActivation =>
+        !IsQueued && (operation.CanOutliveActivation || (operation.Kind == OperationKind.Step && work.IsShuttingDown));
 
     public void Heartbeat() => _heartbeatTimer?.Change(Options.HeartbeatTimeout.GetValueOrDefault(), Timeout.InfiniteTimeSpan);
 
@@ -34,21 +36,21 @@ sealed partial class Attempt
     /// </summary>
     public async Task ReportUntilDoneAsync()
     {
-        using var stopping = grain.Host.Stopping.Register(Cancel);
+        using var stopped = grain.Host.Stopped.Register(Cancel);
         try
         {
             while (true)
             {
                 _ended.Reset();
                 var result = Result;
-                if (grain.Host.Stopping.IsCancellationRequested || IsDeferred) return;
+                if (grain.Host.Stopped.IsCancellationRequested || IsDeferred) return;
 
                 // After the lease, the instance starts the step elsewhere.
-                using var lease = new CancellationTokenSource(RemoteAttempt.Lease, time);
+                using var lease = new CancellationTokenSource(RemoteAttempt.Lease, work.Time);
                 var orders = await ReportAsync(checkpoint: "", result, lease.Token);
                 if (!orders.IsNeeded) return;
                 if (orders.IsCanceled) Cancel();
-                await _ended.WaitAsync(ReportInterval, time, CancellationToken.None);
+                await _ended.WaitAsync(ReportInterval, work.Time, CancellationToken.None);
             }
         }
         catch (Exception e) when (e is RequestFailedException or OperationCanceledException or ObjectDisposedException)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using Google.Protobuf.WellKnownTypes;
@@ -8,7 +9,7 @@ namespace ActorCluster.Workflows;
 
 /// <summary>Runs one attempt of a step or a call, concurrently with its runner.</summary>
 sealed partial class Attempt(
-    WorkflowGrain grain, TimeProvider time, string runId, Operation operation, RunnerMemory.Account memory, ChangeWatch? watch) : IAttempt
+    WorkflowGrain grain, BackgroundWork work, string runId, Operation operation, RunnerMemory.Account memory, ChangeWatch? watch) : IAttempt
 {
     /// <summary>A retry after an unknown outcome is safe, because only one transaction can settle a call.</summary>
     public static readonly StepOptions CallRetries = new() { MaxAttempts = int.MaxValue, RetryWhen = MaySucceedLater };
@@ -35,14 +36,14 @@ sealed partial class Attempt(
 
     public IServiceProvider Services => _scope.Value.ServiceProvider;
 
-    /// <summary>Gets whether the code has not run, because the node had no memory for a result. Such an attempt does not count.</summary>
+    /// <summary>Gets whether the code has not run, because the node lacked memory or shuts down. Such an attempt does not count.</summary>
     bool IsDeferred => _isDeferred;
 
     OperationBody Body => operation.Body!;
 
     StepOptions Options => Body.Options;
 
-    long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+    long NowMs => work.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Lets the attempt end although the workflow's code has not returned.</summary>
     public void ReleaseWatch() => watch?.Shared.Release();
@@ -125,7 +126,7 @@ sealed partial class Attempt(
     {
         await Task.Yield(); // Code that blocks must not hold up the runner.
         _cancellation.Token.ThrowIfCancellationRequested();
-        _isDeferred = !memory.TryContinue();
+        _isDeferred = (operation.Kind == OperationKind.Step && work.IsShuttingDown) || !memory.TryContinue();
         if (IsDeferred) return null;
         var key = StableIds.Of(runId, operation.Name, operation.Occurrence).ToString();
         var context = new StepContext(key, Number, _cancellation.Token) { Running = this };
@@ -161,7 +162,7 @@ sealed partial class Attempt(
         throw new TimeoutException(await expired.Task);
 
         ITimer? StartTimer(TimeSpan? limit, string what) => limit is { } due
-            ? time.CreateTimer(_ => expired.TrySetResult($"The attempt did not {what} within {due}."), null, due, Timeout.InfiniteTimeSpan)
+            ? work.Time.CreateTimer(_ => expired.TrySetResult($"The attempt did not {what} within {due}."), null, due, Timeout.InfiniteTimeSpan)
             : null;
     }
 

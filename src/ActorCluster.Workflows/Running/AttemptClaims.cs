@@ -16,10 +16,15 @@ interface IAttempt
 }
 
 /// <summary>An attempt that an earlier activation started, and that may still run on that activation's node.</summary>
-sealed class RemoteAttempt(int number, long nowMs) : IAttempt
+/// <param name="number">The number of the attempt.</param>
+/// <param name="nowMs">The present time.</param>
+/// <param name="hasHeartbeats">Whether it outlives every move. Any other step does so only if its node shuts down, and then reports at once.</param>
+sealed class RemoteAttempt(int number, long nowMs, bool hasHeartbeats = true) : IAttempt
 {
     /// <summary>The attempt counts as lost if it has not reported for this long.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
+
+    static readonly TimeSpan FirstReport = TimeSpan.FromMilliseconds(500);
 
     long _reportedMs = nowMs;
     volatile Entry? _result;
@@ -34,7 +39,9 @@ sealed class RemoteAttempt(int number, long nowMs) : IAttempt
 
     public bool IsCanceled => _isCanceled;
 
-    public bool IsLost(long nowMs) => _result is null && nowMs - Volatile.Read(ref _reportedMs) > Lease.TotalMilliseconds;
+    TimeSpan Patience => hasHeartbeats || Owner is not null ? Lease : FirstReport;
+
+    public bool IsLost(long nowMs) => _result is null && nowMs - Volatile.Read(ref _reportedMs) > Patience.TotalMilliseconds;
 
     public void Cancel() => _isCanceled = true;
 
@@ -77,7 +84,7 @@ sealed class AttemptClaims
         }
     }
 
-    /// <summary>When the first runner has replayed, it gives the steps that can outlive an activation the time to report.</summary>
+    /// <summary>When the first runner has replayed, it gives the steps that may have outlived their activation the time to report.</summary>
     public void Inherit(List<Operation> open, bool wasInterrupted, long nowMs)
     {
         lock (_gate)
@@ -85,10 +92,12 @@ sealed class AttemptClaims
             if (_hasRunner) return;
             _hasRunner = true;
             if (!wasInterrupted) return;
-            foreach (var step in open.Where(operation => operation.CanOutliveActivation && operation.IsActive(nowMs)))
+            foreach (var step in open.Where(operation => operation is { Kind: OperationKind.Step, Scheduled: not null } && operation.IsActive(nowMs)))
             {
                 var reported = _attempts.GetValueOrDefault(step.Scheduled!.Position);
-                step.Attempt = reported?.Number == step.AttemptNumber ? reported : new RemoteAttempt(step.AttemptNumber, nowMs);
+                step.Attempt = reported?.Number == step.AttemptNumber
+                    ? reported
+                    : new RemoteAttempt(step.AttemptNumber, nowMs, step.CanOutliveActivation);
             }
         }
     }

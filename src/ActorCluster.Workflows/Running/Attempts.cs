@@ -20,6 +20,9 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
     readonly Dictionary<int, IAttempt> _transferred = [];
     ExecutionScope _scope = new(grain, code);
 
+    /// <summary>Exists from the start of a step until no step lacks a committed outcome.</summary>
+    IDisposable? _shutdownDelay;
+
     /// <summary>Gets whether there are attempts, and all of them wait for the node's capacity.</summary>
     public bool AreQueued => _running.Count > 0 && _running.TrueForAll(running => running.Attempt.IsQueued);
 
@@ -49,7 +52,8 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
 
     public void Update(Execution execution, Progress progress)
     {
-        _running.RemoveAll(running => running.Returned.IsCompleted);
+        // An attempt whose result is not committed yet may have to report it to the next activation.
+        _running.RemoveAll(running => running.Returned.IsCompleted && !execution.Open.Exists(operation => operation.Attempt == running.Attempt));
         grain.Claims.Inherit(execution.Open, grain.HasTakenOver, progress.NowMs);
         foreach (var operation in execution.Open)
         {
@@ -60,6 +64,8 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
 
         _transferred.Clear();
         var added = _memory.TryContinue() ? Add(execution, progress.NowMs) : [];
+
+        DelayShutdown(execution.Open.Exists(operation => operation is { Kind: OperationKind.Step, Attempt: Attempt }));
 
         // An attempt can report as soon as it runs.
         grain.Claims.Set(execution.Open);
@@ -79,13 +85,27 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
         _memory.Dispose();
         grain.Claims.Set([]);
         var hasLostActivation = work.CancellationToken.IsCancellationRequested;
-        foreach (var (attempt, _) in _running)
+        List<Task> reports = [];
+        foreach (var attempt in _running.Select(running => running.Attempt))
         {
-            if (hasLostActivation && attempt.CanOutliveActivation) _ = attempt.ReportUntilDoneAsync();
+            if (hasLostActivation && attempt.CanOutliveActivation) reports.Add(attempt.ReportUntilDoneAsync());
             else attempt.Cancel();
         }
 
+        _ = EndDelayAfterAsync(reports);
         _ = _scope.ReleaseAsync();
+    }
+
+    async Task EndDelayAfterAsync(List<Task> reports)
+    {
+        await Task.WhenAll(reports);
+        DelayShutdown(isNeeded: false);
+    }
+
+    void DelayShutdown(bool isNeeded)
+    {
+        if (!isNeeded) _shutdownDelay?.Dispose();
+        _shutdownDelay = isNeeded ? _shutdownDelay ?? work.DelayShutdown() : null;
     }
 
     /// <summary>An attempt starts only after the journal knows its operation, so that no change of code can hide it.</summary>
@@ -97,10 +117,10 @@ sealed class Attempts(WorkflowGrain grain, BackgroundWork work, HostedWorkflow c
         foreach (var operation in execution.Open)
         {
             if (operation is not { Scheduled: not null, Attempt: null, IsCanceled: false } || !operation.IsActive(nowMs)) continue;
-            if (operation.HasUnrecordedItem) continue;
+            if (operation.HasUnrecordedItem || (operation.Kind == OperationKind.Step && work.IsShuttingDown)) continue;
             if (operation.Kind == OperationKind.Step ? ++steps > grain.Host.Options.MaxStepsPerInstance : ++calls > MaxCalls) continue;
             var watch = execution.Shared.Watch(operation, execution.Position);
-            added.Add(new Attempt(grain, work.Time, execution.RunId, operation, _memory, watch));
+            added.Add(new Attempt(grain, work, execution.RunId, operation, _memory, watch));
             operation.Attempt = added[^1];
         }
 

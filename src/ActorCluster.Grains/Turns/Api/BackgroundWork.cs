@@ -1,4 +1,5 @@
 using ActorCluster.Grains.Actors;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains;
@@ -7,10 +8,15 @@ namespace ActorCluster.Grains;
 public sealed class BackgroundWork
 {
     readonly Func<Action, Task<Failure?>> _runTurn;
+    readonly HandoverGate _gate;
+    readonly DrainedCall _description;
 
-    internal BackgroundWork(Func<Action, Task<Failure?>> runTurn, TimeProvider time, CancellationToken ended)
+    internal BackgroundWork(
+        Func<Action, Task<Failure?>> runTurn, HandoverGate gate, DrainedCall description, TimeProvider time, CancellationToken ended)
     {
         _runTurn = runTurn;
+        _gate = gate;
+        _description = description;
         Time = time;
         CancellationToken = ended;
     }
@@ -20,6 +26,20 @@ public sealed class BackgroundWork
 
     /// <summary>Gets the node's clock, which is virtual in a test or a simulation.</summary>
     public TimeProvider Time { get; }
+
+    /// <summary>Gets whether the node has begun a graceful shutdown, so that work that takes long should be left to the next activation.</summary>
+    public bool IsShuttingDown => _gate.IsStopping;
+
+    /// <summary>
+    /// Makes a graceful shutdown of the node wait until the result is disposed, for at most <c>ShutdownTimeout</c>. The activation may still move to
+    /// another node meanwhile, so the work must report its result through a grain call.
+    /// </summary>
+    public IDisposable DelayShutdown()
+    {
+        var delay = new ShutdownDelay(_gate);
+        _gate.EnterLocal(delay, _description);
+        return delay;
+    }
 
     /// <summary>
     /// Runs a function as a turn of this activation, and returns its result after the commit. Only such a function can use the state, collections,
@@ -45,6 +65,11 @@ public sealed class BackgroundWork
         if (failure is null) return;
         CancellationToken.ThrowIfCancellationRequested();
         throw new GrainCallException(failure);
+    }
+
+    sealed class ShutdownDelay(HandoverGate gate) : IDisposable
+    {
+        public void Dispose() => gate.Leave(this);
     }
 
     static class Awaitable<T>
