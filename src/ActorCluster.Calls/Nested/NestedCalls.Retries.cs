@@ -36,7 +36,7 @@ sealed partial class NestedCalls
     {
         if (!origin.IsOfDelivery || failure is not { Code: ErrorCode.Overloaded, Outcome: OutcomeKind.NotExecuted }) return false;
 
-        // A full backlog may be waiting for this very delivery, which only its outbox can tell.
+        // A full backlog may be waiting for this very delivery, which only its outbox knows.
         if (failure.FullBacklogs.Count > 0) return false;
         bool isParallel;
         lock (_calls) isParallel = call.JoinsOthers || _calls[^1] != call;
@@ -65,7 +65,7 @@ sealed partial class NestedCalls
         }
     }
 
-    /// <summary>Makes the retry of a handler that has failed by itself get the first replies. Any of its calls may be a compensation.</summary>
+    /// <summary>Makes the retry of a handler that has thrown its own exception get the first replies. Any of its calls may be a compensation.</summary>
     public void MarkAsContinued(Failure ofHandler)
     {
         lock (_calls) Continue(ofHandler, firstLateCall: 0);

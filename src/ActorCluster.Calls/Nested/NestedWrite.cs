@@ -77,7 +77,7 @@ sealed record NestedWrite(string Name, GrainTarget Target, IMessage Values)
 
     static GrainTarget PlaceOf(PartitionRequest request, ulong table) => new($"\ntable {table:x}", $"{request.Partition:x}/{request.Key}", "");
 
-    /// <summary>A block that runs again by itself has met no failure that its handler could see.</summary>
+    /// <summary>A block that is retried automatically has met no failure that its handler could see.</summary>
     static Failure? RejectionOf(BlockReply? commit) => commit is { Retry: true } ? TransactionFailures.Conflict("it runs again") : commit?.Rejection;
 
     static LinkMessage WithId(LinkMessage attempt, NestedRequest id)

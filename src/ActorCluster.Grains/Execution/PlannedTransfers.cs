@@ -19,7 +19,8 @@ readonly struct PlannedTransfers(CallDispatcher calls)
         // In this order, no call starts between the end of a change and the end of its activation.
         var gate = services.State.Handovers;
         return gate.Defers(activation.Partition, call.Chain, services.Time)
-            || (gate.IsStopping && gate.DefersSlow(activation.Kind, call, PatienceOf(call, declaredTimeout, services), services.Time))
+            || (gate.HasSlowMethods
+                && gate.DefersSlow(activation.Partition, activation.Kind, call, PatienceOf(call, declaredTimeout, services), services.Time))
             || log.IsSuperseded;
     }
 

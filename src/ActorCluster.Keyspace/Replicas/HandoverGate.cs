@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft.Actors;
@@ -14,8 +15,8 @@ readonly record struct DrainedCall(uint Partition, string Kind, string Identity,
 /// They would otherwise run again or remain half done. This class is thread-safe.
 /// </summary>
 /// <remarks>
-/// New calls cannot start elsewhere before the change, so it defers them only briefly. During a stop, a call that needs longer gets the stop's time.
-/// Its partition then serves calls again, and the change tries once more when that call has ended.
+/// New calls cannot start elsewhere before the change, so it defers them only briefly. If a call needs longer, its partition serves calls
+/// again, and the change tries once more when that call has ended.
 /// </remarks>
 sealed partial class HandoverGate
 {
@@ -34,20 +35,26 @@ sealed partial class HandoverGate
 
     readonly ConcurrentDictionary<long, long> _closedAt = new();
 
-    /// <summary>The methods that have held up the stop.</summary>
-    readonly ConcurrentDictionary<(string Kind, string Method), bool> _slow = new();
+    /// <summary>The methods that hold up a change, or have held up the stop.</summary>
+    ImmutableArray<SlowMethod> _slow = [];
 
-    volatile Stop? _stop;
+    volatile Wait? _stop;
     volatile bool _isShut;
 
     /// <summary>Gets or sets how long a change waits for the calls while it defers new ones. It defers them for at most twice as long.</summary>
     public TimeSpan LongestWait { get; set; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Gets or sets how long a change keeps trying before it interrupts calls. A stop has a time of its own.</summary>
+    public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Gets whether <see cref="DefersSlow"/> can return true.</summary>
+    public bool HasSlowMethods => !_slow.IsEmpty;
+
     /// <summary>Gets whether the node has begun to stop.</summary>
     public bool IsStopping => _stop is not null;
 
     /// <summary>Gets how much longer the stop waits for work. It is zero before a stop.</summary>
-    public TimeSpan StopTimeLeft => _stop is { } stop && stop.Elapsed < stop.Patience ? stop.Patience - stop.Elapsed : TimeSpan.Zero;
+    public TimeSpan StopTimeLeft => _stop?.Left ?? TimeSpan.Zero;
 
     public void Enter(object call, DrainedCall description) => _calls[call] = description;
 
@@ -62,8 +69,8 @@ sealed partial class HandoverGate
     /// <summary>Gives the work on this node some time from now on. A later call can only shorten it.</summary>
     public void BeginStop(TimeSpan patience, TimeProvider time)
     {
-        if (_stop is not { } stop) _stop = new Stop(time, time.GetTimestamp(), patience);
-        else if (patience < StopTimeLeft) _stop = stop with { Patience = stop.Elapsed + patience };
+        if (_stop is not { } stop) _stop = new Wait(time, time.GetTimestamp(), patience);
+        else if (patience < stop.Left) _stop = new Wait(time, stop.BeganAt, stop.Elapsed + patience);
     }
 
     /// <summary>Returns whether a new call should start after the change. A call passes if the change waits for a turn in its chain.</summary>
@@ -71,17 +78,20 @@ sealed partial class HandoverGate
         IsClosed(partition, time) && !IsAwaitedByChange(chain, time);
 
     /// <summary>
-    /// Returns whether a new call of a slow method should start after the stop, which would otherwise never find its partition idle. The stop has
-    /// waited about as long as such a call takes, so a caller with less than twice that time left cannot afford it.
+    /// Returns whether a new call of a slow method should start after the change, which would otherwise never find its partition idle. The change
+    /// has waited about as long as such a call takes, so a caller with less than twice that time left cannot afford it.
     /// </summary>
-    public bool DefersSlow(string kind, GrainCall call, TimeSpan patience, TimeProvider time) =>
-        _stop is { } stop && _slow.ContainsKey((kind, call.MessageType)) && patience > 2 * stop.Elapsed && !IsAwaitedByChange(call.Chain, time);
+    public bool DefersSlow(uint partition, string kind, GrainCall call, TimeSpan patience, TimeProvider time)
+    {
+        var slow = _slow.FirstOrDefault(method => (method.Partition, method.Kind, method.Name) == (partition, kind, call.MessageType));
+        return slow is not null && patience > 2 * slow.Change.Elapsed && !IsAwaitedByChange(call.Chain, time);
+    }
 
     /// <summary>Transfers the leadership of one partition to a node, after the calls in progress.</summary>
     public Task TransferAsync(PartitionReplica replica, NodeUid to, TimeProvider time) =>
         RunAsync(replica.Partition.Id, time, () => replica.Group.TransferLeadershipAsync(to));
 
-    /// <summary>Gives up all leaderships of a node, each as soon as the calls of its own partition have ended.</summary>
+    /// <summary>Transfers all leaderships of a node, each as soon as the calls of its own partition have ended.</summary>
     /// <param name="raft">The node's groups.</param>
     /// <param name="led">The partitions that it leads.</param>
     /// <param name="time">The node's clock.</param>
@@ -102,61 +112,76 @@ sealed partial class HandoverGate
     /// </param>
     public async Task RunAsync(long partition, TimeProvider time, Func<Task> change)
     {
-        var closedAt = await CloseAsync(partition, time).ConfigureAwait(false);
-        await change().ConfigureAwait(false);
-        _closedAt.TryRemove(KeyValuePair.Create(partition, closedAt));
+        var wait = new Wait(time, time.GetTimestamp(), Patience);
+        try
+        {
+            var closedAt = await CloseAsync(partition, wait).ConfigureAwait(false);
+            await change().ConfigureAwait(false);
+            _closedAt.TryRemove(KeyValuePair.Create(partition, closedAt));
+        }
+        finally
+        {
+            // A stopping node that could not give the partition away must not start more slow work either.
+            if (!IsStopping) ImmutableInterlocked.Update(ref _slow, all => all.RemoveAll(slow => slow.Change == wait));
+        }
     }
 
     /// <summary>Waits for the work that is in progress now, for as long as the stop allows, and defers nothing.</summary>
-    public Task FinishRunningAsync(TimeProvider time) => WaitForAsync([.. _calls.Keys, .. _local.Keys], time);
+    public Task FinishRunningAsync(TimeProvider time) => WaitForAsync([.. _calls.Keys, .. _local.Keys], Wait.None(time));
 
     /// <summary>Waits for the work in progress and defers all new calls, because the node stops its grains next.</summary>
     public async Task ShutAsync(TimeProvider time)
     {
+        var wait = Wait.None(time);
         var local = _local.ToArray();
-        await WaitForAsync([.. local.Select(work => work.Key)], time).ConfigureAwait(false);
-        Report([.. local.Where(work => IsRunning(work.Key))]);
-        await CloseAsync(AllPartitions, time).ConfigureAwait(false);
+        await WaitForAsync([.. local.Select(work => work.Key)], wait).ConfigureAwait(false);
+        Report([.. local.Where(work => IsRunning(work.Key))], wait);
+        await CloseAsync(AllPartitions, wait).ConfigureAwait(false);
         _isShut = true;
     }
 
     /// <summary>Defers new calls until those in progress have ended or had their time, and returns the timestamp of the deferral.</summary>
-    async Task<long> CloseAsync(long partition, TimeProvider time)
+    async Task<long> CloseAsync(long partition, Wait wait)
     {
+        var time = wait.Time;
         var running = _calls.Where(call => partition == AllPartitions || call.Value.Partition == partition);
         while (true)
         {
             var closedAt = _closedAt[partition] = time.GetTimestamp();
             while (running.Any() && time.GetElapsedTime(closedAt) < LongestWait) await Task.Delay(CheckInterval, time).ConfigureAwait(false);
             var late = running.ToList();
-            if (late.Count == 0 || StopTimeLeft == TimeSpan.Zero)
+            if (late.Count == 0 || !HasTime(wait))
             {
-                Report(late);
+                Report(late, wait);
                 return closedAt;
             }
 
-            foreach (var (_, call) in late) _slow[(call.Kind, call.Method)] = true;
+            var methods = late.Select(call => new SlowMethod(call.Value.Partition, call.Value.Kind, call.Value.Method, wait));
+            ImmutableInterlocked.Update(ref _slow, all => [.. all.Union(methods)]);
             _closedAt.TryRemove(KeyValuePair.Create(partition, closedAt));
-            await WaitForAsync([.. late.Select(call => call.Key)], time).ConfigureAwait(false);
+            await WaitForAsync([.. late.Select(call => call.Key)], wait).ConfigureAwait(false);
         }
     }
 
-    async Task WaitForAsync(List<object> work, TimeProvider time)
+    async Task WaitForAsync(List<object> work, Wait wait)
     {
-        while (work.Exists(IsRunning) && StopTimeLeft > TimeSpan.Zero) await Task.Delay(CheckInterval, time).ConfigureAwait(false);
+        while (work.Exists(IsRunning) && HasTime(wait)) await Task.Delay(CheckInterval, wait.Time).ConfigureAwait(false);
     }
+
+    bool HasTime(Wait change) => (_stop ?? change).Left > TimeSpan.Zero;
 
     bool IsRunning(object work) => _calls.ContainsKey(work) || _local.ContainsKey(work);
 
-    void Report(List<KeyValuePair<object, DrainedCall>> late)
+    void Report(List<KeyValuePair<object, DrainedCall>> late, Wait change)
     {
         foreach (var (_, call) in late.Take(MaxLoggedCalls))
-            LogCutOff(Logger, Printable.Of(call.Method), call.Kind, Printable.Of(call.Identity), _stop?.Elapsed ?? LongestWait, late.Count);
+            LogCutOff(Logger, Printable.Of(call.Method), call.Kind, Printable.Of(call.Identity), (_stop ?? change).Elapsed, late.Count);
     }
 
-    /// <summary>A stop waits for the calls of all partitions.</summary>
     bool IsAwaitedByChange(IReadOnlyList<TurnRef> chain, TimeProvider time) =>
-        chain.Any(turn => _calls.Any(call => Is(call.Value, turn) && (IsStopping || IsClosed(call.Value.Partition, time))));
+        chain.Any(turn => _calls.Any(call => Is(call.Value, turn) && IsChanging(call.Value.Partition, time)));
+
+    bool IsChanging(uint partition, TimeProvider time) => IsStopping || IsClosed(partition, time) || _slow.Any(slow => slow.Partition == partition);
 
     bool IsClosed(long partition, TimeProvider time) =>
         (_closedAt.TryGetValue(partition, out var closedAt) && time.GetElapsedTime(closedAt) < 2 * LongestWait)
@@ -169,8 +194,19 @@ sealed partial class HandoverGate
         Message = "A planned change interrupts {Method} of grain {GrainKind}/{GrainIdentity}, which still runs after {Wait} ({Count} such calls)")]
     static partial void LogCutOff(ILogger logger, string method, string grainKind, string grainIdentity, TimeSpan wait, int count);
 
-    sealed record Stop(TimeProvider Time, long BeganAt, TimeSpan Patience)
+    sealed record SlowMethod(uint Partition, string Kind, string Name, Wait Change);
+
+    /// <summary>The time that one change, or the stop, gives the work in progress.</summary>
+    sealed class Wait(TimeProvider time, long beganAt, TimeSpan patience)
     {
-        public TimeSpan Elapsed => Time.GetElapsedTime(BeganAt);
+        public TimeProvider Time => time;
+
+        public long BeganAt => beganAt;
+
+        public TimeSpan Elapsed => time.GetElapsedTime(beganAt);
+
+        public TimeSpan Left => TimeSpan.FromTicks(Math.Max(0, (patience - Elapsed).Ticks));
+
+        public static Wait None(TimeProvider time) => new(time, time.GetTimestamp(), TimeSpan.Zero);
     }
 }

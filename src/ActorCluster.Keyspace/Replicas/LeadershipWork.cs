@@ -27,6 +27,7 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
 
     /// <summary>The transfers with which this node has tried to leave a group that the map moves away from it.</summary>
     readonly Dictionary<GroupId, (ulong ReplicasVersion, Task Transfer)> _leaving = [];
+    readonly Dictionary<GroupId, Task> _balancing = [];
 
     readonly LeaderBalance _balance = new(services.Options.LeaderBalance);
     readonly long _startedAt = services.Time.GetTimestamp();
@@ -77,7 +78,10 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         var led = _led.Keys.Select(map.ByGroup).OfType<PartitionView>();
         foreach (var (partition, to) in _balance.Decide(now, services.State.Self, led, IsUp))
         {
-            if (services.State.Replica(partition.Group) is { } replica) _ = services.State.Handovers.TransferAsync(replica, to, services.Time);
+            // A transfer can wait for slow calls for longer than the balancer's interval.
+            if (_balancing.GetValueOrDefault(partition.Group) is { IsCompleted: false }) continue;
+            if (services.State.Replica(partition.Group) is { } replica)
+                _balancing[partition.Group] = services.State.Handovers.TransferAsync(replica, to, services.Time);
         }
     }
 
@@ -174,6 +178,7 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         {
             _led.Remove(group);
             _leaving.Remove(group);
+            _balancing.Remove(group);
             context.System.Root.Stop(led.Grain);
             Publish(context, group, led.Term, leads: false);
         }

@@ -18,7 +18,7 @@ interface IAttempt
 /// <summary>An attempt that an earlier activation started, and that may still run on that activation's node.</summary>
 /// <param name="number">The number of the attempt.</param>
 /// <param name="nowMs">The present time.</param>
-/// <param name="hasHeartbeats">Whether it outlives every move. Any other step does so only if its node shuts down, and then reports at once.</param>
+/// <param name="hasHeartbeats">Whether it outlives every move. Any other step does so only if its node shuts down, and then reports promptly.</param>
 sealed class RemoteAttempt(int number, long nowMs, bool hasHeartbeats = true) : IAttempt
 {
     /// <summary>The attempt counts as lost if it has not reported for this long.</summary>

@@ -28,15 +28,15 @@ public sealed class GracefulStopTests : FailoverTest
         Run(AddJobs, async () =>
         {
             await Probe("a").Balance();
-            var call = StartAsync(number: 0, ms: 8_000, isSent);
+            var call = StartAsync(number: 0, ms: 12_000, isSent);
             await Delay(500);
 
-            var stop = StopAsync(TimeSpan.FromSeconds(60));
+            var stop = TransferAsync(TimeSpan.FromSeconds(60));
             var quick = Script(me => me.Delay(5));
             while (!stop.IsCompleted) Assert.InRange(await SecondsOfAsync(Probe("b").Batched(quick)), 0, 2);
             await call;
 
-            Assert.InRange(await stop, 7, 10);
+            Assert.InRange(await stop, 11, 14);
             await SettledAsync("a");
             Assert.Equal([0], _started);
         });
@@ -60,10 +60,29 @@ public sealed class GracefulStopTests : FailoverTest
             });
             await Delay(4_000);
 
-            Assert.InRange(await StopAsync(TimeSpan.FromSeconds(60)), 2, 7);
+            Assert.InRange(await TransferAsync(TimeSpan.FromSeconds(60)), 2, 7);
             await jobs;
             await SettledAsync("a");
             Assert.Equal(Enumerable.Range(0, Jobs), _started.Order());
+        });
+    }
+
+    /// <summary>The balancer gives a restarted node its partitions back, so this is part of every rolling restart.</summary>
+    [Theory]
+    [InlineData(0, 8_000, 1)]
+    [InlineData(2, 8_000, 1)]
+    [InlineData(0, 15_000, 2)]
+    public void G7_Any_other_planned_change_waits_ten_seconds(int applicationNodes, int ms, int runs)
+    {
+        Options = Options with { ApplicationNodes = applicationNodes };
+        Run(AddJobs, async () =>
+        {
+            await StartAsync(number: 0, ms, isSent: true);
+            await Delay(500);
+
+            Assert.InRange(await TransferAsync(patience: null), 7, 12);
+            await SettledAsync("a");
+            Assert.Equal(runs, _started.Count);
         });
     }
 
@@ -73,7 +92,7 @@ public sealed class GracefulStopTests : FailoverTest
         await StartAsync(number: 0, ms: 15_000, isSent: true);
         await Delay(500);
 
-        Assert.InRange(await StopAsync(TimeSpan.FromSeconds(5)), 5, 7);
+        Assert.InRange(await TransferAsync(TimeSpan.FromSeconds(5)), 5, 7);
         await SettledAsync("a");
         Assert.Equal([0, 0], _started);
     });
@@ -99,12 +118,12 @@ public sealed class GracefulStopTests : FailoverTest
         ? Probe("sender").Batched(Script(me => me.Send(to => to.SlowJob($"{number}").Work(number, ms))))
         : Client.SlowJob($"{number}").Work(number, ms);
 
-    /// <summary>Begins to stop the leader, and returns the seconds until another node leads.</summary>
-    Task<double> StopAsync(TimeSpan patience)
+    /// <summary>Transfers the leadership, as part of a stop if that has a patience, and returns the seconds that this takes.</summary>
+    Task<double> TransferAsync(TimeSpan? patience)
     {
         var leader = Cluster.Run.Nodes.First(node => node == Cluster.Run.LeaderOf("a"));
         var next = Cluster.Run.Nodes.First(node => node != leader);
-        Cluster.Run.Running(leader)!.BeginStop(patience);
+        if (patience is { } ofStop) Cluster.Run.Running(leader)!.BeginStop(ofStop);
         Cluster.Run.PlanTransfer("a", next);
         return SecondsOfAsync(UntilMovedAsync());
 

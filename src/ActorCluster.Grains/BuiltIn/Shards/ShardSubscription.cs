@@ -81,7 +81,7 @@ sealed class ShardSubscription(TopicShardGrain shard, TopicCursor cursor)
         }
         else
         {
-            // An operator who retries a batch accepts that its calls are repeated, and needs to find the event that fails.
+            // An operator who retries a batch accepts that its calls are duplicated, and needs to find the event that fails.
             if (sent.Events > 1) state.SinglesUntil = sent.LastIndex;
             var position = _log.At(state.Index).Position;
             _parked.Add(tag.Key, new TopicParkedKey { Subscription = Kind, Key = tag.Key, Position = position, Failure = receipt.Failure });

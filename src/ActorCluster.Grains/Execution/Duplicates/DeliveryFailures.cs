@@ -4,8 +4,8 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
-/// Handles a message, a reminder or a batch of events whose handler has failed by itself. Its retry normally makes new calls, so this class marks the
-/// failure where that would repeat an effect that the handler cannot know about.
+/// Handles a message, a reminder or a batch of events whose handler has failed. Its retry normally makes new calls, so this class marks the
+/// failure where that would duplicate an effect that the handler cannot know about.
 /// </summary>
 static class DeliveryFailures
 {

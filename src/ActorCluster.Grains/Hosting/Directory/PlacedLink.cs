@@ -132,7 +132,7 @@ sealed class PlacedLink(
             gate.Enter(attempt.Running, new DrainedCall(_activation.Partition, _activation.Kind, _activation.Identity, call.MessageType));
         }
 
-        var timeoutMs = gate.IsStopping ? hosts.Catalog.Find(_activation.Kind)?.Find(call.MessageType)?.TimeoutMs : null;
+        var timeoutMs = gate.HasSlowMethods ? hosts.Catalog.Find(_activation.Kind)?.Find(call.MessageType)?.TimeoutMs : null;
         return !PlannedTransfers.Defers(call, timeoutMs > 0 ? TimeSpan.FromMilliseconds((long)timeoutMs) : null, _activation, placed.Log, execution);
     }
 
