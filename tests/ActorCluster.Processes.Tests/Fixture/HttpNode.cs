@@ -61,6 +61,8 @@ sealed class HttpNode : IDisposable
         }
     }
 
+    public Task<string> MetricsAsync() => _http.GetStringAsync("/metrics", Soon);
+
     public async Task<MembersView?> MembersAsync() => MembersView.From(await SendAsync(HttpMethod.Get, "/v1/members", null, DefaultDeadlineMs));
 
     /// <summary>Returns the groups as this node sees them, or null if it does not respond.</summary>

@@ -74,6 +74,9 @@ sealed class NodeProcess : IDisposable
 
     public bool IsPaused => _paused;
 
+    /// <summary>The number of errors that the node has logged in all its runs.</summary>
+    public int LoggedErrors { get; private set; }
+
     public void Start()
     {
         if (IsRunning) return;
@@ -189,8 +192,8 @@ sealed class NodeProcess : IDisposable
     [
         "--name", s.Name, "--listen", s.Address, "--http", $"{s.Host}:{s.HttpPort}", "--seeds", s.Seeds,
         "--expect", $"{s.Expect}", "--data", s.DataDirectory, "--partitions", $"{s.Partitions}", "--replication-factor", "3",
-        "--snapshot-entries", $"{s.SnapshotEntries}", "--placement-interval", s.PlacementInterval, "--lease-reads",
-        s.LeaseReads ? "true" : "false",
+        "--placement-interval", s.PlacementInterval, "--lease-reads", s.LeaseReads ? "true" : "false",
+        .. s.More.Contains("--snapshot-entries") ? [] : (string[])["--snapshot-entries", $"{s.SnapshotEntries}"],
         .. s.ServesOlder
             ?
             [
@@ -211,6 +214,8 @@ sealed class NodeProcess : IDisposable
         if (line is null) return;
         lock (_output)
         {
+            // The standalone node and .NET's console logger mark an error differently.
+            if (line.StartsWith("fail:", StringComparison.Ordinal) || line.Split(' ') is [_, "fail", ..]) LoggedErrors++;
             if (_output.Count == KeptLines) _output.Dequeue();
             _output.Enqueue(string.Create(CultureInfo.InvariantCulture, $"[{Name}] {line}"));
         }

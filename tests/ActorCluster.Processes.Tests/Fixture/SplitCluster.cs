@@ -23,7 +23,7 @@ sealed class SplitCluster : IAsyncDisposable
     /// A busy machine stalls a process for longer than the default timeouts, which causes a correct election. With these settings, only a storage
     /// node that is silent for five seconds does.
     /// </summary>
-    static readonly string[] Timeouts = ["--election-ticks-min", "100", "--probe-misses", "20", "--leader-balance-after", "100ms"];
+    public static readonly string[] Timeouts = ["--election-ticks-min", "100", "--probe-misses", "20"];
 
     readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("actorcluster-split-");
     readonly TestAuthority _authority = new("the cluster");
@@ -39,6 +39,8 @@ sealed class SplitCluster : IAsyncDisposable
 
     /// <summary>Gets an operator's client. Its requests outlast every fault.</summary>
     public ActorClusterClient Client => _client!;
+
+    public IReadOnlyList<NodeProcess> Storage => _storage!.Nodes;
 
     /// <summary>Gets or sets the function that returns additional arguments for an application node.</summary>
     public Func<NodeSettings, string[]> Arguments { get; set; } = _ => [];
@@ -171,6 +173,7 @@ sealed class SplitCluster : IAsyncDisposable
         [
             "--tls-certificate", tls.Certificate, "--tls-key", tls.Key, "--tls-authority", tls.Authority, "--tls-member-name", MemberName,
             "--tokens", "true", "--cluster-secret", secret, .. Timeouts, .. more,
+            .. more.Contains("--leader-balance-after") ? [] : (string[])["--leader-balance-after", "100ms"],
         ];
         _storage = await (_network is null
             ? ProcessCluster.StartAsync(Partitions, nodes: StorageNodes, more: _ => options, token: Secret)
