@@ -1,4 +1,5 @@
 using ActorCluster.Rollout.Tests.Fixture;
+using ActorCluster.Testing.Checkouts;
 using Application;
 using Xunit.Abstractions;
 
@@ -32,10 +33,10 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact(FullSuite.Variable)]
-    public async Task An_a1344b6e_cluster_upgrades_node_by_node_under_load()
+    public async Task An_a1344b6e_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout()
     {
-        var result = await UpgradeAsync("a1344b6e", capability: 8, version: 4, operationsPerStep: 100);
-        AssertServed(result, LoanMethods);
+        var result = await UpgradeAsync("a1344b6e", capability: 8, version: 6, operationsPerStep: 200, afterward: KillDuringCheckoutsAsync);
+        AssertServed(result, [.. LoanMethods, "Checkout", "SentCheckout"]);
     }
 
     [LongFact("ROLLOUTS")]
@@ -125,7 +126,27 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(methods.Order(), result.Attempts.Select(attempt => attempt.Method).Distinct().Order());
     }
 
-    async Task<Reconciliation> UpgradeAsync(string commit, uint capability, int version, int operationsPerStep)
+    /// <summary>Kills nodes until an unstable checkout has run again, which the release would have paid twice.</summary>
+    async Task KillDuringCheckoutsAsync(ApplicationCluster cluster, string assembly)
+    {
+        const int MostKills = 9;
+        var load = new CheckoutLoad(cluster.Client);
+        var results = await load.RunAsync(async () =>
+        {
+            for (var kill = 0; kill < MostKills && !load.Results.Any(result => result.IsRejectedRepeat); kill++)
+            {
+                await cluster.KillAndRestartAsync((kill + 1) % ApplicationCluster.Size, assembly);
+                await load.ProgressAsync();
+            }
+        });
+        output.WriteLine($"After the upgrade: {CheckoutLoad.Summarize(results)}");
+        await load.VerifyAsync();
+        CheckoutLoad.AssertNone("stable checkouts have failed", results.Where(result => result is { Basket.IsStable: true, Failure: not null }));
+        Assert.Contains(results, result => result.IsRejectedRepeat);
+    }
+
+    async Task<Reconciliation> UpgradeAsync(
+        string commit, uint capability, int version, int operationsPerStep, Func<ApplicationCluster, string, Task>? afterward = null)
     {
         var release = await Checkout.BuildReleaseAsync(commit);
         var compiledByRelease = await release.CompileAsync(version, Folder("compiled-by-release"));
@@ -152,6 +173,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         var result = await Reconciliation.VerifyAsync(cluster, client, await client.StopLoadAsync());
         output.WriteLine(result.Summary);
         Assert.Empty(result.DeadLetters);
+        if (afterward is not null) await afterward(cluster, recompiled);
         return result;
     }
 

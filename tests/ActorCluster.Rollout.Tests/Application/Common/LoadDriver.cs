@@ -8,7 +8,12 @@ namespace Application;
 /// <summary>Runs numbered operations at a bounded rate and records how each one ended. It never resends an operation.</summary>
 sealed class LoadDriver(ActorClusterClient client, long firstOperation)
 {
+#if CHECKOUTS
+    // Checkouts replace half of the operations, so the others keep their rate.
+    const int Workers = 16;
+#else
     const int Workers = 8;
+#endif
     const int MaxOperations = 100_000;
     const string KeyPrefix = "counts/";
 
@@ -30,6 +35,9 @@ sealed class LoadDriver(ActorClusterClient client, long firstOperation)
             effects.AddRange(await Workload.ReadAccountAsync(client, Operations.AccountOf(i), Operations.LedgerOf(i)));
         foreach (var operation in effects.Select(effect => effect.Operation).Where(Operations.IsCorrected).Distinct().ToList())
             effects.AddRange(await Workload.ReadLedgerAsync(client, Operations.CorrectionOf(operation)));
+#if CHECKOUTS
+        effects.AddRange(await Workload.ReadCheckoutsAsync(client));
+#endif
         await foreach (var item in client.Kv.ScanAsync(new() { Prefix = KeyPrefix }))
         {
             var operation = long.Parse(item.Key[KeyPrefix.Length..], CultureInfo.InvariantCulture);
