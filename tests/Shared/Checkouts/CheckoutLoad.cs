@@ -82,7 +82,7 @@ sealed class CheckoutLoad(ActorClusterClient client)
             () => $"{_results.Count} of {goal} checkouts have ended");
     }
 
-    /// <summary>Lets more customers buy the offer at once than its queue can hold. Call this during <see cref="RunAsync"/>.</summary>
+    /// <summary>Lets more customers buy the offer concurrently than its queue can hold. Call this during <see cref="RunAsync"/>.</summary>
     public Task BurstAsync() => Task.WhenAll(Enumerable.Range(0, BurstSize).Select(_ => CheckOutAsync(isStableOnly: false, isOffer: true)));
 
     /// <summary>Asserts that no checkout has changed a grain twice, and that each result agrees with its effects.</summary>
