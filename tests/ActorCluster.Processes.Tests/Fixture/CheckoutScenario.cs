@@ -201,7 +201,7 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         return busiest;
     }
 
-    Task ReadyAsync() => Eventually.HoldsAsync(WaitTimeout, async () =>
+    Task ReadyAsync() => Eventually.HoldsAsync(SplitCluster.Patience, async () =>
     {
         foreach (var node in nodes)
         {

@@ -15,7 +15,7 @@ sealed class SplitCluster : IAsyncDisposable
     const string MemberName = "storage";
 
     /// <summary>The limit for every wait. Eight nodes that start together on a busy machine need minutes.</summary>
-    static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     static readonly string Secret = new('s', 40);
 
