@@ -8,12 +8,17 @@ namespace ActorCluster.Simulation.Tests.Model;
 /// <summary>The cluster on which programs run. This base class leaves it healthy.</summary>
 class Conditions
 {
-    public virtual bool HasFailovers => false;
+    /// <summary>Gets what adapts the programs and checks their results, or null if they must match the model as generated.</summary>
+    public Workload? Workload { get; init; }
+
+    /// <summary>Gets whether handlers may run again. The programs then use only what guarantee G12 covers.</summary>
+    public virtual bool MayRunAgain => Workload is not null;
 
     public virtual TimeSpan RequestTimeout => ProgramRunner.Options.Grains.RequestTimeout;
 
     /// <inheritdoc cref="SequentialModel.FindUnspecified"/>
-    public virtual Step? FindUnspecified(Step program) => SequentialModel.FindUnspecified(program);
+    public Step? FindUnspecified(Step program) =>
+        (MayRunAgain ? FindUncovered(program, []) : null) ?? SequentialModel.FindUnspecified(program) ?? Workload?.FindUnspecified(program);
 
     public virtual GrainSimulationOptions Apply(GrainSimulationOptions options) => options;
 
@@ -25,6 +30,25 @@ class Conditions
     /// <summary>Returns an identity in each partition.</summary>
     protected static string[] IdentitiesOf(GrainCluster cluster) =>
         [.. Enumerable.Range(0, 100).Select(number => $"{number}").DistinctBy(cluster.Run.GroupOfGrain)];
+
+    /// <param name="parent">The step whose body is searched.</param>
+    /// <param name="waiting">The grains that wait for it.</param>
+    static Step? FindUncovered(Step parent, Target[] waiting) => parent.Body
+        .Select(step => IsCovered(step, waiting) ? FindUncovered(step, WaitingFor(step, waiting)) : step)
+        .FirstOrDefault(step => step is not null);
+
+    static Target[] WaitingFor(Step step, Target[] waiting) =>
+        step.Op != Op.Call ? waiting : step.IsAwaited() ? [.. waiting, step.Target] : [step.Target];
+
+    static bool IsCovered(Step step, Target[] waiting) => step.Op switch
+    {
+        // A failover loses fields, timers and calls that nothing awaits, and interrupts reentrant calls.
+        Op.Call when step.Target.Form == Form.InMemory || step.IsReentrant() => false,
+        Op.Call when step.IsAwaited() => !waiting.Contains(step.Target),
+        Op.Call => step.IsMessage(),
+        Op.Block => waiting is [],
+        _ => true,
+    };
 }
 
 /// <summary>One node leads all partitions, and has none of the kinds.</summary>
@@ -63,17 +87,15 @@ sealed class LostApplicationNodes(PlantedFault? fault = null) : Failovers(fault)
     }
 }
 
-/// <summary>Leaders are killed while the handlers are between their calls. The programs use only what guarantee G12 covers.</summary>
+/// <summary>Leaders are killed while the handlers are between their calls.</summary>
 class Failovers(PlantedFault? fault = null) : Conditions
 {
     const int Kills = 4;
     const int LongestCalmMs = 120;
 
-    public override bool HasFailovers => true;
+    public override bool MayRunAgain => true;
 
     public override TimeSpan RequestTimeout => TimeSpan.FromMinutes(1);
-
-    public override Step? FindUnspecified(Step program) => FindUncovered(program, []) ?? base.FindUnspecified(program);
 
     public override GrainSimulationOptions Apply(GrainSimulationOptions options) => options with
     {
@@ -97,23 +119,4 @@ class Failovers(PlantedFault? fault = null) : Conditions
     }
 
     protected virtual Task KillAsync(GrainCluster cluster, string identity) => cluster.FailLeaderAsync(identity);
-
-    /// <param name="parent">The step whose body is searched.</param>
-    /// <param name="waiting">The grains that wait for it.</param>
-    static Step? FindUncovered(Step parent, Target[] waiting) => parent.Body
-        .Select(step => IsCovered(step, waiting) ? FindUncovered(step, WaitingFor(step, waiting)) : step)
-        .FirstOrDefault(step => step is not null);
-
-    static Target[] WaitingFor(Step step, Target[] waiting) =>
-        step.Op != Op.Call ? waiting : step.IsAwaited() ? [.. waiting, step.Target] : [step.Target];
-
-    static bool IsCovered(Step step, Target[] waiting) => step.Op switch
-    {
-        // A failover loses fields, timers and calls that nothing awaits, and interrupts reentrant calls.
-        Op.Call when step.Target.Form == Form.InMemory || step.IsReentrant() => false,
-        Op.Call when step.IsAwaited() => !waiting.Contains(step.Target),
-        Op.Call => step.IsMessage(),
-        Op.Block => waiting is [],
-        _ => true,
-    };
 }

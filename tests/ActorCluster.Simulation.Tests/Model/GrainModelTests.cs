@@ -15,6 +15,7 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     const int QuickPrograms = 300;
     const int QuickProgramsWithFaults = 150;
     const int QuickDataPrograms = 100;
+    const int QuickProgramsPerWorkload = 50;
 
     [Fact]
     public void Generated_programs_follow_the_rules() => AssertFollowRules(new Conditions(), QuickPrograms);
@@ -41,6 +42,42 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     [InlineData(PlantedFault.RecordExpiresImmediately)]
     public void A_planted_fault_in_the_deduplication_is_found(PlantedFault fault) =>
         Assert.NotNull(FindFailures(new Failovers(fault), Seeds(1, 1_000)).FirstOrDefault(failure => failure.Symptom == "at the end"));
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void G12_An_unstable_argument_is_reported_and_repeats_nothing(bool onApplicationNodes)
+    {
+        var workload = new UnstableArguments();
+        AssertFollowRules(WithKills(onApplicationNodes, workload), QuickProgramsPerWorkload);
+        output.WriteLine($"Endings: {string.Join(", ", workload.Endings)}");
+        Assert.Equal(Enum.GetValues<Ending>(), workload.Endings.Keys.Order());
+        Assert.Equal([Argument.RequestedAt, Argument.NewGuid], workload.Replayed.Order());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void G12_A_retry_after_a_transient_failure_continues_the_run(bool onApplicationNodes)
+    {
+        var workload = new TransientFailures();
+        var conditions = onApplicationNodes ? new OnApplicationNodes { Workload = workload } : new Conditions { Workload = workload };
+        AssertFollowRules(conditions, QuickProgramsPerWorkload);
+        output.WriteLine($"{workload.Retries} retries, {workload.Replays} replays");
+        Assert.True(workload is { Retries: > 0, Replays: > 0 }, "No delivery was retried after one of its calls had taken effect.");
+    }
+
+    [Fact]
+    public void G12_It_continues_the_run_while_leaders_are_killed() =>
+        AssertFollowRules(new Failovers { Workload = new TransientFailures() }, QuickProgramsPerWorkload);
+
+    [Fact]
+    public void A_planted_repeat_is_found_with_unstable_arguments() =>
+        AssertFindsRepeat(new Failovers(PlantedFault.NoSlot) { Workload = new UnstableArguments() });
+
+    [Fact]
+    public void A_planted_repeat_is_found_with_transient_failures() =>
+        AssertFindsRepeat(new Conditions { Workload = new TransientFailures(PlantedFault.RetryIsNewRun) });
 
     [Fact]
     public void The_quick_programs_use_every_feature()
@@ -91,6 +128,12 @@ public sealed class GrainModelTests(ITestOutputHelper output)
                 + $"First seeds: {string.Join(", ", failures.Take(20).Select(failure => failure.Seed))}");
     }
 
+    static void AssertFindsRepeat(Conditions conditions) =>
+        Assert.Contains(FindFailures(conditions, Seeds(1, 1_000)), failure => failure.Symptom == Workload.Repeat);
+
+    static Failovers WithKills(bool onApplicationNodes, Workload workload) =>
+        onApplicationNodes ? new LostApplicationNodes { Workload = workload } : new Failovers { Workload = workload };
+
     static IEnumerable<Counterexample> FindFailures(Conditions conditions, IEnumerable<ulong> allSeeds)
     {
         foreach (var seeds in allSeeds.GroupBy(ProgramRunner.ClusterOf))
@@ -118,7 +161,7 @@ public sealed class GrainModelTests(ITestOutputHelper output)
 
     static HashSet<object> FeaturesOf(Step program) =>
     [
-        .. program.Flatten().SelectMany(step => new Enum[] { step.Op, step.Store, step.Method, step.Origin, step.Target.Form }),
+        .. program.Flatten().SelectMany(step => new Enum[] { step.Op, step.Store, step.Method, step.Origin, step.Argument, step.Target.Form }),
         .. SequentialModel.Predict(program)[0].Situations,
         .. program.Calls().Where(call => call.Method != Method.Plain).SelectMany(CombinationsOf),
     ];

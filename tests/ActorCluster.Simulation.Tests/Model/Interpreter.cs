@@ -1,4 +1,6 @@
 using System.Globalization;
+using ActorCluster.Grains;
+using ActorCluster.Protocol;
 
 namespace ActorCluster.Simulation.Tests.Model;
 
@@ -8,17 +10,29 @@ sealed class Interpreter(IGrainCaller grains, TimeProvider time, GrainAccess? ac
     const int PaddingLength = 2_048;
     const string ContextKey = "step";
 
+    /// <summary>The internal exception with which a built-in grain rejects a call as <c>Overloaded</c>.</summary>
+    static readonly Type RetryLater = typeof(Turn).Assembly.GetType("ActorCluster.Grains.RetryLaterException", throwOnError: true)!;
+
     GrainAccess Grain => access ?? throw new InvalidOperationException("A client or a worker has no state.");
 
     public static InvalidOperationException ExceptionOf(int step) => new($"Step {step} throws.");
 
-    public static string Describe(Exception error) => $"{error.GetType().Name}: {error.Message}";
+    public static string Describe(Exception error) =>
+        $"{(error is RequestFailedException failed ? failed.Outcome : error.GetType().Name)}: {error.Message}";
+
+    /// <summary>Returns the text that precedes the value of an argument in a request.</summary>
+    public static string LabelOf(Argument argument) => $"{argument} is ";
 
     /// <summary>Runs a body without touching a task, so that the runtime can batch the handler.</summary>
-    public Observation[] Run(Step parent) => [.. parent.Body.SelectMany(Execute)];
+    public Observation[] Run(Step parent)
+    {
+        RejectIfBusy(parent);
+        return [.. parent.Body.SelectMany(Execute)];
+    }
 
     public async Task<Observation[]> RunAsync(Step parent)
     {
+        RejectIfBusy(parent);
         List<Observation> seen = [];
         foreach (var step in parent.Body) seen.AddRange(await ExecuteAsync(step));
         return [.. seen];
@@ -45,7 +59,7 @@ sealed class Interpreter(IGrainCaller grains, TimeProvider time, GrainAccess? ac
                 return [];
             case Op.Parallel:
                 var replies = await Task.WhenAll(step.Body.Select(ExecuteAsync));
-                return [.. replies.SelectMany(reply => reply)];
+                return [.. replies.SelectMany(branch => branch)];
             case Op.SetContext:
                 RequestContext.Set(ContextKey, $"{step.Id}");
                 return await RunAsync(step);
@@ -53,7 +67,10 @@ sealed class Interpreter(IGrainCaller grains, TimeProvider time, GrainAccess? ac
             case Op.Try: return await TryAsync(step);
             case Op.Block: return await grains.RunTransactionAsync(() => RunAsync(step));
             case Op.InvalidCall: return await grains.GetGrain<ISteps>("", Form.Json.Kind()).Plain(step);
-            default: return await CallAsync(step);
+            default:
+                var reply = await CallAsync(WithValue(step));
+                if (step.PauseMs > 0) await Task.Delay(TimeSpan.FromMilliseconds(step.PauseMs), time);
+                return reply;
         }
     }
 
@@ -70,7 +87,7 @@ sealed class Interpreter(IGrainCaller grains, TimeProvider time, GrainAccess? ac
             case Op.Throw: throw ExceptionOf(step.Id);
             case Op.Write: Append(step, Grain.Load(step.Store)); break;
             case Op.Pad: Grain.Pad(new string('x', PaddingLength)); break;
-            default: Schedule(step); break;
+            default: Schedule(WithValue(step)); break;
         }
 
         return [];
@@ -152,6 +169,24 @@ sealed class Interpreter(IGrainCaller grains, TimeProvider time, GrainAccess? ac
         Method.Reentrant => [Reentrant] () => RunAsync(call),
         _ => () => RunAsync(call),
     };
+
+    static Step WithValue(Step call) => call.Argument == Argument.None
+        ? call
+        : call with { Value = LabelOf(call.Argument) + ValueOf(call.Argument, Turn.Current!) };
+
+    static string ValueOf(Argument argument, Turn turn) => argument switch
+    {
+        Argument.RequestedAt => $"{turn.RequestedAt.UtcTicks}",
+        Argument.NewGuid => $"{turn.NewGuid()}",
+        _ => $"{turn.Now.UtcTicks}",
+    };
+
+    /// <summary>Gives the caller the failure of a full queue.</summary>
+    static void RejectIfBusy(Step call)
+    {
+        if (call.BusyMs > 0 && Turn.Current!.Now < Turn.Current.RequestedAt.AddMilliseconds(call.BusyMs))
+            throw (Exception)Activator.CreateInstance(RetryLater, $"step {call.Id} finds {call.Target} busy", Array.Empty<string>())!;
+    }
 
     static string KeyOf(Step step) => $"{step.Tenant}-{step.Id}";
 

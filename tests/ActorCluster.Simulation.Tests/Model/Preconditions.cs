@@ -59,7 +59,7 @@ static class Preconditions
     static bool IsWellFormed(Step step, Step parent, Step? handler)
     {
         if (step.Op == Op.Call && !step.Target.Form.Has(step.Method, step.Origin)) return false;
-        if (handler is null) return !NeedsGrain(step) && step.Origin != Origin.Discard;
+        if (handler is null) return !NeedsGrain(step) && step.Origin != Origin.Discard && step.Argument == Argument.None;
 
         var form = handler.Target.Form;
         var isLast = step.Id == handler.Body[^1].Id;

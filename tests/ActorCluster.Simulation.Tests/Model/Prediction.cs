@@ -31,6 +31,9 @@ sealed class Prediction
     /// <summary>Gets the committed sends and events.</summary>
     public List<(Target Sender, Step Call)> Messages { get; } = [];
 
+    /// <summary>Gets the messages whose handlers fail, and which therefore become dead letters.</summary>
+    public List<Step> FailedMessages { get; } = [];
+
     /// <summary>Gets the grains that the program leaves active, unless they are also in <see cref="MaybeActive"/>.</summary>
     public HashSet<Target> Active { get; } = [];
 
@@ -50,6 +53,15 @@ sealed class Prediction
             .Concat(outcome.IsListed.Select(listed => Compare(listed.Key, listed.Value)))
             .FirstOrDefault(difference => difference is not null);
 
+    /// <summary>Returns how a cell differs from the model if the optional steps may not have taken effect, or null.</summary>
+    public string? ComparePartial(Content content, IReadOnlySet<int> optional)
+    {
+        var (dispensable, required) = (Committed(content.Cell).Where(optional.Contains), Committed(content.Cell).Except(optional));
+        return required.Order().SequenceEqual(content.Marks.Except(dispensable).Order())
+            ? null
+            : $"after a reported failure: {content}; expected {Show(required)} and any of {Show(dispensable)}";
+    }
+
     string? Compare(Expected expected, Observation? seen, Outcome outcome) => expected switch
     {
         _ when seen is null || seen.Step != expected.Step => $"the reply lacks step {expected.Step}",
@@ -58,7 +70,7 @@ sealed class Prediction
         ExpectedTry { Thrown: { } thrown } caught => Compare(caught, thrown, seen.Error, outcome.HasOriginalExceptions),
         ExpectedContext context when seen.Marks.Cast<int?>().SingleOrDefault() != context.Id =>
             $"step {seen.Step} had the request context {Show(seen.Marks)}; expected [{context.Id}]",
-        ExpectedRead read => Compare(read, seen.Marks, outcome.HasFailovers),
+        ExpectedRead read => Compare(read, seen.Marks, outcome.MayRunAgain),
         _ => null,
     };
 
@@ -105,13 +117,12 @@ sealed class Prediction
 
     string? Compare(Content content)
     {
-        var (cell, marks, when) = content;
-        var found = $"{when}, {cell} is {Show(marks)}";
-        if (!marks.Order().SequenceEqual(Committed(cell).Order())) return $"{found}; expected {Show(Committed(cell))}";
+        var (cell, marks, _) = content;
+        if (!marks.Order().SequenceEqual(Committed(cell).Order())) return $"{content}; expected {Show(Committed(cell))}";
         foreach (var commit in Commits.Where(commit => commit.Key == cell))
         {
             var positions = commit.Select(mark => Array.IndexOf(marks, mark)).ToList();
-            if (positions.Max() - positions.Min() >= positions.Count) return $"{found}; another turn ran within {Show(commit)}";
+            if (positions.Max() - positions.Min() >= positions.Count) return $"{content}; another turn ran within {Show(commit)}";
         }
 
         return null;

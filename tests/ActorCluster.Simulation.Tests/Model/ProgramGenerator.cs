@@ -21,26 +21,33 @@ sealed class ProgramGenerator
     readonly Origin[] _origins;
     int _budget;
 
-    ProgramGenerator(ulong seed)
+    ProgramGenerator(ulong seed, Offer offer)
     {
         _random = new Xoshiro256(seed);
-        _grains = Many(2, 4, number => new Target(number, Pick(Enum.GetValues<Form>()), _random.Chance(0.5)));
+        _grains = Many(2, 4, number => new Target(number, Pick(offer.Forms), _random.Chance(0.5)));
         Op[] optional =
         [
             Op.Update, Op.Mutate, Op.Delay, Op.Throw, Op.Throw, Op.Try, Op.Parallel, Op.Block, Op.InvalidCall,
             Op.Keep, Op.Deactivate, Op.StayActive, Op.SetContext,
         ];
         _ops = [Op.Call, Op.Call, Op.Call, Op.Write, Op.Write, Op.Read, .. Favor(optional, 4)];
-        _methods = [Method.Plain, .. Favor(Enum.GetValues<Method>(), 3)];
-        _origins = [Origin.Await, Origin.Await, .. _random.Chance(0.6) ? Favor(Enum.GetValues<Origin>(), 2) : []];
+        _methods = [Method.Plain, .. Favor(offer.Methods, 3)];
+        _origins = [Origin.Await, Origin.Await, .. _random.Chance(0.6) ? Favor(offer.Origins, 2) : []];
     }
 
-    public static Step Generate(ulong seed, Conditions conditions)
+    /// <summary>Returns the program of a seed. For a workload, that is the first relevant one of a sequence that the seed determines.</summary>
+    public static Step Generate(ulong seed, Conditions conditions) => Enumerable.InfiniteSequence(seed, 1UL << 32)
+        .Select(candidate => GenerateOne(candidate, conditions))
+        .First(program => conditions.Workload?.IsRelevant(program) != false);
+
+    static Step GenerateOne(ulong seed, Conditions conditions)
     {
-        var generator = new ProgramGenerator(seed);
+        var generator = new ProgramGenerator(seed, conditions.Workload is null ? Offer.All : Offer.Covered);
         var id = 0;
         var rounds = generator.Many(1, 3, _ => generator.Round());
-        var program = new Step(Op.Try, rounds).Map(step => step with { Id = id++ });
+        var program = new Step(Op.Try, rounds);
+        if (conditions.Workload is { } workload) program = workload.Adapt(program, generator._random);
+        program = program.Map(step => step with { Id = id++ });
         while (program.Flatten().ElementAtOrDefault(MaxSteps) is { } excess) program = program.Replace(excess);
         while (conditions.FindUnspecified(program) is { } step) program = program.Replace(step);
         return program;
@@ -140,4 +147,16 @@ sealed class ProgramGenerator
     T[] Favor<T>(T[] items, int max) => [.. Many(1, max, _ => Pick(items)).SelectMany(item => Enumerable.Repeat(item, 2))];
 
     T[] Many<T>(int min, int max, Func<int, T> create) => [.. Enumerable.Range(0, min + _random.Next(max - min + 1)).Select(create)];
+
+    /// <summary>The features from which a program picks its own.</summary>
+    sealed record Offer(Form[] Forms, Method[] Methods, Origin[] Origins)
+    {
+        public static readonly Offer All = new(Enum.GetValues<Form>(), Enum.GetValues<Method>(), Enum.GetValues<Origin>());
+
+        /// <summary>Lacks what guarantee G12 does not cover, because pruning that would leave few nested calls.</summary>
+        public static readonly Offer Covered = new(
+            [.. All.Forms.Except([Form.InMemory, Form.Reentrant])],
+            [.. All.Methods.Except([Method.Reentrant])],
+            [.. All.Origins.Except([Origin.Timer, Origin.DelegateTimer, Origin.OneWay, Origin.Discard])]);
+    }
 }

@@ -4,14 +4,26 @@ using ActorCluster.Simulation.Grains;
 namespace ActorCluster.Simulation.Tests.Model;
 
 /// <summary>The marks of a cell after its program has ended.</summary>
-sealed record Content(Cell Cell, int[] Marks, string When);
+sealed record Content(Cell Cell, int[] Marks, string When)
+{
+    public override string ToString() => $"{When}, {Cell} is [{string.Join(", ", Marks)}]";
+}
+
+/// <summary>A dead letter, or an event that has parked its key.</summary>
+sealed record UndeliveredMessage(Target Receiver, string Reason);
 
 /// <summary>What a program did on the real runtime.</summary>
 sealed class Outcome
 {
+    /// <inheritdoc cref="Step.Tenant"/>
+    public int Tenant { get; init; }
+
     public Observation[] Replies { get; set; } = [];
 
     public List<Content> Contents { get; } = [];
+
+    /// <summary>Gets the messages that are no longer retried. They are only recorded for a <see cref="Workload"/>.</summary>
+    public List<UndeliveredMessage> Undelivered { get; } = [];
 
     /// <summary>Gets whether each grain was on the list of active grains after the program had ended.</summary>
     public Dictionary<Target, bool> IsListed { get; } = [];
@@ -19,8 +31,8 @@ sealed class Outcome
     /// <summary>Gets whether the nodes ran with the option <c>OriginalExceptions</c>.</summary>
     public bool HasOriginalExceptions { get; init; }
 
-    /// <summary>Gets whether leaders were killed, so that handlers may have run again and grains may have lost their activations.</summary>
-    public bool HasFailovers { get; init; }
+    /// <summary>Gets whether the run had faults, so that handlers may have run again and grains may have lost their activations.</summary>
+    public bool MayRunAgain { get; init; }
 
     /// <summary>Gets or sets a failure that no program may cause.</summary>
     public string? Error { get; set; }
@@ -56,12 +68,13 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
     public static string?[] Check(ulong seed, Step[] programs, Conditions conditions)
     {
         var options = conditions.Apply(Options with { Grains = Options.Grains with { OriginalExceptions = ClusterOf(seed) % 2 == 1 } });
-        var (isOriginal, hasFailovers) = (options.Grains.OriginalExceptions, conditions.HasFailovers);
-        Outcome[] outcomes = [.. programs.Select(_ => new Outcome { HasOriginalExceptions = isOriginal, HasFailovers = hasFailovers })];
+        options = conditions.Workload?.Apply(options) ?? options;
+        var (isOriginal, mayRunAgain) = (options.Grains.OriginalExceptions, conditions.MayRunAgain);
+        var outcomes = programs.Select((_, i) => new Outcome { Tenant = i, HasOriginalExceptions = isOriginal, MayRunAgain = mayRunAgain }).ToArray();
         try
         {
             GrainSimulation.Run(seed, _ => Kinds, cluster => RunAllAsync(cluster, programs, outcomes, conditions), options);
-            return [.. programs.Zip(outcomes, Compare)];
+            return [.. programs.Zip(outcomes, (program, outcome) => Compare(program, outcome, conditions.Workload))];
         }
         catch (GrainSimulationException e)
         {
@@ -75,10 +88,11 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         }
     }
 
-    static string? Compare(Step program, Outcome outcome)
+    static string? Compare(Step program, Outcome outcome, Workload? workload)
     {
         var differences = SequentialModel.Predict(program).Select(prediction => prediction.Compare(outcome)).ToList();
-        return differences.Contains(null) ? null : string.Join("\nor: ", differences.Distinct());
+        var difference = differences.Contains(null) ? null : string.Join("\nor: ", differences.Distinct());
+        return workload is null ? difference : workload.Check(program, outcome, difference);
     }
 
     static async Task RunAllAsync(GrainCluster cluster, Step[] programs, Outcome[] outcomes, Conditions conditions)
@@ -96,6 +110,11 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         var active = await ListActiveAsync(cluster);
         runners.ForEach(runner => runner.RecordActive(active));
         await Task.WhenAll(runners.Select(runner => runner.InspectAsync(hasRestarted: false)));
+        if (conditions.Workload is not null)
+        {
+            var undelivered = await ListUndeliveredAsync(cluster);
+            runners.ForEach(runner => runner.RecordUndelivered(undelivered));
+        }
 
         for (var node = 0; node < cluster.NodeCount; node++) await cluster.DeployAsync(node, Kinds);
         await cluster.HealAsync();
@@ -110,9 +129,24 @@ sealed class ProgramRunner(GrainCluster cluster, Step program, Outcome outcome)
         return active;
     }
 
+    /// <summary>Returns the failures of the dead letters and the parked keys, by the identities of their receivers.</summary>
+    static async Task<ILookup<string, string>> ListUndeliveredAsync(GrainCluster cluster)
+    {
+        var failures = cluster.DeadLetters.Select(letter => (letter.Identity, Reason: letter.Failure.Message)).ToList();
+        var topics = new TopicOperations(cluster.Client());
+        foreach (var topic in await topics.ListAsync())
+            failures.AddRange((await topics.GetStatusAsync(topic)).Parked.Select(parked => (parked.Key, parked.Failure)));
+        return failures.ToLookup(failure => failure.Identity, failure => failure.Reason);
+    }
+
+    void RecordUndelivered(ILookup<string, string> undelivered) => outcome.Undelivered.AddRange(
+        from call in program.Calls().DistinctBy(call => call.Target)
+        from reason in undelivered[call.Identity()]
+        select new UndeliveredMessage(call.Target, reason));
+
     void RecordActive(HashSet<GrainId> active)
     {
-        if (outcome.HasFailovers) return;
+        if (outcome.MayRunAgain) return;
         foreach (var call in program.Calls()) outcome.IsListed[call.Target] = active.Contains(call.TargetId());
     }
 

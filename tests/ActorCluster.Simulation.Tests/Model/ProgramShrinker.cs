@@ -50,6 +50,8 @@ static class ProgramShrinker
             if (step.Op == Op.InvalidCall) yield return program.Replace(step, step with { Op = Op.Throw });
             if (step.Method != Method.Plain) yield return program.Replace(step, step with { Method = Method.Plain });
             if (step.Origin != Origin.Await) yield return program.Replace(step, step with { Origin = Origin.Await });
+            if (step.Argument != Argument.None) yield return program.Replace(step, step with { Argument = Argument.None });
+            if (step.BusyMs > 0) yield return program.Replace(step, step with { BusyMs = 0 });
         }
 
         if (program.Flatten().Any(step => step.Store == Store.Rows)) yield return program.Map(step => step with { Store = Store.State });

@@ -48,6 +48,7 @@ sealed class SequentialModel(WriteIntoReader choice)
             Order.ContinueAfter(call);
             var before = (_result.Commits.Count, _background.Count);
             if (Call(call, Scope.Client) || !call.IsMessage()) continue;
+            _result.FailedMessages.Add(call);
             // A message that fails is retried, which duplicates whatever its handler did outside the turn.
             Require(call, before == (_result.Commits.Count, _background.Count));
             // A reminder that keeps failing costs its grain the activation, with its fields and timers.

@@ -18,6 +18,17 @@ sealed record Step(Op Op, Step[] Body)
     public Method Method { get; init; }
 
     public Origin Origin { get; init; }
+
+    public Argument Argument { get; init; }
+
+    /// <summary>Gets the value of <see cref="Argument"/>, which the calling handler sets.</summary>
+    public string? Value { get; init; }
+
+    /// <summary>Gets for how long the callee rejects the call as <c>Overloaded</c>, from the time of the message above it.</summary>
+    public int BusyMs { get; init; }
+
+    /// <summary>Gets how long the caller waits after the call has returned.</summary>
+    public int PauseMs { get; init; }
 }
 
 enum Op
@@ -78,6 +89,9 @@ enum Method { Plain, Synchronous, ReadOnly, Transaction, Reentrant, Guarded }
 
 /// <summary>How a call is made. The forms with "Once" make it twice with the same idempotency key.</summary>
 enum Origin { Await, AwaitOnce, Send, SendOnce, Reminder, Event, KeyedEvent, Timer, DelegateTimer, OneWay, Discard }
+
+/// <summary>What a handler passes to a call in addition to its steps. Only <see cref="Unstable"/> differs between the runs of the handler.</summary>
+enum Argument { None, RequestedAt, NewGuid, Unstable }
 
 enum Form
 {

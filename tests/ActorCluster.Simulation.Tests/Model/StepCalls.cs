@@ -19,6 +19,15 @@ static class StepCalls
         return other.AsReference<T>();
     }
 
+    /// <summary>Returns the name of the method that <see cref="InvokeAsync"/> calls.</summary>
+    public static string MethodName(this Step call) => call.Method switch
+    {
+        Method.ReadOnly => nameof(ISteps.View),
+        Method.Transaction => nameof(ITransactionSteps.Transact),
+        Method.Reentrant => nameof(IReentrantSteps.Interleave),
+        _ => $"{call.Method}",
+    };
+
     public static Task<Observation[]> InvokeAsync(this IGrainCaller caller, Step call) => call.Method switch
     {
         _ when call.Target.Form == Form.Service => InvokeServiceAsync(caller, call),

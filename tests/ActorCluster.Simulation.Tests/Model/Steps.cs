@@ -49,7 +49,10 @@ static class Steps
 
     static string Describe(this Step step) => step.Op switch
     {
-        Op.Call => $"{step.Origin} {step.Target}.{step.Method}",
+        Op.Call => $"{step.Origin} {step.Target}.{step.Method}"
+            + (step.Argument == Argument.None ? "" : $"({step.Argument})")
+            + (step.BusyMs == 0 ? "" : $", busy for {step.BusyMs} ms")
+            + (step.PauseMs == 0 ? "" : $", then pause for {step.PauseMs} ms"),
         _ when step.UsesStore() => $"{step.Op} {step.Store}",
         _ => $"{step.Op}",
     };

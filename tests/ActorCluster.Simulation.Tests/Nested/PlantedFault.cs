@@ -1,4 +1,5 @@
 using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Links;
 using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Tests.Nested;
@@ -10,12 +11,19 @@ public enum PlantedFault
     IdDependsOnRun,
     RecordExpiresImmediately,
     NoSlot,
+    RetryIsNewRun,
 }
 
 static class PlantedFaults
 {
     /// <summary>Returns the function that plants a fault in a command.</summary>
     public static Func<ByteString, ByteString> Tamper(this PlantedFault fault) => bytes => Plant(fault, bytes);
+
+    /// <summary>Returns the function that plants a fault in a response, given its request.</summary>
+    public static Action<LinkMessage, LinkMessage> TamperResponse(this PlantedFault fault) => (_, response) =>
+    {
+        if (fault == PlantedFault.RetryIsNewRun) response.GrainReply?.Failure?.ContinuesRun = false;
+    };
 
     static ByteString Plant(PlantedFault fault, ByteString bytes)
     {
@@ -27,7 +35,7 @@ static class PlantedFaults
             if (fault == PlantedFault.NoRecord) session.Nested = null;
             else if (fault == PlantedFault.IdDependsOnRun) (nested.ParentLow, nested.Slot) = (nested.ParentLow ^ nested.Run, 0);
             else if (fault == PlantedFault.NoSlot) nested.Slot = 0;
-            else session.NestedCapacityKib = 0;
+            else if (fault == PlantedFault.RecordExpiresImmediately) session.NestedCapacityKib = 0;
         }
 
         return command.ToByteString();
