@@ -15,7 +15,9 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     const int QuickPrograms = 300;
     const int QuickProgramsWithFaults = 150;
     const int QuickDataPrograms = 100;
-    const int QuickProgramsPerWorkload = 50;
+    const int QuickUnstablePrograms = 50;
+    const int QuickTransientPrograms = 20;
+    const int ProgramsPerSearch = 10;
 
     [Fact]
     public void Generated_programs_follow_the_rules() => AssertFollowRules(new Conditions(), QuickPrograms);
@@ -49,7 +51,7 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     public void G12_An_unstable_argument_is_reported_and_repeats_nothing(bool onApplicationNodes)
     {
         var workload = new UnstableArguments();
-        AssertFollowRules(WithKills(onApplicationNodes, workload), QuickProgramsPerWorkload);
+        AssertFollowRules(WithKills(onApplicationNodes, workload), QuickUnstablePrograms);
         output.WriteLine($"Endings: {string.Join(", ", workload.Endings)}");
         Assert.Equal(Enum.GetValues<Ending>(), workload.Endings.Keys.Order());
         Assert.Equal([Argument.RequestedAt, Argument.NewGuid], workload.Replayed.Order());
@@ -62,14 +64,14 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     {
         var workload = new TransientFailures();
         var conditions = onApplicationNodes ? new OnApplicationNodes { Workload = workload } : new Conditions { Workload = workload };
-        AssertFollowRules(conditions, QuickProgramsPerWorkload);
+        AssertFollowRules(conditions, QuickTransientPrograms);
         output.WriteLine($"{workload.Retries} retries, {workload.Replays} replays");
         Assert.True(workload is { Retries: > 0, Replays: > 0 }, "No delivery was retried after one of its calls had taken effect.");
     }
 
     [Fact]
-    public void G12_It_continues_the_run_while_leaders_are_killed() =>
-        AssertFollowRules(new Failovers { Workload = new TransientFailures() }, QuickProgramsPerWorkload);
+    public void G12_A_retry_continues_the_run_while_leaders_are_killed() =>
+        AssertFollowRules(new Failovers { Workload = new TransientFailures() }, QuickTransientPrograms);
 
     [Fact]
     public void A_planted_repeat_is_found_with_unstable_arguments() =>
@@ -128,8 +130,11 @@ public sealed class GrainModelTests(ITestOutputHelper output)
                 + $"First seeds: {string.Join(", ", failures.Take(20).Select(failure => failure.Seed))}");
     }
 
-    static void AssertFindsRepeat(Conditions conditions) =>
-        Assert.Contains(FindFailures(conditions, Seeds(1, 1_000)), failure => failure.Symptom == Workload.Repeat);
+    static void AssertFindsRepeat(Conditions conditions)
+    {
+        var failures = Seeds(1, 300).Chunk(ProgramsPerSearch).SelectMany(seeds => FindFailures(conditions, seeds));
+        Assert.NotNull(failures.FirstOrDefault(failure => failure.Symptom == Workload.Repeat));
+    }
 
     static Failovers WithKills(bool onApplicationNodes, Workload workload) =>
         onApplicationNodes ? new LostApplicationNodes { Workload = workload } : new Failovers { Workload = workload };

@@ -42,6 +42,10 @@ sealed class UnstableArguments : Workload
 
     public override GrainSimulationOptions Apply(GrainSimulationOptions options) => options with { Tamper = options.Tamper + NoteReplay };
 
+    /// <summary>A dead letter stores no reply for its idempotency key, so the program's second message with that key makes new calls.</summary>
+    public override Step? FindUnspecified(Step program) =>
+        program.Calls().Where(call => call.Origin == Origin.SendOnce).SelectMany(AwaitedBy).FirstOrDefault(IsUnstable);
+
     protected override string? CheckResult(Step program, Outcome outcome, string? difference)
     {
         if (!AtRisk(program).Any()) return difference;
@@ -73,9 +77,11 @@ sealed class UnstableArguments : Workload
         .Select(call => $"{call.MethodName()} of {call.Target.Form.Kind()}/{(call with { Tenant = tenant }).Identity()} was not repeated")
         .Any(name => stop.Reason.Contains(name, StringComparison.Ordinal));
 
-    /// <summary>Returns the calls that a second run may be unable to make. The argument of a message commits with its turn, so it is safe.</summary>
-    static IEnumerable<Step> AtRisk(Step root) =>
-        root.Calls().Where(call => call.Argument == Argument.Unstable && call.IsAwaited()).SelectMany(call => AwaitedBy(call).Prepend(call));
+    /// <summary>Returns the calls that a second run may be unable to make.</summary>
+    static IEnumerable<Step> AtRisk(Step root) => root.Calls().Where(IsUnstable).SelectMany(call => AwaitedBy(call).Prepend(call));
+
+    /// <summary>The argument of a message commits with its turn, so it may differ.</summary>
+    static bool IsUnstable(Step call) => call.Argument == Argument.Unstable && call.IsAwaited();
 
     void NoteReplay(LinkMessage request, LinkMessage response)
     {

@@ -18,7 +18,7 @@ abstract class Workload
     public abstract GrainSimulationOptions Apply(GrainSimulationOptions options);
 
     /// <inheritdoc cref="SequentialModel.FindUnspecified"/>
-    public virtual Step? FindUnspecified(Step program) => null;
+    public abstract Step? FindUnspecified(Step program);
 
     /// <summary>Returns how a run violates the rules, or null.</summary>
     /// <param name="program">The program.</param>
