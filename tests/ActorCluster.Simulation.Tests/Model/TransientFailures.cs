@@ -22,7 +22,7 @@ sealed class TransientFailures(PlantedFault? fault = null) : Workload
 
     public override Step Adapt(Step program, Xoshiro256 random)
     {
-        return Adapt(Deliveries.Wrap(program, share: 1, random), isRetried: false);
+        return Adapt(WithCaughtFailures(Deliveries.Wrap(program, share: 1, random), random), isRetried: false);
 
         Step Adapt(Step step, bool isRetried) => step with
         {
@@ -47,6 +47,16 @@ sealed class TransientFailures(PlantedFault? fault = null) : Workload
 
     protected override string? CheckResult(Step program, Outcome outcome, string? difference) =>
         outcome.Undelivered is [var failed, ..] ? $"a message was not delivered: {failed.Receiver}: {failed.Reason}" : difference;
+
+    /// <summary>Makes some callees throw after their own calls, and their callers continue. The retry must not repeat those calls either.</summary>
+    static Step WithCaughtFailures(Step parent, Xoshiro256 random)
+    {
+        return parent with { Body = [.. parent.Body.Select(step => MaybeFail(WithCaughtFailures(step, random)))] };
+
+        Step MaybeFail(Step step) => parent.Op == Op.Call && step.Op == Op.Call && step.IsAwaited() && AwaitedBy(step).Any() && random.Chance(0.3)
+            ? new Step(Op.Try, [step with { Body = [.. step.Body, new(Op.Throw, [])] }])
+            : step;
+    }
 
     static Step? FindUnretried(Step step, bool isRetried)
     {
