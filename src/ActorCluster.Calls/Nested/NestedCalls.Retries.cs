@@ -61,14 +61,20 @@ sealed partial class NestedCalls
     {
         lock (_calls)
         {
-            if (HasSlots && _firstSetback is { } first && !MayHaveCompensated()) Continue(ofHandler, firstLateCall: first);
+            if (!HasSlots) return;
+            ofHandler.ContinuesRun = _firstSetback is not null && !MayHaveCompensated();
+
+            // A caller may catch the failure and have its own run continued. This handler then runs again, and must not omit a compensation.
+            if (ofHandler.ContinuesRun) ListLateCalls(ofHandler, firstLateCall: _firstSetback.GetValueOrDefault());
+            else if (chainLength > 0) ListLateCalls(ofHandler, firstLateCall: 0);
         }
     }
 
     /// <summary>Makes the retry of a handler that has thrown its own exception get the first replies. Any of its calls may be a compensation.</summary>
     public void MarkAsContinued(Failure ofHandler)
     {
-        lock (_calls) Continue(ofHandler, firstLateCall: 0);
+        ofHandler.ContinuesRun = true;
+        lock (_calls) ListLateCalls(ofHandler, firstLateCall: 0);
     }
 
     /// <summary>Returns whether a call has or may have had an effect that is not declared to be repeatable.</summary>
@@ -99,11 +105,10 @@ sealed partial class NestedCalls
         }
     }
 
-    void Continue(Failure ofHandler, int firstLateCall)
+    void ListLateCalls(Failure ofHandler, int firstLateCall)
     {
         var ofCallees = _calls.SelectMany(call => Unpack(call.Failure?.LateCalls ?? ByteString.Empty));
         var own = _calls.Skip(firstLateCall).Where(MayHaveEffect).Select(call => (Parent: origin.ParentLow, call.Request.Request));
-        ofHandler.ContinuesRun = true;
         foreach (var (parent, request) in Unpack(LateCalls).Union(ofCallees).Union(own).TakeLast(MaxLateCalls))
             ofHandler.LateCalls = PackedNumbers.Append(PackedNumbers.Append(ofHandler.LateCalls, parent), request);
     }
@@ -116,8 +121,7 @@ sealed partial class NestedCalls
 
     bool MayHaveCompensated()
     {
-        var hasCalleeGivenUp = _calls.Exists(call => call.Failure is { Outcome: OutcomeKind.Unknown } failure && !IsSetback(failure));
-        if (hasCalleeGivenUp || _hasLateUnprotectedWrite) return true;
+        if (_hasLateUnprotectedWrite) return true;
         return _lastSetback is { } last && _calls.Skip(last).Any(call => call.WriteNumber is not null || !call.IsAwaited);
     }
 

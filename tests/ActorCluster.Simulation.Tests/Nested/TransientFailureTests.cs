@@ -37,6 +37,44 @@ public sealed class TransientFailureTests : FailoverTest
     });
 
     [Fact]
+    public void G12_A_failure_that_the_handler_has_caught_before_does_not_end_the_run() => Run(async () =>
+    {
+        var advise = Script(async me =>
+        {
+            await me.Probe("audit").Add(1);
+            throw new TimeoutException();
+        });
+        await DeliverAsync(async me =>
+        {
+            await Record.ExceptionAsync(() => me.Probe("middle").Plain(advise));
+            await BuyAsync(me);
+        });
+        await AssertBoughtOnceAsync();
+        Assert.Equal(1, await Probe("audit").Balance());
+    });
+
+    [Fact]
+    public void The_callee_that_has_failed_does_not_succeed_later_with_a_payment_that_it_has_refunded() => Run(async () =>
+    {
+        var pay = Script(async me =>
+        {
+            await me.Probe("card").Add(1);
+            if (_attempts > 1) return;
+            await me.Probe("refunds").Add(1);
+            throw new TimeoutException();
+        });
+        await DeliverAsync(
+            async me =>
+            {
+                await Record.ExceptionAsync(() => me.Probe("middle").Plain(pay));
+                await me.Probe("stock").Add(1);
+            },
+            leastAttempts: 2);
+        Assert.Equal((0, 1, 1), (await SettledAsync("a"), await Probe("card").Balance(), await Probe("refunds").Balance()));
+        Assert.Contains("made after a failure", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public void A_parallel_branch_may_charge_after_the_failure() => Run(async () =>
     {
         var slow = Script(me => me.Delay(50));
