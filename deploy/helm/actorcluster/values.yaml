@@ -13,6 +13,8 @@ image:
 http:
   port: 8080       # the port of the probes and the Service; an application's web server must listen on it
   pathPrefix: ""   # /cluster for app.MapGroup("/cluster").MapActorCluster()
+  # By default, the node's PREFIX/health. An application's own endpoint must include AddHealthChecks().AddActorCluster(), or a rollout can stop a majority.
+  readinessPath: ""
 
 # A node uses three quarters of this for its heap. The rest is for RocksDB and the runtime.
 memoryGiB: 2
@@ -62,7 +64,12 @@ scaleDown:
 settings:
   GracePeriod: 10m   # moving a pod and its volume off a failed machine takes minutes
 
-env: []   # further variables of the container, in Kubernetes' format
+# Further variables and volumes of the container, in Kubernetes' format.
+env: []
+envFrom: []
+volumes: []
+volumeMounts: []
+
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
@@ -80,6 +87,8 @@ applicationNodes:
   http:
     port: 8080       # the port of the probes and of the Service RELEASE-app; the application's web server must listen on it
     pathPrefix: ""   # /cluster for app.MapGroup("/cluster").MapActorCluster()
+    # By default, PREFIX/health/ready. The node serves that path unless the application does, which must include AddHealthChecks().AddActorCluster().
+    readinessPath: ""
 
   memoryMiB: 1024
   cpuRequest: 250m
@@ -101,11 +110,17 @@ applicationNodes:
       prometheusUrl: ""
       # The labels that select this cluster's metrics there. One must be application, with the nodes' setting Application.
       labels: {}
+      # If that server needs credentials: the name of a TriggerAuthentication, or the name and the kind ClusterTriggerAuthentication.
+      authenticationRef: {}
+      authModes: ""   # for example, bearer or basic; not needed with a workload identity
 
   serviceAccountName: ""   # an existing account; by default, the namespace's. The storage nodes' account may have access to the backup.
   # These apply only to the application nodes, which inherit none of those above.
   settings: {}
   env: []
+  envFrom: []
+  volumes: []
+  volumeMounts: []
   podLabels: {}
   podAnnotations: {}
   nodeSelector: {}

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from application import check_application, check_kustomization
 from application_nodes import check_application_nodes, check_earlier_values
+from autoscaling import check_autoscaling
 from commands import run
 from control_plane import ControlPlane
 from pod_runner import PodRunner
@@ -51,6 +52,7 @@ with kubernetes(work / "unlabeled", labels_pods=False) as (plane, runner):
     check_manifest()
     check_scale_to_zero(plane)
     check_earlier_values(plane)
+    check_autoscaling(plane)
     if checks_all:
         check_standalone(plane, runner)
         check_kustomization(plane, "deploy/kubernetes")

@@ -35,7 +35,7 @@ def check_template(plane):
     ENTRY_POINTS["app"] = build(plane.folder / "template")
     release = Release(plane, "app", "template")
     run(*release.install_command("image.repository=app", "image.tag=1.0.0", "scaleDown.image=actorcluster:1.0.0", "zones.source=none",
-                                 "settings.Partitions=2"))
+                                 "settings.Partitions=2", "http.readinessPath=/health/ready"))
     release.wait_until_ready(3)
     assert request("app-0", "/carts/alice/book?count=2", b"") == "2"
     assert request("app-1", "/carts/alice") == '{"book":2}'

@@ -8,6 +8,7 @@ from commands import CHART, passed, rejected, run
 NODES = "applicationNodes.enabled=true,applicationNodes.image.repository=shop,applicationNodes.image.tag=1.0.0"
 SCALED = f"{NODES},applicationNodes.autoscaling.enabled=true"
 KEDA = f"{SCALED},applicationNodes.autoscaling.minReplicas=0,applicationNodes.autoscaling.keda.prometheusUrl=http://prometheus:9090"
+VOLUME = "{0}volumes[0].name=mine,{0}volumes[0].configMap.name=mine,{0}volumeMounts[0].name=mine,{0}volumeMounts[0].mountPath=/mine"
 ACCEPTED = {
     "replicas=3": "image: \"actorcluster:{version}\"",
     "replicas=7,replicationFactor=5,settings.MaxActivations=2000000": 'ActorCluster__MaxActivations, value: "2000000"',
@@ -21,6 +22,15 @@ ACCEPTED = {
     f"{NODES},applicationNodes.shutdownSeconds=60": "terminationGracePeriodSeconds: 130",
     f"{NODES},tokens.required=true,tokens.secretName=secret,applicationNodes.tokenSecretName=token": 'secretKeyRef: { name: "token", key: token }',
     f"{SCALED},applicationNodes.autoscaling.cpuPercent=50,image.pullSecrets={{registry}}": "averageUtilization: 50",
+    NODES: 'readinessProbe: { httpGet: {"path":"/health/ready"',
+    f"{NODES},applicationNodes.http.pathPrefix=/cluster": '"path":"/cluster/health/ready"',
+    f"{NODES},applicationNodes.http.pathPrefix=/cluster,applicationNodes.http.readinessPath=/ready": '"path":"/ready"',
+    "http.pathPrefix=/cluster,http.readinessPath=/health/ready": 'readinessProbe: { httpGet: {"path":"/health/ready"',
+    "envFrom[0].configMapRef.name=mine,backup.url=s3://bucket,backup.credentialsSecretName=aws": '{"configMapRef":{"name":"mine"}}',
+    f"{NODES},applicationNodes.envFrom[0].secretRef.name=mine": '{"secretRef":{"name":"mine"}}',
+    VOLUME.format(""): '"mountPath":"/mine"',
+    f"{NODES},{VOLUME.format('applicationNodes.')}": '"mountPath":"/mine"',
+    f"{NODES},{VOLUME.format('applicationNodes.')},tls.secretName=tls,applicationNodes.tlsSecretName=own": 'secretName: "own"',
 }
 REJECTED = {
     "replicas=2": "/replicas",
@@ -59,6 +69,10 @@ REJECTED = {
     f"{SCALED},applicationNodes.autoscaling.minReplicas=11": "above maxReplicas",
     f"{SCALED},applicationNodes.autoscaling.minReplicas=0": "cannot start the first pod",
     KEDA: "keda.labels.application",
+    "http.readinessPath=ready": "/http/readinessPath",
+    "envFrom[0].prefix=ActorCluster__": "Put node settings under settings",
+    f"{NODES},applicationNodes.envFrom[0].prefix=ActorCluster__": "Use applicationNodes.settings",
+    f"{KEDA},applicationNodes.autoscaling.keda.labels.application=shop,applicationNodes.autoscaling.keda.authModes=bearer": "needs credentials",
 }
 TEMPLATE = ["helm", "template", "actorcluster", CHART, "--kube-version=1.35.0", "--set"]
 

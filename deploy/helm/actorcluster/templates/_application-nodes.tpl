@@ -10,6 +10,29 @@
 {{- end }}
 {{- end }}
 
+{{/*
+Returns the Deployment's replicas, or nothing if the field is left to the autoscaler. Kubernetes resets a field that helm removes to 1, unless
+the release uses server-side apply and the autoscaler has taken the field by changing it. Until then, the chart repeats the current number.
+*/}}
+{{- define "actorcluster.applicationReplicas" -}}
+{{- $nodes := .Values.applicationNodes }}
+{{- if not $nodes.autoscaling.enabled }}
+  {{- int $nodes.replicas }}
+{{- else }}
+  {{- with lookup "apps/v1" "Deployment" .Release.Namespace (print .Release.Name "-app") }}
+    {{- $appliedFields := list }}
+    {{- range .metadata.managedFields }}
+      {{- if eq .operation "Apply" }}
+        {{- $appliedFields = concat $appliedFields (dig "fieldsV1" "f:spec" dict . | keys) }}
+      {{- end }}
+    {{- end }}
+    {{- if or (not (has "f:selector" $appliedFields)) (has "f:replicas" $appliedFields) }}
+      {{- max .spec.replicas $nodes.autoscaling.minReplicas }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "actorcluster.applicationEnvironment" -}}
 {{- $nodes := .Values.applicationNodes -}}
 - { name: ActorCluster__Storage, value: "false" }

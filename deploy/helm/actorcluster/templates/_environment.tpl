@@ -53,7 +53,5 @@
 {{- /* toJson keeps a large number from being printed with an exponent. */}}
 - { name: ActorCluster__{{ $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }} }
 {{- end }}
-{{- range .env }}
-- {{ toJson . }}
-{{- end }}
+{{- include "actorcluster.items" .env }}
 {{- end }}

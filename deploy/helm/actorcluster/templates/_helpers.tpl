@@ -41,6 +41,13 @@ nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 {{- end }}
 
+{{/* Continues a list with the user's items. With --reuse-values, a release of an earlier chart may lack the value. */}}
+{{- define "actorcluster.items" }}
+{{- range . }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
 {{/* Secrets are mounted as folders, because Kubernetes does not renew a file that is mounted with subPath. */}}
 {{- define "actorcluster.secretMounts" -}}
 {{- if .Values.tls.secretName }}

@@ -27,12 +27,20 @@ spec:
         serverAddress: {{ quote $scaling.keda.prometheusUrl }}
         query: {{ printf "(%s + %s > bool 0) or vector(1)" $waiting $active | quote }}
         threshold: "1"
+        {{- with $scaling.keda.authModes }}
+        authModes: {{ quote . }}
+        {{- end }}
+      {{- with $scaling.keda.authenticationRef }}
+      authenticationRef: {{ toJson . }}
+      {{- end }}
 {{- else }}
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
   name: {{ $name }}
   labels: {{- include "actorcluster.labels" . | nindent 4 }}
+  # On a switch to KEDA, helm creates the ScaledObject before it deletes this object. KEDA's webhook would reject a second autoscaler.
+  annotations: { validations.keda.sh/hpa-ownership: "false" }
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: {{ $name }} }
   minReplicas: {{ $scaling.minReplicas }}

@@ -35,6 +35,15 @@
   {{- if and .keda.prometheusUrl (not .keda.labels.application) }}
     {{- fail "Set applicationNodes.autoscaling.keda.labels.application to the name of the application, as actorctl status shows it." }}
   {{- end }}
+  {{- if and .keda.authModes (not .keda.authenticationRef) }}
+    {{- fail "applicationNodes.autoscaling.keda.authModes needs credentials. Set applicationNodes.autoscaling.keda.authenticationRef.name." }}
+  {{- end }}
+  {{- if .keda.prometheusUrl }}
+    {{- $earlier := lookup "autoscaling/v2" "HorizontalPodAutoscaler" $.Release.Namespace (print $.Release.Name "-app") }}
+    {{- if and $earlier (ne (dig "metadata" "annotations" "validations.keda.sh/hpa-ownership" "" $earlier) "false") }}
+      {{- fail "KEDA would reject the HorizontalPodAutoscaler of an earlier chart. Upgrade once without keda.prometheusUrl, and then set it." }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 
 {{- $owned := list "storage" "applicationtoken" "name" "listen" "advertise" "http" "seeds" "datadirectory" "zone" "clustersecret" }}
@@ -44,9 +53,10 @@
     {{- fail (printf "applicationNodes.settings.%s is managed by the chart. Remove it, and see values.yaml for the values that you can set." $name) }}
   {{- end }}
 {{- end }}
-{{- range $nodes.env }}
-  {{- if hasPrefix "actorcluster_" (lower .name) }}
-    {{- fail (printf "applicationNodes.env has %s, which would bypass the chart's checks. Use applicationNodes.settings." .name) }}
+{{- range concat ($nodes.env | default list) ($nodes.envFrom | default list) }}
+  {{- $name := .name | default .prefix | default "" }}
+  {{- if hasPrefix "actorcluster_" (lower $name) }}
+    {{- fail (printf "applicationNodes.env or envFrom has %s, which would bypass the chart's checks. Use applicationNodes.settings." $name) }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -2,7 +2,8 @@
 {{- $nodes := .Values.applicationNodes }}
 {{- $name := print .Release.Name "-app" }}
 {{- $selector := dict "matchLabels" (dict "app" $name) | toJson }}
-{{- $ready := dict "path" (print $nodes.http.pathPrefix "/health") "port" "http" "scheme" "HTTP" | toJson }}
+{{- $readinessPath := $nodes.http.readinessPath | default (print $nodes.http.pathPrefix "/health/ready") }}
+{{- $ready := dict "path" $readinessPath "port" "http" "scheme" "HTTP" | toJson }}
 {{- $live := dict "path" (print $nodes.http.pathPrefix "/health/live") "port" "http" "scheme" "HTTP" | toJson }}
 apiVersion: apps/v1
 kind: Deployment
@@ -10,8 +11,8 @@ metadata:
   name: {{ $name }}
   labels: {{- include "actorcluster.labels" . | nindent 4 }}
 spec:
-  {{- if not $nodes.autoscaling.enabled }}
-  replicas: {{ $nodes.replicas }}
+  {{- with include "actorcluster.applicationReplicas" . }}
+  replicas: {{ . }}
   {{- end }}
   selector: {{ $selector }}
   strategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 25% } }   # a pod drains only after its replacement has attached
@@ -43,6 +44,7 @@ spec:
           image: {{ printf "%s:%s" $nodes.image.repository $nodes.image.tag | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env: {{- include "actorcluster.applicationEnvironment" . | nindent 12 }}
+          envFrom: {{- include "actorcluster.items" $nodes.envFrom | indent 12 }}
           ports:
             - { name: http, containerPort: {{ $nodes.http.port }} }
           startupProbe: { httpGet: {{ $live }}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }
@@ -52,12 +54,16 @@ spec:
             requests: { cpu: {{ quote $nodes.cpuRequest }}, memory: {{ int $nodes.memoryMiB }}Mi }
             limits: { memory: {{ int $nodes.memoryMiB }}Mi }
           securityContext: {{- include "actorcluster.containerSecurity" . | nindent 12 }}
-      {{- with $nodes.tlsSecretName }}
           volumeMounts:
+            {{- if $nodes.tlsSecretName }}
             - { name: tls, mountPath: /tls, readOnly: true }
+            {{- end }}
+            {{- include "actorcluster.items" $nodes.volumeMounts | indent 12 }}
       volumes:
+        {{- with $nodes.tlsSecretName }}
         - { name: tls, secret: { secretName: {{ quote . }} } }
-      {{- end }}
+        {{- end }}
+        {{- include "actorcluster.items" $nodes.volumes | indent 8 }}
 ---
 # For the application's own endpoints. The storage nodes serve the cluster's API.
 apiVersion: v1

@@ -60,9 +60,10 @@
     {{- fail (printf "settings.%s is managed by the chart. Remove it, and see values.yaml for the values that you can set." $name) }}
   {{- end }}
 {{- end }}
-{{- range $values.env }}
-  {{- if hasPrefix "actorcluster_" (lower .name) }}
-    {{- fail (printf "env has %s, which would bypass the chart's checks. Put node settings under settings." .name) }}
+{{- range concat $values.env ($values.envFrom | default list) }}
+  {{- $name := .name | default .prefix | default "" }}
+  {{- if hasPrefix "actorcluster_" (lower $name) }}
+    {{- fail (printf "env or envFrom has %s, which would bypass the chart's checks. Put node settings under settings." $name) }}
   {{- end }}
 {{- end }}
 

@@ -1,6 +1,7 @@
 {{- $selector := dict "matchLabels" (dict "app" .Release.Name) | toJson }}
 {{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.http }}
-{{- $ready := dict "path" (print .Values.http.pathPrefix "/health") "port" "http" "scheme" $scheme | toJson }}
+{{- $readinessPath := .Values.http.readinessPath | default (print .Values.http.pathPrefix "/health") }}
+{{- $ready := dict "path" $readinessPath "port" "http" "scheme" $scheme | toJson }}
 {{- $live := dict "path" (print .Values.http.pathPrefix "/health/live") "port" "http" "scheme" $scheme | toJson }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -44,9 +45,11 @@ spec:
           image: {{ include "actorcluster.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env: {{- include "actorcluster.environment" . | nindent 12 }}
-          {{- with .Values.backup.credentialsSecretName }}
-          envFrom: [{ secretRef: { name: {{ quote . }} } }]
-          {{- end }}
+          envFrom:
+            {{- include "actorcluster.items" .Values.envFrom | indent 12 }}
+            {{- with .Values.backup.credentialsSecretName }}
+            - { secretRef: { name: {{ quote . }} } }
+            {{- end }}
           ports:
             - { name: cluster, containerPort: 4050 }
             - { name: cluster-udp, containerPort: 4050, protocol: UDP }
@@ -64,6 +67,7 @@ spec:
             - { name: backups, mountPath: /backups }
             {{- end }}
             {{- include "actorcluster.secretMounts" . | indent 12 }}
+            {{- include "actorcluster.items" .Values.volumeMounts | indent 12 }}
       volumes:
         {{- with .Values.backup.claimName }}
         - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }} } }
@@ -72,6 +76,7 @@ spec:
         {{- include "actorcluster.zoneVolumes" . | nindent 8 }}
         {{- end }}
         {{- include "actorcluster.secretVolumes" . | indent 8 }}
+        {{- include "actorcluster.items" .Values.volumes | indent 8 }}
   # Volumes outlive a scale-down. A node that has left rejoins on its old volume, and a node with data never forms a cluster.
   volumeClaimTemplates:
     - metadata: { name: data }
