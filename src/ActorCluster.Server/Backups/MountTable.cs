@@ -24,14 +24,25 @@ sealed record MountTable(IReadOnlyList<string> Mounted, IReadOnlyList<string> Ex
         if (Expected.Except(Mounted).FirstOrDefault(point => $"{folder}/".StartsWith($"{point}/", StringComparison.Ordinal)) is { } missing)
             return $"{Fstab} lists {missing}, which is not mounted; mount it";
 
+        return FindDoubt([.. FoldersUpFrom(folder)]);
+    }
+
+    /// <summary>Returns why a folder may only appear to be unused, or null.</summary>
+    /// <param name="path">The folder and all folders above it, up to the root. On Windows, the root is a drive or a share.</param>
+    public string? FindDoubt(IReadOnlyList<string> path)
+    {
+        // Directory.Exists also returns false for a volume that is disconnected or stale, although the system may still list it as mounted.
+        var absent = path.TakeWhile(folder => !Directory.Exists(folder)).ToList();
+        if (absent.Find(folder => folder == path[^1] || Mounted.Contains(folder) || IsLink(folder)) is { } lost)
+            return $"{lost} is not accessible, so it may hold a backup; connect or mount its volume";
+
         // A mount point without its volume is an empty folder, and a container without it has no such folder at all.
-        var nearest = new DirectoryInfo(folder);
-        while (!nearest.Exists && nearest.Parent is { } parent) nearest = parent;
-        var isOnVolume = Path.GetDirectoryName(folder) is { } above and not "/" && Mounted.Contains(above);
-        var mayLackVolume = nearest.FullName == "/" || (nearest.Exists && !nearest.EnumerateFileSystemInfos().Any());
-        return isOnVolume || Directory.Exists(folder) || !mayLackVolume
+        var nearest = path[absent.Count];
+        var isOnVolume = path is [_, not "/" and var above, ..] && Mounted.Contains(above);
+        var mayLackVolume = nearest == "/" || !Directory.EnumerateFileSystemEntries(nearest).Any();
+        return isOnVolume || absent.Count == 0 || !mayLackVolume
             ? null
-            : $"{folder} does not exist, and its volume seems to be missing; mount it, or create the folder if no cluster has used it yet";
+            : $"{path[0]} does not exist, and its volume seems to be missing; mount it, or create the folder if no cluster has used it yet";
     }
 
     /// <summary>Returns why a folder may be lost together with this machine, or null. An empty mount point without its volume is one.</summary>
@@ -41,6 +52,13 @@ sealed record MountTable(IReadOnlyList<string> Mounted, IReadOnlyList<string> Ex
         if (dataDirectory is not null && volume == VolumeOf(dataDirectory)) return "the volume of the data directory";
         return volume == "/" ? "the root volume" : null;
     }
+
+    static IEnumerable<string> FoldersUpFrom(string fullPath)
+    {
+        for (var folder = fullPath; folder is not null; folder = Path.GetDirectoryName(folder)) yield return folder;
+    }
+
+    static bool IsLink(string path) => new FileInfo(path).LinkTarget is not null;
 
     string? VolumeOf(string fullPath) => Mounted
         .Where(point => $"{fullPath}/".StartsWith(Path.EndsInDirectorySeparator(point) ? point : $"{point}/", StringComparison.Ordinal))

@@ -155,8 +155,33 @@ public sealed class BackupHostTests : IDisposable
     public void A_first_start_creates_a_folder_next_to_other_files() =>
         Assert.Null(new MountTable(["/"], []).FindDoubt(Path.Combine(_folder, "backups", "shop")));
 
+    [Fact]
+    public void A_first_start_creates_a_folder_on_an_empty_volume()
+    {
+        Assert.Null(new MountTable(["/", Target], MountTable.MountPointsIn([$"nas:/a {Target}/ nfs"])).FindDoubt(Path.Combine(Target, "shop")));
+        Assert.Null(new MountTable([Target], []).FindDoubt([Path.Combine(Target, "shop"), Target]));
+    }
+
+    /// <summary>Windows continues to list a mapped drive that is disconnected.</summary>
     [Theory]
-    [InlineData("/mnt/mounted/shop", null)]
+    [InlineData(@"C:\", @"S:\shop", @"S:\")]
+    [InlineData(@"S:\", @"S:\shop", @"S:\")]
+    [InlineData(@"S:\", @"S:\")]
+    [InlineData(@"C:\", @"\\.\missing\backups\shop", @"\\.\missing\backups", @"\\.\missing")]
+    public void A_disconnected_drive_or_share_may_hold_a_backup(string listed, params string[] path) =>
+        Assert.StartsWith($"{path[^1]} is not accessible", new MountTable([listed], []).FindDoubt(path), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_link_to_a_missing_volume_may_hold_a_backup()
+    {
+        var link = Directory.CreateSymbolicLink(Path.Combine(_folder, "link"), Path.Combine(_folder, "missing"));
+
+        Assert.Contains("is not accessible", new MountTable(["/"], []).FindDoubt(Path.Combine(link.FullName, "shop")), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/mnt/mounted/shop", "/mnt/mounted is not accessible")]
+    [InlineData("/mnt/mounted/backups/shop", "/mnt/mounted is not accessible")]
     [InlineData("/no-such-volume/shop", "does not exist")]
     [InlineData("/backups-of-the-shop", "does not exist")]
     [InlineData("/mnt/lost volume", "/etc/fstab lists")]
