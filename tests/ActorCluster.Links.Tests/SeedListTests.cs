@@ -24,6 +24,15 @@ public sealed class SeedListTests : IDisposable
         Assert.True(seeds.IsComplete);
     }
 
+    [Theory]
+    [InlineData("file:/a b/seeds", "file:/a b/seeds")]
+    [InlineData(@" n1:1 file:C:\Program Files\my  seeds n2:1 ", "n1:1", @"file:C:\Program Files\my  seeds", "n2:1")]
+    [InlineData("file:/a b file:/c d dns:nodes:1 env:SEEDS", "file:/a b", "file:/c d", "dns:nodes:1", "env:SEEDS")]
+    [InlineData("file:/a, typo\r\nfile:/b\ntypo", "file:/a", "typo", "file:/b", "typo")]
+    [InlineData("n1:1 typo\tn2:1,,", "n1:1", "typo", "n2:1")]
+    [InlineData(" , ")]
+    public void AList_IsSplitAtSpaces_ExceptWithinAPath(string text, params string[] expected) => Assert.Equal(expected, SeedSource.Split(text));
+
     [Fact]
     public async Task AFile_IsReadAgainWhenNoSeedResponds()
     {

@@ -20,8 +20,19 @@ public abstract record SeedSource
     /// <summary>The characters that separate seeds, including Windows line endings.</summary>
     internal static readonly char[] Separators = [' ', '\t', '\r', '\n', ','];
 
-    /// <summary>Splits a list of seeds without parsing them.</summary>
-    public static string[] Split(string text) => text.Split(Separators, StringSplitOptions.RemoveEmptyEntries);
+    /// <summary>Splits a list of seeds without validating them. The path of a file can contain spaces, and ends before the next valid seed.</summary>
+    public static string[] Split(string text)
+    {
+        var seeds = new List<Range>();
+        foreach (var word in text.AsSpan().SplitAny(Separators))
+        {
+            if (word.Start.Equals(word.End)) continue;
+            if (seeds is [.., var last] && ContinuesPath(text, last, word)) seeds[^1] = last.Start..word.End;
+            else seeds.Add(word);
+        }
+
+        return [.. seeds.Select(seed => text[seed])];
+    }
 
     public static bool TryParse([NotNullWhen(true)] string? text, [NotNullWhen(true)] out SeedSource? source)
     {
@@ -48,6 +59,11 @@ public abstract record SeedSource
 
         return source is not null;
     }
+
+    static bool ContinuesPath(string text, Range seed, Range word) =>
+        text.AsSpan(seed).StartsWith(FilePrefix, StringComparison.Ordinal)
+        && !text.AsSpan(seed.End..word.Start).ContainsAnyExcept(' ')
+        && !TryParse(text[word], out _);
 
     static bool IsCallable(string text, out HostPort address) => HostPort.TryParse(text, out address) && address.Port != 0 && !address.IsAnyAddress;
 }
