@@ -71,10 +71,13 @@ public class DevTests
     [Fact]
     public async Task An_application_node_that_exits_is_reported()
     {
+        using var output = new StringWriter();
         using var errors = new StringWriter();
         var arguments = WithApplicationNodes(1, typeof(ActorCtl).Assembly.Location);
-        Assert.Equal(ActorCtl.Failed, await New(TextWriter.Null, errors).RunAsync(arguments, default).WaitAsync(Patience));
+        Assert.Equal(ActorCtl.Failed, await New(output, errors).RunAsync(arguments, default).WaitAsync(Patience));
         Assert.Contains("app1 exited with code 2", errors.ToString(), StringComparison.Ordinal);
+        // The program has written to its error stream, as the runtime does for an unhandled exception.
+        Assert.Contains("app1: ", output.ToString(), StringComparison.Ordinal);
     }
 
     [Theory]

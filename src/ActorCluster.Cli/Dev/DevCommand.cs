@@ -108,7 +108,7 @@ sealed class DevCommand
 
         void Start(string name, string file, string folder, IEnumerable<string> arguments, IEnumerable<(string Name, string Value)> variables) =>
             nodes.Add(new LocalNode(
-                name, NodeProgram.Start(file, folder, arguments, variables.Concat(settings)), line => Tell(name, line, all: parsed.GetValue(_logs))));
+                name, NodeProgram.Start(file, folder, arguments, variables.Concat(settings)), (line, isError) => Tell(parsed, name, line, isError)));
     }
 
     async Task<int> FollowAsync(ParseResult parsed, DevPlan plan, List<LocalNode> nodes, CancellationToken ct)
@@ -260,18 +260,21 @@ sealed class DevCommand
     };
 
     /// <summary>Prints a node's log line. Errors are always printed, and other lines only with --logs.</summary>
-    void Tell(string node, string line, bool all)
+    void Tell(ParseResult parsed, string node, string line, bool isError)
     {
-        if (all || line.Contains(" fail ", StringComparison.Ordinal) || line.Contains(" crit ", StringComparison.Ordinal))
-            Say($"{node}: {Printable.Of(line)}");
+        if (!isError && !parsed.GetValue(_logs)) return;
+        // With --json, the standard output must contain only JSON.
+        Write(_ctl.IsJson(parsed) ? _ctl.Errors : _ctl.Output, $"{node}: {Printable.Of(line)}");
     }
 
-    void Say(string line)
+    void Say(string line) => Write(_ctl.Output, line);
+
+    void Write(TextWriter writer, string line)
     {
         lock (_writing)
         {
-            _ctl.Output.WriteLine(line);
-            _ctl.Output.Flush();
+            writer.WriteLine(line);
+            writer.Flush();
         }
     }
 

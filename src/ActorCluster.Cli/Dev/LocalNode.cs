@@ -14,18 +14,20 @@ sealed class LocalNode : IDisposable
 
     readonly Process _process;
     readonly Queue<string> _lines = new();
-    readonly Action<string> _tell;
+    readonly ErrorFilter _errors = new();
+    readonly Action<string, bool> _tell;
 
     /// <param name="name">The name of the node.</param>
     /// <param name="start">The process start information.</param>
-    /// <param name="tell">Receives each output line, on any thread.</param>
+    /// <param name="tell">Receives each output line and whether it belongs to an error, on any thread.</param>
     /// <exception cref="IOException">The program cannot be started.</exception>
-    public LocalNode(string name, ProcessStartInfo start, Action<string> tell)
+    public LocalNode(string name, ProcessStartInfo start, Action<string, bool> tell)
     {
         (Name, _tell) = (name, tell);
         _process = new Process { StartInfo = start };
-        _process.OutputDataReceived += (_, line) => Take(line.Data);
-        _process.ErrorDataReceived += (_, line) => Take(line.Data);
+        _process.OutputDataReceived += (_, line) => Take(line.Data, isErrorStream: false);
+        // The runtime reports an unhandled exception or a stack overflow there, without a log level.
+        _process.ErrorDataReceived += (_, line) => Take(line.Data, isErrorStream: true);
         try
         {
             _process.Start();
@@ -74,7 +76,7 @@ sealed class LocalNode : IDisposable
 
     public void Dispose() => _process.Dispose();
 
-    void Take(string? line)
+    void Take(string? line, bool isErrorStream)
     {
         if (line is null) return;
         lock (_lines)
@@ -83,7 +85,7 @@ sealed class LocalNode : IDisposable
             _lines.Enqueue(line);
         }
 
-        _tell(line);
+        _tell(line, isErrorStream || _errors.Accepts(line));
     }
 
     [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
