@@ -47,10 +47,10 @@ public static class ActorClusterClientServices
     /// <exception cref="ArgumentException">The connection string is null or blank.</exception>
     public static IServiceCollection AddActorClusterClient(
         this IServiceCollection services, string? connectionString, ActorClusterClientOptions? options = null) =>
-        string.IsNullOrWhiteSpace(connectionString)
+        string.IsNullOrWhiteSpace(connectionString) && !DesignTime.IsActive
             ? throw StartErrors.Mark(new ArgumentException(
                 "the connection string is missing; expected cluster addresses (host:port), separated by commas", nameof(connectionString)))
-            : services.AddActorClusterClient(SeedSource.Split(connectionString), options);
+            : services.AddActorClusterClient(SeedSource.Split(connectionString ?? ""), options);
 
     static IServiceCollection Add(
         this IServiceCollection services, Func<IServiceProvider, (IReadOnlyList<string> Seeds, ActorClusterClientOptions Options)> read)
@@ -68,7 +68,7 @@ public static class ActorClusterClientServices
         // If the application also hosts a node, that node takes precedence as the grain caller.
         services.TryAddSingleton<IGrainCaller>(provider => provider.GetRequiredService<ClientConnection>());
         services.AddSingleton(provider => Connected(provider.GetRequiredService<ClientConnection>()));
-        return services.AddHostedService(provider => provider.GetRequiredService<ClientConnection>());
+        return DesignTime.IsActive ? services : services.AddHostedService(provider => provider.GetRequiredService<ClientConnection>());
     }
 
     static ActorClusterClient Connected(ClientConnection connection)

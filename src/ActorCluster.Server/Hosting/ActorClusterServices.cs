@@ -49,7 +49,7 @@ public static class ActorClusterServices
         services.TryAddSingleton<HostClock>();
         EarlyWebServer.AddTo(services);
         services.TryAddSingleton<DevelopmentCluster>();
-        services.TryAddSingleton(static provider => StartErrors.Guard(() => MakeNode(provider)));
+        services.TryAddSingleton(static provider => DesignTime.IsActive ? CreateIdleNode() : StartErrors.Guard(() => MakeNode(provider)));
         services.TryAddSingleton(provider => new NodeWhenJoined(provider));
         services.TryAddSingleton<IGrainCaller>(provider => new NodeGrains(provider.GetRequiredService<NodeWhenJoined>()));
         services.TryAddSingleton(MakeTables);
@@ -59,6 +59,8 @@ public static class ActorClusterServices
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IStartupFilter, SharedHttpPort>(static provider => provider.GetRequiredService<SharedHttpPort>()));
         services.TryAddSingleton(static provider => provider.GetRequiredService<ClusterNode>().GrpcApi);
+        if (DesignTime.IsActive) return services;
+
         services.AddHostedService<BackgroundCollections>();
 
         // Services stop in reverse order, and the requests of both servers need the node. HttpService starts in an earlier phase.
@@ -81,6 +83,15 @@ public static class ActorClusterServices
     {
         var node = provider.GetRequiredService<NodeWhenJoined>();
         return new TableClient(async ct => (await node.GetAsync(ct).ConfigureAwait(false)).Tables, NodeApi.TimeOf(provider));
+    }
+
+    /// <summary>Creates a node that never starts, so that a design-time tool can create the services that depend on one without settings.</summary>
+    static ClusterNode CreateIdleNode()
+    {
+        const string Unused = "127.0.0.1:4050";
+        var options = new ActorClusterOptions { Name = "design-time", Listen = Unused, Seeds = [Unused], Expect = 1 };
+        options.DataDirectory = ActorClusterOptions.InMemory;
+        return new ClusterNode(options, new ClusterNodeSetup());
     }
 
     static ClusterNode MakeNode(IServiceProvider provider)

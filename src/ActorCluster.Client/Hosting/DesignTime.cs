@@ -1,0 +1,18 @@
+using System.Reflection;
+
+namespace ActorCluster.Client.Hosting;
+
+/// <summary>
+/// Recognizes the tools that run an application's entry point only to inspect its services. They must not start a node or connect to a cluster, and
+/// they often run without the application's settings.
+/// </summary>
+static class DesignTime
+{
+    /// <summary>The tool of Microsoft.Extensions.ApiDescription.Server. It starts the host with all its hosted services during a build.</summary>
+    const string OpenApiTool = "GetDocument.Insider";
+
+    /// <summary>The tool behind <c>dotnet ef</c>. It builds the host and resolves services, but does not start it.</summary>
+    const string EntityFrameworkTool = "ef";
+
+    public static bool IsActive => Assembly.GetEntryAssembly()?.GetName().Name is OpenApiTool or EntityFrameworkTool;
+}
