@@ -22,7 +22,7 @@ jobs:
           fetch-depth: 0 # The upgrade test builds the last release.
       - uses: actions/setup-dotnet@v4
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - uses: actions/cache@v4
         with:
           path: ~/.cache/actorcluster/releases

@@ -25,7 +25,7 @@ jobs:
           fetch-depth: 0 # The upgrade tests build earlier releases.
       - uses: actions/setup-dotnet@v4
         with:
-          global-json-file: global.json
+          dotnet-version: 10.0.x
       - uses: mamba-org/setup-micromamba@v2
       # Network namespaces, loop devices and apt-get need root.
       - run: |

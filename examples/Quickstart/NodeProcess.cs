@@ -11,6 +11,7 @@ sealed class NodeProcess(string dll, string name, int clusterPort, int httpPort,
 {
     const int Sigterm = 15; // POSIX
 
+    readonly Lock _logging = new();
     Process? _process;
 
     public string Name => name;
@@ -34,29 +35,30 @@ sealed class NodeProcess(string dll, string name, int clusterPort, int httpPort,
     public void Start()
     {
         Directory.CreateDirectory(directory);
-        // The shell redirects output to the log file and then execs the node, so there is no pipe that would break when this process exits.
-        var start = new ProcessStartInfo("/bin/sh");
-        foreach (var arg in (string[])["-c", "log=$1; shift; exec \"$@\" >>\"$log\" 2>&1 </dev/null", "sh", LogFile, "dotnet", .. Arguments()])
-            start.ArgumentList.Add(arg);
-        _process = Process.Start(start) ?? throw new InvalidOperationException("/bin/sh could not be started");
+        var start = new ProcessStartInfo("dotnet", Arguments()) { RedirectStandardOutput = true, RedirectStandardError = true };
+        _process = Process.Start(start) ?? throw new InvalidOperationException("dotnet could not be started");
+        _process.OutputDataReceived += (_, line) => Log(line.Data);
+        _process.ErrorDataReceived += (_, line) => Log(line.Data);
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
     }
 
-    /// <summary>Sends SIGKILL, so the node neither shuts down gracefully nor flushes.</summary>
+    /// <summary>Kills the process, so the node neither shuts down gracefully nor flushes.</summary>
     public async Task KillAsync()
     {
         _process!.Kill();
         await _process.WaitForExitAsync();
     }
 
-    /// <summary>Sends SIGTERM, followed by SIGKILL if the node does not exit in time.</summary>
+    /// <summary>Sends SIGTERM, and kills the node if it does not exit in time. Windows has no such signal.</summary>
     public async Task StopAsync(TimeSpan patience)
     {
-        if (Id is not { } id) return;
-        if (Kill(id, Sigterm) != 0) _process!.Kill();
+        if (_process is null) return;
+        if (Id is { } id && (OperatingSystem.IsWindows() || Kill(id, Sigterm) != 0)) _process.Kill();
         using var timeout = new CancellationTokenSource(patience);
         try
         {
-            await _process!.WaitForExitAsync(timeout.Token);
+            await _process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -67,9 +69,16 @@ sealed class NodeProcess(string dll, string name, int clusterPort, int httpPort,
     /// <summary>Throws with the exit code and the last log lines if the process has exited.</summary>
     public void ThrowIfEnded()
     {
-        if (_process is { HasExited: true } process)
-            throw new InvalidOperationException(
-                $"{name} ended with exit code {process.ExitCode}: {string.Join(" | ", File.ReadLines(LogFile).TakeLast(5))}");
+        if (_process is not { HasExited: true } process) return;
+        process.WaitForExit(); // This waits for the rest of its output.
+        var lines = File.Exists(LogFile) ? File.ReadAllLines(LogFile) : [];
+        throw new InvalidOperationException($"{name} ended with exit code {process.ExitCode}: {string.Join(" | ", lines.TakeLast(5))}");
+    }
+
+    void Log(string? line)
+    {
+        if (line is null) return;
+        lock (_logging) File.AppendAllLines(LogFile, [line]);
     }
 
     IEnumerable<string> Arguments() =>

@@ -6,7 +6,7 @@ using Quickstart;
 Proto.Log.SetLoggerFactory(NullLoggerFactory.Instance);
 
 var file = new Option<FileInfo?>("--file") { Description = "text whose words are counted (default: LICENSE)", HelpName = "FILE" };
-var keep = new Option<bool>("--keep") { Description = "leave the cluster running and print commands for using it" };
+var keep = new Option<bool>("--keep") { Description = "keep the cluster running until Ctrl+C, and print commands for using it" };
 var command = new RootCommand(
     "Starts three nodes, counts the words of a text through counter grains, kills a node in the middle, and compares every count.")
 {

@@ -58,7 +58,12 @@ sealed class Run(Repository repository, FileInfo? file, bool keep)
             succeeded = await CountAsync(client, nodes, members, text, expected, Path.GetFileName(path), ct);
             await watching.CancelAsync();
             await watch;
-            if (keep) SayHowToTalkToIt(nodes);
+            if (keep && succeeded)
+            {
+                SayHowToTalkToIt(nodes);
+                await Task.Delay(Timeout.Infinite, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
             return succeeded ? 0 : 1;
         }
         catch (Exception e) when (e is ClusterRequestException or InvalidOperationException or TimeoutException or HttpRequestException
@@ -70,11 +75,8 @@ sealed class Run(Repository repository, FileInfo? file, bool keep)
         }
         finally
         {
-            if (!(keep && succeeded))
-            {
-                await Task.WhenAll(nodes.Select(n => n.StopAsync(TimeSpan.FromSeconds(15))));
-                if (succeeded) directory.Delete(recursive: true);
-            }
+            await Task.WhenAll(nodes.Select(n => n.StopAsync(TimeSpan.FromSeconds(15))));
+            if (succeeded) directory.Delete(recursive: true);
         }
     }
 
@@ -251,15 +253,14 @@ sealed class Run(Repository repository, FileInfo? file, bool keep)
         var lines = new List<string>
         {
             "",
-            "The cluster keeps running. Talk to it:",
+            "The cluster runs until you press Ctrl+C. Try these commands in another terminal:",
             $"  curl -X PUT --data-binary hello {nodes[0].Http}v1/kv/greeting",
             $"  curl {nodes[1].Http}v1/kv/greeting",
             $"  curl {nodes[2].Http}health",
             $"  dotnet {repository.ActorCtlDll} members --seeds {seeds}",
             $"  dotnet {repository.ActorCtlDll} where counter license --seeds {seeds}",
             $"  dotnet {repository.ActorCtlDll} watch --seeds {seeds}",
-            $"Kill a node and watch:  kill -9 {nodes[0].Id}",
-            $"Stop it all:  kill {string.Join(' ', nodes.Select(n => n.Id))}",
+            $"Kill a node and watch:  {(OperatingSystem.IsWindows() ? "taskkill /F /PID" : "kill -9")} {nodes[0].Id}",
         };
         foreach (var line in lines) _console.WriteLine(line);
     }
