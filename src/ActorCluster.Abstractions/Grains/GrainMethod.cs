@@ -1,5 +1,3 @@
-using System.Reflection;
-
 namespace ActorCluster;
 
 /// <summary>Describes a grain method by its wire name and the formats of its message and reply. Callers and hosts use the same description.</summary>
@@ -13,10 +11,10 @@ public sealed record GrainMethod<TMessage, TReply>(string Name, GrainFormat<TMes
     public bool IsOneWay { get; init; }
 
     /// <summary>Gets the timeout that the grain interface declares, or null.</summary>
-    internal TimeSpan? Timeout { get; } = Message.Method?.GetCustomAttribute<GrainTimeoutAttribute>()?.Timeout;
+    internal TimeSpan? Timeout { get; } = Redeclarations.AttributeOf<GrainTimeoutAttribute>(Message.Method)?.Timeout;
 
     /// <summary>Gets whether the grain interface declares <see cref="RepeatableAttribute"/>.</summary>
-    internal bool IsRepeatable { get; } = Message.Method?.IsDefined(typeof(RepeatableAttribute)) == true;
+    internal bool IsRepeatable { get; } = Redeclarations.AttributeOf<RepeatableAttribute>(Message.Method) is not null;
 
     /// <summary>Gets the interface through which the method is called if that has type arguments, and otherwise null.</summary>
     internal Type? GenericContract { get; } = Message.Contract is { IsGenericType: true } generic ? generic : null;

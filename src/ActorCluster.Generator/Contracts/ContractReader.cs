@@ -35,14 +35,14 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
             .With("kind", WireNames.KindOf(type)).With("naming", style.Naming)
             .With("alias", WireNames.Values(type, "WireAlias").Select(alias => alias + Generics.SuffixOf(type)))
             .With("key", type.AllInterfaces.Select(marker => marker.Name).Intersect(KeyMarkers))
-            .With(InterfaceReader.MembersOf(type).OfType<IMethodSymbol>().Select(method => ReadMethod(method, style)));
+            .With(InterfaceReader.VisibleMembersOf(type).OfType<IMethodSymbol>().Select(method => ReadMethod(method, style)));
     }
 
     Entry ReadMethod(IMethodSymbol method, JsonStyle style)
     {
         var result = method.ReturnType is INamedTypeSymbol { Arity: 1 } task ? _types.Describe(task.TypeArguments[0], style) : "";
         if (InterfaceReader.IsStream(method.ReturnType)) result = $"stream<{result}>";
-        return new Entry("method", WireNames.Of(method), result, method)
+        return new Entry("method", WireNames.OfGrainMethod(method), result, method)
             .With("alias", WireNames.Values(method, "WireAlias")).With("removed", WireNames.Values(method, "WireRemoved"))
             .With(method.Parameters.Where(p => !InterfaceReader.IsToken(p.Type)).Select(p => ReadParameter(p, style)));
     }

@@ -29,7 +29,7 @@ static class InterfaceReader
             .WithGlobalNamespaceStyle(SymbolDisplayGlobalNamespaceStyle.Omitted).WithGenericsOptions(SymbolDisplayGenericsOptions.None));
         if (type.ContainingType is not null) problems.Add(ProblemAt(type, "a grain interface cannot be nested; move it to a namespace"));
         if (type.IsFileLocal) problems.Add(ProblemAt(type, "a grain interface must be public or internal"));
-        foreach (var member in MembersOf(type))
+        foreach (var member in VisibleMembersOf(type))
         {
             // This is an accessor. Its property or event is reported separately.
             if (member is IMethodSymbol { AssociatedSymbol: not null }) continue;
@@ -37,7 +37,7 @@ static class InterfaceReader
                 problems.Add(ProblemAt(member, "a grain interface can declare only methods; use one that returns a task"));
             else if (ValidateMethod(method) is { } wrong) problems.Add(ProblemAt(method, wrong));
             else if (methods.Exists(m => Overloads.HaveSameSignature(m, method)))
-                problems.Add(ProblemAt(method, "another method has the same name and parameters; declare it once, in a base interface"));
+                problems.Add(ProblemAt(method, "another method has the same name and parameters; redeclare it with new, or declare it only once"));
             else methods.Add(method);
         }
 
@@ -71,11 +71,18 @@ static class InterfaceReader
     public static IEnumerable<ISymbol> MembersOf(INamedTypeSymbol type) =>
         type.AllInterfaces.Add(type).SelectMany(i => i.GetMembers()).Where(member => !member.IsStatic);
 
+    /// <summary>Returns the members of an interface without the methods that another of them redeclares.</summary>
+    public static IEnumerable<ISymbol> VisibleMembersOf(INamedTypeSymbol type)
+    {
+        var members = MembersOf(type).ToList();
+        return members.Except<ISymbol>(members.OfType<IMethodSymbol>().SelectMany(Redeclarations.HiddenBy), SymbolEqualityComparer.Default);
+    }
+
     public static bool IsToken(ITypeSymbol type) => Is(type, "System.Threading.CancellationToken");
 
     public static bool IsStream(ITypeSymbol type) => Is(type.OriginalDefinition, "System.Collections.Generic.IAsyncEnumerable<T>");
 
-    static bool IsOneWay(IMethodSymbol method) => Has(method, "ActorCluster.OneWayAttribute");
+    static bool IsOneWay(IMethodSymbol method) => Redeclarations.HasAttribute(method, "OneWay");
 
     static string? ValidateMethod(IMethodSymbol method)
     {
@@ -83,6 +90,8 @@ static class InterfaceReader
         if (method.Parameters.Any(p => p.RefKind != RefKind.None)) return "ref, in and out parameters are not supported; return a record or a tuple";
         if (method.Parameters.Any(p => IsStream(p.Type))) return "a stream cannot be an argument; pass its items in batches, with one call for each";
         if (ValidateResult(method) is { } wrong) return wrong;
+        if (Redeclarations.HiddenBy(method).Any(hidden => !SymbolEqualityComparer.Default.Equals(hidden.ReturnType, method.ReturnType)))
+            return "it redeclares a method with another return type; keep the return type, or rename the method";
         return method.Parameters.Take(method.Parameters.Length - 1).Any(p => IsToken(p.Type))
             ? "the cancellation token must be the last parameter"
             : null;
@@ -95,7 +104,7 @@ static class InterfaceReader
             "it must return Task, Task<T>, ValueTask, ValueTask<T> or IAsyncEnumerable<T>",
         INamedTypeSymbol { Arity: 1 } when IsOneWay(method) => "a one-way method has no result; return Task, or remove [OneWay]",
         INamedTypeSymbol { Arity: 1 } outer when IsStream(outer.TypeArguments[0]) => "a stream cannot be nested; return IAsyncEnumerable<T> directly",
-        var type when IsStream(type) && Has(method, "ActorCluster.TransactionAttribute") =>
+        var type when IsStream(type) && Redeclarations.HasAttribute(method, "Transaction") =>
             "a stream cannot be part of a transaction; return a list, or remove [Transaction]",
         _ => null,
     };
@@ -106,11 +115,11 @@ static class InterfaceReader
         var token = method.Parameters.LastOrDefault() is { } last && IsToken(last.Type) ? last : null;
         return new(
             method.Name,
-            WireNames.Of(method),
+            WireNames.OfGrainMethod(method),
             returns.ToDisplayString(Full),
             returns.IsGenericType ? returns.TypeArguments[0].ToDisplayString(Full) : "",
             returns.Name == "ValueTask",
-            Has(method, "ActorCluster.ReadOnlyAttribute"),
+            Redeclarations.HasAttribute(method, "ReadOnly"),
             method.Parameters.Where(p => !SymbolEqualityComparer.Default.Equals(p, token)).Select(p => Read(method, p)).ToItems(),
             token is null ? "" : Escaped(token.Name),
             token is { IsOptional: true },

@@ -9,6 +9,10 @@ static class WireNames
     /// <summary>Returns the name that callers send.</summary>
     public static string Of(ISymbol symbol) => PinnedOn(symbol) ?? (symbol is IMethodSymbol method ? Overloads.NameOf(method) : symbol.Name);
 
+    /// <summary>A redeclaration keeps the name of the method that it hides. That of an observer is an overload, as in release 0.5.0.</summary>
+    public static string OfGrainMethod(IMethodSymbol method) =>
+        PinnedOn(method) ?? (Redeclarations.HiddenBy(method).FirstOrDefault() is { } hidden ? OfGrainMethod(hidden) : Overloads.NameOf(method));
+
     public static string? PinnedOn(ISymbol symbol) => Values(symbol, "WireName").FirstOrDefault();
 
     /// <summary>Returns the default kind for the name of an interface: <c>Shop.ICart</c> gives <c>cart</c>.</summary>
@@ -40,7 +44,7 @@ static class WireNames
         var owners = new Dictionary<string, IMethodSymbol>();
         foreach (var method in methods)
         {
-            foreach (var name in AcceptedBy(method))
+            foreach (var name in AcceptedBy(method, InterfaceReader.IsGrainInterface(type) ? OfGrainMethod(method) : Of(method)))
             {
                 if (!owners.TryGetValue(name, out var other)) owners.Add(name, method);
                 else yield return Problem.At(method, Rules.MethodNameConflict, Display(other), Display(method), name);
@@ -57,7 +61,7 @@ static class WireNames
         foreach (var parameter in method.Parameters.Where(p => !InterfaceReader.IsToken(p.Type)))
         {
             foreach (var problem in CheckSyntax(parameter)) yield return problem;
-            foreach (var name in AcceptedBy(parameter).Where(name => !names.Add(name)))
+            foreach (var name in AcceptedBy(parameter, Of(parameter)).Where(name => !names.Add(name)))
                 yield return Problem.At(parameter, Rules.ParameterNameConflict, Display(method), name);
 
             if (Attributes(parameter, "WireAdded").Any())
@@ -84,7 +88,7 @@ static class WireNames
         ? parameter.Type.OriginalDefinition.SpecialType == SpecialType.System_Nullable_T
         : parameter.NullableAnnotation != NullableAnnotation.NotAnnotated;
 
-    static IEnumerable<string> AcceptedBy(ISymbol symbol) => Values(symbol, "WireAlias").Prepend(Of(symbol)).Distinct();
+    static IEnumerable<string> AcceptedBy(ISymbol symbol, string name) => Values(symbol, "WireAlias").Prepend(name).Distinct();
 
     public static IEnumerable<string> Values(ISymbol symbol, string attribute) =>
         Attributes(symbol, attribute).Where(a => a.ConstructorArguments.Length == 1).Select(a => a.ConstructorArguments[0].Value as string ?? "");

@@ -50,6 +50,25 @@ public sealed class DeclarationTests
         class Caller { IOrder Get(IGrainCaller grains) => new OrderReference(grains, "a"); }
         """));
 
+    [Theory]
+    [InlineData("interface IOrder : IBase { [Transaction] new Task Pay(int cents); }")]
+    [InlineData("interface IOrder : IBase { [Transaction(TransactionOption.Join)] new Task Pay(int amount = 1); Task Pay(string voucher); }")]
+    [InlineData("interface IMiddle : IBase { [ReadOnly] new Task Pay(int cents); } interface IOrder : IMiddle { new Task Pay(int cents); }")]
+    [InlineData("interface IA : IBase { [Transaction] new Task Pay(int cents); } interface IB : IBase; interface IOrder : IB, IA;")]
+    [InlineData("interface IOther { Task Pay(int cents); } interface IOrder : IBase, IOther { new Task Pay(int cents); }")]
+    [InlineData("interface IBox<T> : IGrain { Task Put(T item); } interface IOrder : IBox<int> { [Transaction] new Task Put(int item); }")]
+    [InlineData("interface IBox<T> : IGrain { Task Put(T item); } interface ISafe<T> : IBox<T> { [Transaction] new Task Put(T item); }")]
+    [InlineData("interface IBell : IGrain { [OneWay] void Ring(); } interface IOrder : IBell { [Repeatable] new void Ring(); }")]
+    public void A_derived_interface_can_redeclare_a_method(string source) =>
+        Assert.Empty(Compile("interface IBase : IGrain { Task Pay(int cents); } " + source));
+
+    [Theory]
+    [InlineData("interface IOrder : IBase { new Task<int> Pay(int cents); }", "keep the return type")]
+    [InlineData("interface IOther { Task Pay(int cents); } interface IOrder : IBase, IOther;", "redeclare it with new")]
+    [InlineData("interface IOrder : IBase { [Transaction] new IAsyncEnumerable<int> All(); }", "return a list")]
+    public void A_method_with_two_meanings_is_an_error(string source, string text) =>
+        AssertError("interface IBase : IGrain { Task Pay(int cents); IAsyncEnumerable<int> All(); } " + source, "ACTOR004", text);
+
     [Fact]
     public void A_file_local_interface_is_an_error() => AssertError("file interface IOrder : IGrain;", "ACTOR004", "public or internal");
 

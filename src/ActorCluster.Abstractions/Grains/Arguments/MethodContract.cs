@@ -63,7 +63,7 @@ sealed class MethodContract
 
     static MethodInfo? FindMethod(Type contract, string name)
     {
-        var interfaces = contract.GetInterfaces().Prepend(contract);
+        var interfaces = Redeclarations.DerivedFirst(contract);
         if (name.Split(':') is not [_, var wireName])
             return interfaces.SelectMany(type => type.GetMethods()).FirstOrDefault(m => m.Name == name && !m.IsStatic);
         // The generated reference marks each overload with its wire name.

@@ -113,17 +113,24 @@ public sealed class GrainMethods
     /// </summary>
     void RegisterInherited(GrainHandler inherited)
     {
-        if (All.FirstOrDefault(h => h.Shape?.Arguments?.Method.Method == inherited.Shape!.Arguments!.Method.Method) is not { } own) return;
+        var declared = inherited.Shape!.Arguments!.Method.Method;
+        if (All.FirstOrDefault(Serves) is not { } own) return;
         var handler = own with
         {
             Read = inherited.Read,
             Write = inherited.Write,
             RunAsync = inherited.RunAsync,
+
+            // A class can implement a redeclaration and the method that it hides separately.
+            NeverAwaits = inherited.NeverAwaits,
             Select = inherited.Select,
             Shape = inherited.Shape,
         };
         foreach (var key in MethodKey.AllOf(inherited.Key, inherited.Shape))
             if (!_keys.Exists(known => known.Key.Matches(key) && known.Handler.Key == own.Key)) _keys.Add((key, handler));
+
+        bool Serves(GrainHandler other) => other.Shape?.Arguments?.Method.Method is { } method
+            && method.Name == declared.Name && Redeclarations.WithHidden(method).Contains(declared);
     }
 
     void Register(GrainHandler handler)

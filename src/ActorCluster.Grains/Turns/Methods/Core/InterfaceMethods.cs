@@ -10,6 +10,12 @@ namespace ActorCluster.Grains;
 /// <summary>Registers the methods of an interface that a grain class implements.</summary>
 sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add) : IGrainMethods<TInterface> where TInterface : class
 {
+    /// <summary>The methods of all grain interfaces of the class, by name.</summary>
+    readonly ILookup<string, MethodInfo> _declared = Redeclarations.DerivedFirst(@class.GetInterfaces().Where(ReferenceFactory.IsGrainInterface))
+        .SelectMany(contract => contract.GetMethods())
+        .Where(method => !method.IsStatic)
+        .ToLookup(method => method.Name, StringComparer.Ordinal);
+
     public void Add<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string name, Func<TInterface, TMessage, CancellationToken, Task<TReply>> call)
     {
@@ -17,6 +23,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
         var declared = codec.Method.Method;
         var target = TargetOf(declared);
+        var declarations = DeclarationsOf(declared);
         KnownArguments? noArguments = null;
         add(new GrainHandler(method.Name, Read, Write)
         {
@@ -26,7 +33,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),
             HasScalarArguments = codec.Method.Parameters.All(parameter => IsScalar(parameter.Type)),
             HasScalarReply = typeof(TReply) == typeof(Empty) || IsScalar(typeof(TReply)),
-            Traits = MethodTraits.Read(target, declared, declared.DeclaringType, typeof(TInterface)),
+            Traits = MethodTraits.Read([target, .. declarations, .. declarations.Select(one => one.DeclaringType), typeof(TInterface)]),
             Shape = new MethodShape(typeof(TMessage), typeof(TReply), codec),
         });
 
@@ -51,7 +58,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         GrainStreamMethod<TMessage, TItem> method, string name, Func<TInterface, TMessage, CancellationToken, IAsyncEnumerable<TItem>> call)
     {
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
-        var traits = MethodTraits.Read(TargetOf(codec.Method.Method), codec.Method.Method);
+        var traits = MethodTraits.Read([TargetOf(codec.Method.Method), .. DeclarationsOf(codec.Method.Method)]);
         if (traits.Transaction is not null)
             throw new InvalidOperationException($"{codec.Method} returns a stream, so it cannot have [Transaction]. Return a list instead.");
         add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(traits));
@@ -61,6 +68,22 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
     static bool IsScalar(Type type) =>
         GrainJsonAttribute.SerializerOf(typeof(TInterface)) == GrainJsonAttribute.SerializerOf(null)
         && (type.IsPrimitive || type == typeof(string) || type == typeof(decimal) || type == typeof(Guid));
+
+    /// <summary>
+    /// Returns a method with its redeclarations in all grain interfaces of the class and with the methods that they hide, so that the caller's choice
+    /// of an interface does not decide whether it runs in a transaction. Those that derive from the method come first, then the method itself.
+    /// </summary>
+    List<MethodInfo> DeclarationsOf(MethodInfo declared)
+    {
+        var own = Redeclarations.WithHidden(declared).ToList();
+        var related =
+            from method in _declared[declared.Name]
+            let chain = Redeclarations.WithHidden(method).ToList()
+            where chain.Exists(own.Contains)
+            orderby chain.Contains(declared) descending
+            select method;
+        return [.. related];
+    }
 
     /// <summary>Returns the implementation of a method, which a base interface may declare.</summary>
     MethodInfo? TargetOf(MethodInfo declared)
