@@ -21,7 +21,7 @@ static class GrainSymbols
     public static bool IsGrainCall(IInvocationOperation call)
     {
         if (!IsTask(call.Type) || call.Instance?.Type is not { } receiver) return false;
-        if (AttributesOf(call.TargetMethod, "ActorCluster.OneWayAttribute").Any()) return false;
+        if (Redeclarations.HasAttribute(call.TargetMethod, "OneWay")) return false;
         return IsReference(receiver) || (call.TargetMethod.Name == "CallAsync" && SymbolRules.IsAssignableTo(receiver, Caller));
     }
 
@@ -44,7 +44,8 @@ static class GrainSymbols
     static bool DerivesFrom(ITypeSymbol type, string name) =>
         SymbolRules.Hierarchy(type).Any(level => level.Name == name && level.ContainingNamespace.ToDisplayString() == "ActorCluster.Grains");
 
-    static bool IsReference(ITypeSymbol type) => type switch
+    /// <summary>Returns whether a type is a grain interface, or the reference class of a service.</summary>
+    public static bool IsReference(ITypeSymbol type) => type switch
     {
         ITypeParameterSymbol parameter => parameter.ConstraintTypes.Any(InterfaceReader.IsGrainInterface),
         INamedTypeSymbol { TypeKind: TypeKind.Class } named => IsServiceReference(named),

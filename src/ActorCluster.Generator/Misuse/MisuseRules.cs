@@ -56,6 +56,11 @@ static class MisuseRules
         "ACTOR064", "Dispose changes the state",
         "This change to State is discarded, because {0} runs after the activation has ended. Make the change in a grain method or a timer.");
 
+    public static readonly DiagnosticDescriptor UnstableCall = Warning(
+        "ACTOR073", "A grain call depends on the clock, randomness or a new ID",
+        "{0} uses {1} for {2}. If the handler runs again after a failure, the value differs, so {3}. Use Turn.Current.RequestedAt or "
+            + "Turn.Current.NewGuid(), or mark the called method with [Repeatable] if running it twice is harmless.");
+
     public static DiagnosticDescriptor Warning(string id, string title, string text, params string[] tags) =>
         new(id, title, text, "ActorCluster", DiagnosticSeverity.Warning, isEnabledByDefault: true, customTags: tags);
 }

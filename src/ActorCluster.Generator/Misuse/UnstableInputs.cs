@@ -28,7 +28,7 @@ sealed class UnstableInputs(Compilation compilation, CancellationToken ct)
             or ("System.TimeProvider", "GetUtcNow" or "GetLocalNow" or "GetTimestamp" or "GetElapsedTime")
             or ("System.Environment", "TickCount" or "TickCount64")
             or ("System.Diagnostics.Stopwatch", _)
-            or ("ActorCluster.Grains.Turn", "Now") => Clock,
+            or ("ActorCluster.Grains.Turn" or "ActorCluster.Grains.ReplicatedGrain", "Now") => Clock,
         ("System.Guid", "NewGuid" or "CreateVersion7")
             or ("System.Random", "Shared")
             or ("System.Security.Cryptography.RandomNumberGenerator", _) => Randomness,

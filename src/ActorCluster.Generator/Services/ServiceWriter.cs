@@ -56,6 +56,8 @@ sealed class ServiceWriter
             var (message, given) = method.TakesNothing ? ("", $"new {ServiceMethod.Empty}()") : ($"{method.Message} message, ", "message");
             _code.Summary(method.Comment, $"Calls <c>{method.WireName}</c>. The call takes effect only once, even if it is retried.");
             _code.ObsoleteIf(method.IsDeprecated);
+            // The check for unstable arguments reads this, also in other projects.
+            if (method.IsReadOnly) _code.Line($"[{Runtime}ReadOnly]");
             _code.Line($"public {TaskOf(method)} {method.Name}Async({message}{Token} ct = default) =>");
             _code.Line($"    caller.CallAsync({_service.Name}Methods.{method.Name}, kind, identity, {given}, ct);").Line();
         }

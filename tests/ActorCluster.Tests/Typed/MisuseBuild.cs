@@ -1,6 +1,7 @@
 using ActorCluster.Generator;
 using ActorCluster.Generator.Misuse;
 using ActorCluster.Generator.Misuse.OldCopies;
+using ActorCluster.Generator.Misuse.UnstableCalls;
 using ActorCluster.Generator.Workflows;
 using ActorCluster.Tests.Contracts;
 using Microsoft.CodeAnalysis;
@@ -19,6 +20,7 @@ static class MisuseBuild
         DiagnosticAnalyzer[] analyzers =
         [
             new DiscardedCallAnalyzer(), new IneffectiveAttributeAnalyzer(), new LostChangeAnalyzer(), new OldCopyAnalyzer(), new WorkflowAnalyzer(),
+            new UnstableCallAnalyzer(),
         ];
         var analyzed = await compiled.WithAnalyzers([.. analyzers]).GetAllDiagnosticsAsync();
         Assert.DoesNotContain(analyzed, found => found.Severity == DiagnosticSeverity.Error);

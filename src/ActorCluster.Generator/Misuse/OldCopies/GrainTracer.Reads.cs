@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Misuse.Tracing;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
@@ -15,7 +16,14 @@ sealed partial class GrainTracer
     /// <summary>Returns the reads that <see cref="FindLostChanges"/> has met, except those of a holder that loses a change too.</summary>
     public IEnumerable<StaleRead> FindStaleReads() => _stale.Find().Where(read => !_lost.Exists(change => change.Holder == read.Holder));
 
-    void NoteRead(TracedValue owner, string member, IOperation read)
+    protected override TracedValue Evaluate(IOperation operation) =>
+        operation is IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals, OperatorMethod: null } comparison
+            ? Compare(comparison)
+            : base.Evaluate(operation);
+
+    protected override void NoteUpdate(ISymbol field) => _stale.NoteUpdate(GrainSymbols.Display(field));
+
+    protected override void NoteRead(TracedValue owner, string member, IOperation read)
     {
         foreach (var copy in owner.Objects.Where(traced => traced is { IsOldCopy: true, Place: not null }))
             NoteUse(owner, copy.PlaceOf(member), read);

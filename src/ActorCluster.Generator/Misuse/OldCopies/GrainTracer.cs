@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Misuse.Tracing;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 
@@ -6,48 +7,37 @@ namespace ActorCluster.Generator.Misuse.OldCopies;
 /// <summary>A change to an old copy, at the innermost expression of the grain's class that causes it.</summary>
 sealed record LostChange(SyntaxNode Site, Holder Holder, TracedObject Copy);
 
-/// <summary>
-/// Follows references through the handlers of a grain class, by abstract interpretation. It visits each branch and each loop once. What it cannot
-/// follow counts as a new object, so that doubt causes no warning.
-/// </summary>
-sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies, Implementations implementations)
+/// <summary>Follows references to stored data through the handlers of a grain class, and from one turn to later ones.</summary>
+sealed partial class GrainTracer(INamedTypeSymbol grain, ProjectCode project) : CodeTracer(grain, project)
 {
-    const int MaxStepsPerRun = 20_000;
-    const int MaxNesting = 200;
-
-    readonly TracedMemory _memory = new();
     readonly List<LostChange> _lost = [];
     readonly List<LostChange> _changesOfRun = [];
     readonly Queue<LaterRun> _later = [];
-    int _steps;
-    int _nesting;
-
-    bool HasGivenUp => _steps > MaxStepsPerRun;
 
     public List<LostChange> FindLostChanges()
     {
-        var interfaceMethods = grain.AllInterfaces
+        var interfaceMethods = GrainClass.AllInterfaces
             .SelectMany(contract => contract.GetMembers())
-            .Select(grain.FindImplementationForInterfaceMember)
+            .Select(GrainClass.FindImplementationForInterfaceMember)
             .OfType<IMethodSymbol>();
-        var entries = SymbolRules.Hierarchy(grain)
+        var entries = SymbolRules.Hierarchy(GrainClass)
             .SelectMany(level => level.GetMembers().OfType<IMethodSymbol>())
             .Where(method => method.MethodKind == MethodKind.Constructor || OverridesRuntimeMethod(method))
             .Concat(interfaceMethods)
             .Select(OverrideOf)
             .Distinct<IMethodSymbol>(SymbolEqualityComparer.Default)
-            .Where(method => bodies.Of(method) is not null)
+            .Where(method => Bodies.Of(method) is not null)
             .ToList();
 
         entries.ForEach(RunEntry);
         // In a second pass, each handler finds the copies that the handlers after it have left in fields.
-        if (_memory.Reachable(_memory.Grain).Any(traced => traced.IsOldCopy || traced.Closure is not null)) entries.ForEach(RunEntry);
+        if (Memory.Reachable(Memory.Grain).Any(traced => traced.IsOldCopy || traced.Closure is not null)) entries.ForEach(RunEntry);
         return _lost;
     }
 
     void RunEntry(IMethodSymbol entry)
     {
-        Run(() => _memory.NotePassedOn(Inline(entry, _memory.Grain, [.. entry.Parameters.Select(_ => _memory.New())], site: null)));
+        Run(() => Memory.NotePassedOn(Inline(entry, Memory.Grain, [.. entry.Parameters.Select(_ => Memory.New())], site: null)));
         RunLaterDelegates();
     }
 
@@ -63,7 +53,7 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies, Im
             var later = _running = _later.Dequeue();
             if (!visited.Add(later.Syntax)) continue;
             // The caller of a delegate in a field may refresh other fields first, so only the captured variables are known to be old.
-            Run(() => Invoke(TracedValue.Of(later.Delegate), [later.Argument ?? _memory.New()]), checksFields: !later.IsKept);
+            Run(() => Invoke(TracedValue.Of(later.Delegate), [later.Argument ?? Memory.New()]), checksFields: !later.IsKept);
         }
 
         _running = null;
@@ -71,9 +61,8 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies, Im
 
     void Run(Action code, bool checksFields = true)
     {
-        _steps = 0;
         _changesOfRun.Clear();
-        _memory.BeginRun();
+        BeginRun();
         _stale.BeginRun();
         RunOwnFilter();
         code();
@@ -83,38 +72,41 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, SourceBodies bodies, Im
             return;
         }
 
-        var kept = _memory.EndRun().SelectMany(value => _memory.Reachable(value));
-        foreach (var closure in kept.Where(traced => traced.Closure is { WasInvoked: false } && !_memory.IsFromEarlierRun(traced)))
+        var kept = Memory.EndRun().SelectMany(value => Memory.Reachable(value));
+        foreach (var closure in kept.Where(traced => traced.Closure is { WasInvoked: false } && !Memory.IsFromEarlierRun(traced)))
             _later.Enqueue(new(closure, Argument: null, IsKept: true));
-        _lost.AddRange(_changesOfRun.Where(change => !_memory.IsStoredAgain(change.Copy) && (checksFields || !change.Holder.IsField)));
+        _lost.AddRange(_changesOfRun.Where(change => !Memory.IsStoredAgain(change.Copy) && (checksFields || !change.Holder.IsField)));
     }
 
     /// <summary>A grain that is its own filter can refresh its fields before each call.</summary>
     void RunOwnFilter()
     {
-        var filter = grain.AllInterfaces.FirstOrDefault(contract => contract.Name == "IIncomingGrainFilter");
+        var filter = GrainClass.AllInterfaces.FirstOrDefault(contract => contract.Name == "IIncomingGrainFilter");
         if (filter?.GetMembers("InvokeAsync").FirstOrDefault() is not { } declared) return;
-        if (grain.FindImplementationForInterfaceMember(declared) is IMethodSymbol method) Inline(OverrideOf(method), _memory.Grain, [], site: null);
+        if (GrainClass.FindImplementationForInterfaceMember(declared) is IMethodSymbol method) Inline(OverrideOf(method), Memory.Grain, [], site: null);
     }
 
-    void NoteChange(TracedValue changed, IOperation change, string member = TracedMemory.Element)
+    /// <summary>A scalar cannot be an old copy.</summary>
+    protected override bool IsTraced(ITypeSymbol type) => !type.IsUnmanagedType && type.SpecialType != SpecialType.System_String;
+
+    protected override void NoteChange(TracedValue changed, IOperation change, string member = TracedMemory.Element)
     {
         // A getter that fills a cache does not change the data.
-        if (_frames.Any(frame => frame.Function.MethodKind == MethodKind.PropertyGet)) return;
+        if (Frames.Any(frame => frame.Function.MethodKind == MethodKind.PropertyGet)) return;
         _stale.NoteChange(changed, member);
         if (SiteOf(change) is not { } site) return;
         if (changed.Objects.FirstOrDefault(traced => traced.IsOldCopy) is { } copy)
             _changesOfRun.Add(new(site, changed.Holder ?? new("The result of RunTurnAsync", IsField: false), copy));
-        foreach (var frame in _frames.Where(frame => frame is { HasAwaited: true, UnawaitedArguments: not null }))
+        foreach (var frame in Frames.Where(frame => frame is { HasAwaited: true, UnawaitedArguments: not null }))
         {
-            if (_memory.Reachable(frame.UnawaitedArguments!).Intersect(changed.Objects).FirstOrDefault(traced => traced.IsLoaded) is { } given)
+            if (Memory.Reachable(frame.UnawaitedArguments!).Intersect(changed.Objects).FirstOrDefault(traced => traced.IsLoaded) is { } given)
                 _changesOfRun.Add(new(site, new($"An argument of the unawaited method {frame.Function.Name}", IsField: false), given));
         }
     }
 
-    SyntaxNode? SiteOf(IOperation operation) => _frames.Select(frame => frame.Site).Prepend(operation).FirstOrDefault(IsInGrainClass)?.Syntax;
+    SyntaxNode? SiteOf(IOperation operation) => Frames.Select(frame => frame.Site).Prepend(operation).FirstOrDefault(IsInGrainClass)?.Syntax;
 
-    bool IsInGrainClass(IOperation? operation) => operation is not null && grain.DeclaringSyntaxReferences
+    bool IsInGrainClass(IOperation? operation) => operation is not null && GrainClass.DeclaringSyntaxReferences
         .Any(part => part.SyntaxTree == operation.Syntax.SyntaxTree && part.Span.Contains(operation.Syntax.Span));
 
     /// <summary>A delegate that runs after the turn that has created it.</summary>

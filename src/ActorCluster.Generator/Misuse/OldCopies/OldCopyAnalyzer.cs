@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Generator.Misuse.Tracing;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 
@@ -8,6 +9,14 @@ namespace ActorCluster.Generator.Misuse.OldCopies;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class OldCopyAnalyzer : DiagnosticAnalyzer
 {
+    readonly Func<Compilation, ProjectCode> _openProject;
+
+    public OldCopyAnalyzer() : this(compilation => new ProjectCode(compilation))
+    {
+    }
+
+    internal OldCopyAnalyzer(Func<Compilation, ProjectCode> openProject) => _openProject = openProject;
+
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
         ImmutableArray.Create(MisuseRules.ChangeToCapturedCopy, MisuseRules.ChangeToCopyInField, MisuseRules.ReadOfOldCopy);
 
@@ -15,15 +24,18 @@ public sealed class OldCopyAnalyzer : DiagnosticAnalyzer
     {
         context.EnableConcurrentExecution();
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
-        context.RegisterSymbolAction(Check, SymbolKind.NamedType);
+        context.RegisterCompilationStartAction(start =>
+        {
+            var project = _openProject(start.Compilation);
+            start.RegisterSymbolAction(found => Check(found, project), SymbolKind.NamedType);
+        });
     }
 
-    static void Check(SymbolAnalysisContext context)
+    static void Check(SymbolAnalysisContext context, ProjectCode project)
     {
         var grain = (INamedTypeSymbol)context.Symbol;
         if (!GrainSymbols.IsGrainClass(grain)) return;
-        var bodies = new SourceBodies(context.Compilation, context.CancellationToken);
-        var tracer = new GrainTracer(grain, bodies, new Implementations(context.Compilation));
+        var tracer = new GrainTracer(grain, project);
         foreach (var change in tracer.FindLostChanges().GroupBy(change => change.Site).Select(atSite => atSite.First()))
         {
             var rule = change.Holder.IsField ? MisuseRules.ChangeToCopyInField : MisuseRules.ChangeToCapturedCopy;

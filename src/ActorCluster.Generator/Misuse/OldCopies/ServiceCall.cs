@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Misuse.Tracing;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 

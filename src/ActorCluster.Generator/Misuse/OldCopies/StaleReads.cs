@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Misuse.Tracing;
 using Microsoft.CodeAnalysis;
 
 namespace ActorCluster.Generator.Misuse.OldCopies;

@@ -1,10 +1,10 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
 
-namespace ActorCluster.Generator.Misuse.OldCopies;
+namespace ActorCluster.Generator.Misuse.Tracing;
 
 // Expressions and control flow.
-sealed partial class GrainTracer
+abstract partial class CodeTracer
 {
     /// <summary>The object of the enclosing initializer.</summary>
     TracedValue _initialized = TracedValue.None;
@@ -12,27 +12,12 @@ sealed partial class GrainTracer
     /// <summary>The value before the enclosing <c>?.</c>.</summary>
     TracedValue _accessed = TracedValue.None;
 
-    TracedValue Trace(IOperation? operation)
-    {
-        if (_nesting > MaxNesting) _steps = MaxStepsPerRun;
-        if (operation is null || _memory.Path.HasLeft) return TracedValue.None;
-        _steps++;
-        if (HasGivenUp) return TracedValue.None;
-
-        _nesting++;
-        var value = Evaluate(operation);
-        _nesting--;
-        if (operation.Type is not { } type) return value;
-        if (GrainSymbols.IsDurableCollection(type)) return TracedMemory.Store(type.WithNullableAnnotation(default).ToDisplayString());
-        return type.IsUnmanagedType || type.SpecialType == SpecialType.System_String ? TracedValue.None : value;
-    }
-
-    TracedValue Evaluate(IOperation operation) => operation switch
+    protected virtual TracedValue Evaluate(IOperation operation) => operation switch
     {
         ILocalReferenceOperation local => ReadVariable(local.Local),
         IParameterReferenceOperation parameter => ReadParameter(parameter.Parameter),
         IInstanceReferenceOperation { ReferenceKind: InstanceReferenceKind.ImplicitReceiver } => _initialized,
-        IInstanceReferenceOperation => _frames.Peek().This,
+        IInstanceReferenceOperation => Frames.Peek().This,
         IConditionalAccessInstanceOperation => _accessed,
         IMemberReferenceOperation member => ReadMember(member),
         IArrayElementReferenceOperation element => ElementsOf(Trace(element.ArrayReference)),
@@ -49,13 +34,12 @@ sealed partial class GrainTracer
         IInvocationOperation call => Call(call, call.TargetMethod, Trace(call.Instance), call.Arguments),
         IDelegateCreationOperation creation => CreateDelegate(creation.Target),
         IObjectCreationOperation creation => Initialize(Construct(creation), creation.Initializer?.Initializers),
-        IAnonymousObjectCreationOperation creation => Initialize(_memory.New(), creation.Initializers),
+        IAnonymousObjectCreationOperation creation => Initialize(Memory.New(), creation.Initializers),
         IMemberInitializerOperation member => Initialize(Trace(member.InitializedMember), member.Initializer.Initializers),
         IWithOperation clone => Initialize(CloneOf(Trace(clone.Operand)), clone.Initializer.Initializers),
         ITupleOperation tuple => CreateTuple(tuple),
-        ICollectionExpressionOperation collection => _memory.NewCollection(TraceAll(collection.Elements)),
-        IArrayCreationOperation array => _memory.NewCollection(TraceAll(array.Initializer?.ElementValues)),
-        IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals, OperatorMethod: null } test => Compare(test),
+        ICollectionExpressionOperation collection => Memory.NewCollection(TraceAll(collection.Elements)),
+        IArrayCreationOperation array => Memory.NewCollection(TraceAll(array.Initializer?.ElementValues)),
         IConditionalAccessOperation access => Access(access),
         ICoalesceOperation coalesce => Either(() => Trace(coalesce.Value), () => Trace(coalesce.WhenNull)),
         IConditionalOperation conditional => Branch(conditional),
@@ -70,7 +54,7 @@ sealed partial class GrainTracer
         _ => TraceChildren(operation),
     };
 
-    TracedValue TraceAll(IEnumerable<IOperation>? operations) => TracedValue.AnyOf(operations?.Select(Trace) ?? []);
+    protected TracedValue TraceAll(IEnumerable<IOperation>? operations) => TracedValue.AnyOf(operations?.Select(Trace) ?? []);
 
     TracedValue TraceChildren(IOperation operation)
     {
@@ -78,9 +62,9 @@ sealed partial class GrainTracer
         return TracedValue.None;
     }
 
-    TracedValue ElementsOf(TracedValue collection) => _memory.Read(collection, TracedMemory.Element);
+    TracedValue ElementsOf(TracedValue collection) => Memory.Read(collection, TracedMemory.Element);
 
-    TracedValue CloneOf(TracedValue originals) => TracedValue.Of(new(_memory.Turn) { Originals = originals });
+    protected virtual TracedValue CloneOf(TracedValue originals) => TracedValue.Of(new(Memory.Turn) { Originals = originals });
 
     TracedValue Initialize(TracedValue created, IEnumerable<IOperation>? initializers)
     {
@@ -93,8 +77,8 @@ sealed partial class GrainTracer
 
     TracedValue CreateTuple(ITupleOperation tuple)
     {
-        var created = _memory.New();
-        for (var i = 0; i < tuple.Elements.Length; i++) _memory.Write(created, TupleItem(i), Trace(tuple.Elements[i]));
+        var created = Memory.New();
+        for (var i = 0; i < tuple.Elements.Length; i++) Memory.Write(created, TupleItem(i), Trace(tuple.Elements[i]));
         return created;
     }
 
@@ -111,17 +95,17 @@ sealed partial class GrainTracer
 
     TracedValue Either(params Func<TracedValue>[] alternatives)
     {
-        var before = _memory.Path;
+        var before = Memory.Path;
         var value = TracedValue.None;
         List<CodePath> paths = [];
         foreach (var alternative in alternatives)
         {
-            _memory.Path = before;
+            Memory.Path = before;
             value = value.Or(alternative());
-            paths.Add(_memory.Path);
+            paths.Add(Memory.Path);
         }
 
-        if (paths.Count > 0) _memory.Join(before, paths);
+        if (paths.Count > 0) Memory.Join(before, paths);
         return value;
     }
 
@@ -133,10 +117,10 @@ sealed partial class GrainTracer
 
     TracedValue Switch(TracedValue input, IEnumerable<IOperation> cases)
     {
-        var before = _memory.Path;
+        var before = Memory.Path;
         var value = Either([.. cases.Select<IOperation, Func<TracedValue>>(section => () => TraceCase(section, input))]);
         // If every case has left, the code after the switch runs when none matches.
-        if (_memory.Path.HasLeft) _memory.Path = before;
+        if (Memory.Path.HasLeft) Memory.Path = before;
         return value;
     }
 
@@ -157,7 +141,7 @@ sealed partial class GrainTracer
     TracedValue Match(IPatternOperation pattern, TracedValue input)
     {
         var variable = (pattern as IDeclarationPatternOperation)?.DeclaredSymbol ?? (pattern as IRecursivePatternOperation)?.DeclaredSymbol;
-        if (variable is not null) _memory.Write(variable, input);
+        if (variable is not null) Memory.Write(variable, input);
         if (pattern is INegatedPatternOperation or IBinaryPatternOperation)
             foreach (var operand in pattern.ChildOperations.OfType<IPatternOperation>()) Match(operand, input);
         foreach (var property in pattern.ChildOperations.OfType<IPropertySubpatternOperation>())
@@ -170,28 +154,28 @@ sealed partial class GrainTracer
         var collection = Trace(loop.Collection);
         NoteRead(collection, TracedMemory.Element, loop.Collection);
         Assign(loop.LoopControlVariable, ElementsOf(collection));
-        var before = _memory.Path;
+        var before = Memory.Path;
         Trace(loop.Body);
         // The code after a body that always leaves runs for an empty collection.
-        if (_memory.Path.HasLeft) _memory.Path = before;
+        if (Memory.Path.HasLeft) Memory.Path = before;
         return TracedValue.None;
     }
 
     TracedValue Try(ITryOperation attempt)
     {
-        var frame = _frames.Peek();
+        var frame = Frames.Peek();
         var firstExit = frame.Exits.Count;
-        var before = _memory.Path;
+        var before = Memory.Path;
         Trace(attempt.Body);
 
         // A handler is assumed to see the writes of the whole body.
-        var afterBody = _memory.Path;
+        var afterBody = Memory.Path;
         List<CodePath> paths = [afterBody];
         foreach (var handler in attempt.Catches) paths.Add(TraceFrom(afterBody with { HasLeft = before.HasLeft }, handler.Handler));
-        _memory.Join(before, paths);
+        Memory.Join(before, paths);
         if (attempt.Finally is null) return TracedValue.None;
 
-        var afterHandlers = _memory.Path;
+        var afterHandlers = Memory.Path;
         for (var i = firstExit; i < frame.Exits.Count; i++) frame.Exits[i] = TraceFrom(frame.Exits[i], attempt.Finally);
         TraceFrom(afterHandlers, attempt.Finally);
         return TracedValue.None;
@@ -199,24 +183,24 @@ sealed partial class GrainTracer
 
     CodePath TraceFrom(CodePath start, IOperation code)
     {
-        _memory.Path = start;
+        Memory.Path = start;
         Trace(code);
-        return _memory.Path;
+        return Memory.Path;
     }
 
     TracedValue Return(IReturnOperation exit)
     {
-        var frame = _frames.Peek();
+        var frame = Frames.Peek();
         frame.Result = frame.Result.Or(Trace(exit.ReturnedValue));
         frame.IsIterator |= exit.Kind != OperationKind.Return;
         if (exit.Kind == OperationKind.YieldReturn) return TracedValue.None;
-        frame.Exits.Add(_memory.Path);
+        frame.Exits.Add(Memory.Path);
         return Leave();
     }
 
     TracedValue Leave()
     {
-        _memory.Path = _memory.Path with { HasLeft = true };
+        Memory.Path = Memory.Path with { HasLeft = true };
         return TracedValue.None;
     }
 }

@@ -1,7 +1,7 @@
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 
-namespace ActorCluster.Generator.Misuse.OldCopies;
+namespace ActorCluster.Generator.Misuse.Tracing;
 
 /// <summary>
 /// Traces one call of a method whose code is unknown. Collections, LINQ and tasks never clone, so their signatures show where objects go: what

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 
-namespace ActorCluster.Generator.Misuse.OldCopies;
+namespace ActorCluster.Generator.Misuse.Tracing;
 
 /// <summary>The variable or the field through which code has reached an object of an earlier turn.</summary>
 sealed record Holder(string Name, bool IsField);
 
-/// <summary>The objects that an expression may refer to. It is empty for null and for scalars.</summary>
+/// <summary>The objects that an expression may refer to. It is empty for null and for what a check does not trace.</summary>
 sealed record TracedValue(ImmutableArray<TracedObject> Objects, Holder? Holder = null)
 {
     /// <summary>Bounds the time of the analysis. Dropping an object can only hide a warning.</summary>
@@ -53,6 +53,9 @@ sealed class TracedObject(int turn)
     public TracedValue Originals { get; set; } = TracedValue.None;
 
     public Closure? Closure { get; init; }
+
+    /// <summary>Gets or sets the clock or the random source on which the object and all its parts depend, or null.</summary>
+    public ISymbol? UnstableInput { get; set; }
 
     /// <summary>Gets or sets the object's path in the stored data, or null. All turns use the same paths.</summary>
     public string? Place { get; set; }

@@ -4,39 +4,39 @@ using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Operations;
 
-namespace ActorCluster.Generator.Misuse.OldCopies;
+namespace ActorCluster.Generator.Misuse.Tracing;
 
 // Reads and writes of variables, members and elements.
-sealed partial class GrainTracer
+abstract partial class CodeTracer
 {
     const string State = "State";
 
-    TracedValue ReadVariable(ISymbol variable) => _memory.HeldBy(new($"'{variable.Name}'", IsField: false), _memory.Read(variable));
+    TracedValue ReadVariable(ISymbol variable) => Memory.HeldBy(new($"'{variable.Name}'", IsField: false), Memory.Read(variable));
 
     TracedValue ReadParameter(IParameterSymbol parameter) =>
-        IsPrimaryConstructor(parameter.ContainingSymbol) ? ReadField(_frames.Peek().This, parameter) : ReadVariable(parameter);
+        IsPrimaryConstructor(parameter.ContainingSymbol) ? ReadField(Frames.Peek().This, parameter) : ReadVariable(parameter);
 
     /// <summary>The parameters of a primary constructor are fields. It is the only constructor of a project that has no body.</summary>
-    bool IsPrimaryConstructor(ISymbol function) =>
+    protected bool IsPrimaryConstructor(ISymbol function) =>
         function is IMethodSymbol { MethodKind: MethodKind.Constructor, DeclaringSyntaxReferences.IsEmpty: false } constructor
-        && bodies.Of(constructor) is null;
+        && Bodies.Of(constructor) is null;
 
-    TracedValue OwnerOf(IMemberReferenceOperation reference) => reference.Instance is null ? _memory.Grain : Trace(reference.Instance);
+    TracedValue OwnerOf(IMemberReferenceOperation reference) => reference.Instance is null ? Memory.Grain : Trace(reference.Instance);
 
     TracedValue ReadMember(IMemberReferenceOperation reference) => ReadMember(reference, OwnerOf(reference));
 
-    TracedValue ReadMember(IMemberReferenceOperation reference, TracedValue owner)
+    protected virtual TracedValue ReadMember(IMemberReferenceOperation reference, TracedValue owner)
     {
-        if (StateChanges.IsState(reference)) return _memory.Read(TracedMemory.Store(State), State);
+        if (StateChanges.IsState(reference)) return Memory.Read(TracedMemory.Store(State), State);
         NoteRead(owner, LibraryCall.IsContainer(reference.Member.ContainingType) ? TracedMemory.Element : NameOf(reference.Member), reference);
         if (reference is not IPropertyReferenceOperation access) return ReadField(owner, reference.Member);
 
-        return ForAny(implementations.Of(access.Property), property => ReadProperty(access, property, owner));
+        return ForAny(ImplementationsOf(access.Property), property => ReadProperty(access, property, owner));
     }
 
     TracedValue ReadProperty(IPropertyReferenceOperation access, IPropertySymbol property, TracedValue owner)
     {
-        if (bodies.Of(property.GetMethod) is not null) return Call(access, property.GetMethod!, owner, access.Arguments);
+        if (Bodies.Of(property.GetMethod) is not null) return Call(access, property.GetMethod!, owner, access.Arguments);
 
         TraceAll(access.Arguments);
         if (LibraryCall.IsContainer(property.ContainingType))
@@ -46,9 +46,11 @@ sealed partial class GrainTracer
             return property.IsIndexer || property.Name is "Result" or "Current" ? ElementsOf(owner) : TracedValue.None;
         }
 
-        if (!MayBeComputed(property)) return ReadField(owner, property);
-        return new ServiceCall(_memory, property.GetMethod!, owner).Trace([]).Or(_memory.New());
+        return MayBeComputed(property) ? ReadComputed(property, owner) : ReadField(owner, property);
     }
+
+    /// <summary>Returns the value of a getter whose code is unknown.</summary>
+    protected virtual TracedValue ReadComputed(IPropertySymbol property, TracedValue owner) => Memory.New();
 
     /// <summary>A getter whose code is unknown may return a clone.</summary>
     static bool MayBeComputed(IPropertySymbol property)
@@ -62,25 +64,25 @@ sealed partial class GrainTracer
     TracedValue ReadField(TracedValue owner, ISymbol field)
     {
         if (IsNotStored(field)) return TracedValue.None;
-        var value = _memory.Read(owner, NameOf(field));
-        return owner.Objects.Contains(_memory.Grain.Objects[0]) ? _memory.HeldBy(new(GrainSymbols.Display(field), IsField: true), value) : value;
+        var value = Memory.Read(owner, NameOf(field));
+        return owner.Objects.Contains(Memory.Grain.Objects[0]) ? Memory.HeldBy(new(GrainSymbols.Display(field), IsField: true), value) : value;
     }
 
     static string NameOf(ISymbol field) =>
         field.IsStatic ? field.ToDisplayString() : ((field as IFieldSymbol)?.CorrespondingTupleField ?? field).Name;
 
-    static bool IsNotStored(ISymbol member)
+    protected static bool IsNotStored(ISymbol member)
     {
         if (SymbolRules.IsIgnored(member)) return true;
         return member is IPropertySymbol && member.ContainingType.GetMembers($"<{member.Name}>k__BackingField").Any(SymbolRules.IsIgnored);
     }
 
-    TracedValue Assign(IOperation target, TracedValue value, ITypeSymbol? sourceType = null)
+    protected TracedValue Assign(IOperation target, TracedValue value, ITypeSymbol? sourceType = null)
     {
         switch (target)
         {
-            case IVariableDeclaratorOperation variable: _memory.Write(variable.Symbol, value); break;
-            case ILocalReferenceOperation local: _memory.Write(local.Local, value); break;
+            case IVariableDeclaratorOperation variable: Memory.Write(variable.Symbol, value); break;
+            case ILocalReferenceOperation local: Memory.Write(local.Local, value); break;
             case IParameterReferenceOperation parameter: AssignParameter(parameter, value); break;
             case IDeclarationExpressionOperation declaration: Assign(declaration.Expression, value, sourceType); break;
             case ITupleOperation tuple: Deconstruct(tuple, value, sourceType ?? IteratedTypeOf(tuple)); break;
@@ -96,12 +98,12 @@ sealed partial class GrainTracer
         var parameter = reference.Parameter;
         if (!IsPrimaryConstructor(parameter.ContainingSymbol))
         {
-            _memory.Write(parameter, value);
+            Memory.Write(parameter, value);
             return;
         }
 
-        if (parameter.ContainingType.IsReferenceType) NoteChange(_frames.Peek().This, reference, parameter.Name);
-        _memory.Write(_frames.Peek().This, parameter.Name, value);
+        if (parameter.ContainingType.IsReferenceType) NoteChange(Frames.Peek().This, reference, parameter.Name);
+        Memory.Write(Frames.Peek().This, parameter.Name, value);
     }
 
     void Deconstruct(ITupleOperation targets, TracedValue value, ITypeSymbol? sourceType)
@@ -110,7 +112,7 @@ sealed partial class GrainTracer
         for (var i = 0; i < targets.Elements.Length; i++)
         {
             if (isEntry) Assign(targets.Elements[i], i == 0 ? TracedValue.None : value);
-            else Assign(targets.Elements[i], sourceType is { IsTupleType: true } ? _memory.Read(value, TupleItem(i)) : TracedValue.None);
+            else Assign(targets.Elements[i], sourceType is { IsTupleType: true } ? Memory.Read(value, TupleItem(i)) : TracedValue.None);
         }
     }
 
@@ -122,26 +124,26 @@ sealed partial class GrainTracer
     void AssignElement(TracedValue collection, TracedValue value, IOperation target)
     {
         NoteChange(collection, target);
-        _memory.AddElements(collection, value);
+        Memory.AddElements(collection, value);
     }
 
     void AssignMember(IMemberReferenceOperation target, TracedValue value)
     {
         if (StateChanges.IsState(target))
         {
-            _memory.Write(TracedMemory.Store(State), State, value);
+            Memory.Write(TracedMemory.Store(State), State, value);
             return;
         }
 
         var owner = OwnerOf(target);
         if (IsNotStored(target.Member)) return;
         if (target is not IPropertyReferenceOperation access) AssignField(target, owner, value);
-        else ForAny(implementations.Of(access.Property), property => AssignProperty(access, property, owner, value));
+        else ForAny(ImplementationsOf(access.Property), property => AssignProperty(access, property, owner, value));
     }
 
     TracedValue AssignProperty(IPropertyReferenceOperation access, IPropertySymbol property, TracedValue owner, TracedValue value)
     {
-        if (bodies.Of(property.SetMethod) is not null)
+        if (Bodies.Of(property.SetMethod) is not null)
             Inline(property.SetMethod!, owner, [.. access.Arguments.Select(argument => Trace(argument.Value)), value], access);
         else if (property.IsIndexer) AssignElement(owner, value, access);
         else AssignField(access, owner, value);
@@ -150,9 +152,9 @@ sealed partial class GrainTracer
 
     void AssignField(IMemberReferenceOperation target, TracedValue owner, TracedValue value)
     {
-        if (owner.Objects.Contains(_memory.Grain.Objects[0])) _stale.NoteUpdate(GrainSymbols.Display(target.Member));
+        if (owner.Objects.Contains(Memory.Grain.Objects[0])) NoteUpdate(target.Member);
         NoteChange(target.Instance?.Type is { IsValueType: true } ? ObjectAround(target.Instance) : owner, target, NameOf(target.Member));
-        _memory.Write(owner, NameOf(target.Member), value);
+        Memory.Write(owner, NameOf(target.Member), value);
     }
 
     /// <summary>Returns the object that contains a struct. A struct in a variable is a copy in plain C# too.</summary>
@@ -169,7 +171,7 @@ sealed partial class GrainTracer
         if (assignment.EventReference is not IEventReferenceOperation reference) return TracedValue.None;
         var owner = OwnerOf(reference);
         var name = NameOf(reference.Event);
-        _memory.Write(owner, name, assignment.Adds ? Trace(assignment.HandlerValue).Or(_memory.Read(owner, name)) : TracedValue.None);
+        Memory.Write(owner, name, assignment.Adds ? Trace(assignment.HandlerValue).Or(Memory.Read(owner, name)) : TracedValue.None);
         return TracedValue.None;
     }
 }

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 
-namespace ActorCluster.Generator.Misuse.OldCopies;
+namespace ActorCluster.Generator.Misuse.Tracing;
 
 /// <summary>What the code has written on its way to a statement.</summary>
 /// <param name="Writes">The latest value of each slot.</param>
@@ -205,7 +205,13 @@ sealed class TracedMemory
     static TracedValue InitialValue(TracedObject owner, string name)
     {
         if (owner.Parts.TryGetValue(name, out var known)) return known;
-        var part = new TracedObject(owner.Turn) { IsLoaded = owner.IsLoaded, IsOldCopy = owner.IsOldCopy, Place = owner.PlaceOf(name) };
+        var part = new TracedObject(owner.Turn)
+        {
+            IsLoaded = owner.IsLoaded,
+            IsOldCopy = owner.IsOldCopy,
+            Place = owner.PlaceOf(name),
+            UnstableInput = owner.UnstableInput,
+        };
         return owner.Parts[name] = TracedValue.Of(part);
     }
 }
