@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Protocol;
 using ActorCluster.Simulation.Tests.Rules;
 
 namespace ActorCluster.Simulation.Tests.Transactions.Redeclared;

@@ -36,7 +36,8 @@ sealed partial class GrainTracer
     {
         if (method.MethodKind is MethodKind.PropertyGet or MethodKind.LocalFunction) return true;
         var declaringType = method.ContainingType.OriginalDefinition;
-        if (SymbolRules.Hierarchy(GrainClass).Any(level => SymbolEqualityComparer.Default.Equals(level.OriginalDefinition, declaringType))) return true;
+        var ownTypes = SymbolRules.Hierarchy(GrainClass).Select(level => level.OriginalDefinition);
+        if (ownTypes.Contains(declaringType, SymbolEqualityComparer.Default)) return true;
         return !method.DeclaringSyntaxReferences.IsEmpty && Memory.ReachesStoredData(inputs);
     }
 

@@ -83,7 +83,8 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, ProjectCode project) : 
     {
         var filter = GrainClass.AllInterfaces.FirstOrDefault(contract => contract.Name == "IIncomingGrainFilter");
         if (filter?.GetMembers("InvokeAsync").FirstOrDefault() is not { } declared) return;
-        if (GrainClass.FindImplementationForInterfaceMember(declared) is IMethodSymbol method) Inline(OverrideOf(method), Memory.Grain, [], site: null);
+        if (GrainClass.FindImplementationForInterfaceMember(declared) is IMethodSymbol method)
+            Inline(OverrideOf(method), Memory.Grain, [], site: null);
     }
 
     /// <summary>A scalar cannot be an old copy.</summary>
