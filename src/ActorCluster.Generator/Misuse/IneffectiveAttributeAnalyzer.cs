@@ -54,7 +54,8 @@ public sealed class IneffectiveAttributeAnalyzer : DiagnosticAnalyzer
     static string? AdviceFor(AttributeData attribute, ISymbol target, HandlerSet handlers) => (NameOf(attribute), target) switch
     {
         ("GrainTimeout", IMethodSymbol { Name: "OnActivateAsync" or "OnDeactivateAsync", IsOverride: true }) => null,
-        ("Transaction" or "ReadOnly" or "Reentrant" or "GrainTimeout", IMethodSymbol method) when !handlers.MayContain(method) => MoveToHandler,
+        ("Transaction" or "ReadOnly" or "Reentrant" or "GrainTimeout" or "AtMostOnce", IMethodSymbol method) when !handlers.MayContain(method) =>
+            MoveToHandler,
         ("OneWay", IMethodSymbol { IsStatic: true, ContainingType.TypeKind: TypeKind.Interface }) =>
             "Move it to an instance method of a grain interface.",
         ("Repeatable", IMethodSymbol method) when method.IsStatic || method.ContainingType.TypeKind != TypeKind.Interface =>

@@ -25,6 +25,7 @@ public sealed class IneffectiveAttributeTests
     [InlineData("interface IScreen : IGrainObserver { [Transaction] void Show(); }", "Transaction", "IScreen.Show")]
     [InlineData("interface IShop : IGrain { [OneWay] static void Ping() { } }", "OneWay", "IShop.Ping")]
     [InlineData("class Till : Base { [Repeatable] void Ping() { } }", "Repeatable", "Till.Ping")]
+    [InlineData("class Till : Base { [AtMostOnce] async Task Charge() { } }", "AtMostOnce", "Till.Charge")]
     [InlineData("[Reentrant] class Service;", "Reentrant", "Service")]
     [InlineData("[SkipQuorumCheck] class Till : Base;", "SkipQuorumCheck", "Till")]
     public Task An_attribute_that_cannot_take_effect_is_reported(string source, string attribute, string target) =>
@@ -33,6 +34,7 @@ public sealed class IneffectiveAttributeTests
     [Theory]
     [InlineData("[Reentrant] interface IShop : IGrain { [Transaction] Task Buy(); [OneWay] Task Ping(); }")]
     [InlineData("interface IShop : IGrain { [Repeatable] Task Ping(); }")]
+    [InlineData("interface IShop : IGrain { [AtMostOnce] Task Charge(); }")]
     [InlineData("interface ICountable { [ReadOnly] Task<int> Count(); }")]
     [InlineData("class Till : Base, ITill { [Transaction] public async Task Pay() { } }")]
     [InlineData("class Till<T> : Base, ITill { [Transaction] async Task ITill.Pay() { } }")]

@@ -9,8 +9,6 @@ public sealed class UnstableCallTests
         using System.Threading;
         using ActorCluster.Tests.Typed;
         using Google.Protobuf.WellKnownTypes;
-        // This declaration hides that of the runtime.
-        namespace ActorCluster { class AtMostOnceAttribute : Attribute; }
         public record Sale(string Sku, DateTimeOffset At);
         public record Event(DateTime At);
         public record Paid(int Cents) : Event(DateTime.UtcNow);
@@ -139,6 +137,7 @@ public sealed class UnstableCallTests
     [InlineData("class Shop : Grain<Bill>, IShop { [Transaction] public async Task Buy() { await Pay(); } async Task Pay() { @ } }")]
     [InlineData("class Shop : Grain<Bill>, IShop { [AtMostOnce] public async Task Buy() { @ } }")]
     [InlineData("interface IOnce : IGrain { [AtMostOnce] Task Buy(); } class Shop : Grain<Bill>, IOnce { public async Task Buy() { @ } }")]
+    [InlineData("interface IFree : IGrain { [Repeatable] Task Buy(); } class Shop : Grain<Bill>, IFree { public async Task Buy() { @ } }")]
     [InlineData("interface ISafe : IShop { [Transaction] new Task Buy(); } "
         + "abstract class Base : Grain<Bill>, IShop { public async Task Buy() { @ } } class Shop : Base, ISafe;")]
     [InlineData("class Shop : Grain<Bill> { public Shop() => OnEvent<Sale>([Transaction] async (sale) => { @ }); }")]

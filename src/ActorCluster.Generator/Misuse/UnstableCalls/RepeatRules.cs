@@ -19,11 +19,11 @@ static class RepeatRules
             .Any(place => WireNames.Attributes(place, "Reentrant").Any());
     }
 
-    /// <summary>Returns the methods of a class's grain interfaces and services that can run again after one of their calls has committed.</summary>
+    /// <summary>Returns the methods of a class's grain interfaces and services that must make the same calls when they run again.</summary>
     public static IEnumerable<IMethodSymbol> RepeatedMethodsOf(INamedTypeSymbol grain)
     {
         var declared = grain.AllInterfaces.Where(InterfaceReader.IsGrainInterface).SelectMany(InterfaceReader.MembersOf).OfType<IMethodSymbol>();
-        var exempt = declared.Where(HasOneRun).ToList();
+        var exempt = declared.Where(method => HasOneRun(method) || Has(method, "Repeatable")).ToList();
         var implementations = declared
             .Where(method => !exempt.Exists(other => Overloads.HaveSameSignature(other, method)))
             .Select(grain.FindImplementationForInterfaceMember);
