@@ -92,7 +92,7 @@ applicationNodes:
 
   memoryMiB: 1024
   cpuRequest: 250m
-  # The nodes' ShutdownTimeout. A running turn gets half of it when its pod stops. The pod's grace period follows from it.
+  # The nodes' ShutdownTimeout. Running work gets that time when its pod stops. The pod's grace period follows from it.
   shutdownSeconds: 10
 
   # Required with tls.secretName: a Secret with tls.crt, tls.key and ca.crt. Its client certificate must not have the members' name.
