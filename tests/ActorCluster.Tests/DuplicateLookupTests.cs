@@ -12,7 +12,8 @@ public sealed class DuplicateLookupTests
     {
         string[] projects = ["ActorCluster.Grains", "ActorCluster.Keyspace"];
         var users = projects
-            .SelectMany(project => Directory.EnumerateFiles(Path.Combine(ArchitectureTests.Root, "src", project), "*.cs", SearchOption.AllDirectories))
+            .Select(project => Path.Combine(ArchitectureTests.Root, "src", project))
+            .SelectMany(folder => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories))
             .Where(path => Regex.IsMatch(File.ReadAllText(path), lookup, RegexOptions.None, WaitTimeout));
 
         Assert.Equal([owner], users.Select(Path.GetFileName));

@@ -70,7 +70,7 @@ sealed partial class NestedCalls
         }
     }
 
-    /// <summary>Makes the retry of a handler that has thrown its own exception get the first replies. Any of its calls may be a compensation.</summary>
+    /// <summary>Gives the first replies to the retry of a handler that threw its own exception. Any of its calls may be a compensation.</summary>
     public void MarkAsContinued(Failure ofHandler)
     {
         ofHandler.ContinuesRun = true;

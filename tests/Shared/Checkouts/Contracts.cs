@@ -4,7 +4,7 @@ namespace ActorCluster.Testing.Checkouts;
 /// <param name="Number">The number of the checkout, which is unique.</param>
 /// <param name="FilledAt">The client's time.</param>
 /// <param name="IsStable">Whether the handlers pass the same times and IDs in every run.</param>
-/// <param name="IsOffer">Whether it buys the product that all customers want at once.</param>
+/// <param name="IsOffer">Whether it buys the product that all customers want at the same time.</param>
 public sealed record Basket(long Number, DateTimeOffset FilledAt, bool IsStable, bool IsOffer = false);
 
 /// <summary>What a grain passes to the next one, which stores it.</summary>
