@@ -63,7 +63,7 @@ sealed class UnstableArguments : Workload
     {
         var requests =
             from seen in outcome.Replies
-            where seen.Error?.StartsWith($"{OutcomeKind.Unknown}:", StringComparison.Ordinal) == true
+            where seen.Error?.StartsWith($"{nameof(OutcomeKind.Unknown)}:", StringComparison.Ordinal) == true
             select new Stop(Ending.Unknown, [program.Flatten().Single(step => step.Id == seen.Step)], seen.Error!);
         var messages =
             from failed in outcome.Undelivered
