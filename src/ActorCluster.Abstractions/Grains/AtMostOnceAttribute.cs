@@ -6,7 +6,7 @@ namespace ActorCluster;
 /// </summary>
 /// <remarks>
 /// The grain's partition records the start first, which costs one more commit. If the run is lost, the call fails as <c>Unknown</c>. A message or a
-/// reminder becomes a dead letter then, and also if the handler throws. The handler cannot be part of a transaction or return a stream.
+/// reminder becomes a dead letter then, and also if the handler throws. The handler cannot be read-only, transactional or a stream.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class AtMostOnceAttribute : Attribute;

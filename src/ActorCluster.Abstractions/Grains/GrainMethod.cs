@@ -16,6 +16,9 @@ public sealed record GrainMethod<TMessage, TReply>(string Name, GrainFormat<TMes
     /// <summary>Gets whether the grain interface declares <see cref="RepeatableAttribute"/>.</summary>
     internal bool IsRepeatable { get; } = Redeclarations.AttributeOf<RepeatableAttribute>(Message.Method) is not null;
 
+    /// <summary>Gets whether the grain interface declares <see cref="AtMostOnceAttribute"/>.</summary>
+    internal bool IsAtMostOnce { get; } = Redeclarations.AttributeOf<AtMostOnceAttribute>(Message.Method) is not null;
+
     /// <summary>Gets the interface through which the method is called if that has type arguments, and otherwise null.</summary>
     internal Type? GenericContract { get; } = Message.Contract is { IsGenericType: true } generic ? generic : null;
 

@@ -144,6 +144,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         var timing = new CallTiming(TokenRole.Cancellation, OneWayCalls.LongestWait + method.Timeout.GetValueOrDefault(), IsOneWay: true)
         {
             IsRepeatable = method.IsRepeatable,
+            IsAtMostOnce = method.IsAtMostOnce,
         };
         var nested = profile.CurrentTurn?.Nested?.Begin(target, method.Name, bytes, timing);
         scope?.NoteWrite();
@@ -235,7 +236,11 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, Action<GrainCall>? add, CancellationToken ct)
     {
         var role = message is TopicWait ? profile.TopicReaderToken : TokenRole.Cancellation;
-        var timing = new CallTiming(role, method.Timeout, IsStream: message is StreamCall) { IsRepeatable = method.IsRepeatable };
+        var timing = new CallTiming(role, method.Timeout, IsStream: message is StreamCall)
+        {
+            IsRepeatable = method.IsRepeatable,
+            IsAtMostOnce = method.IsAtMostOnce,
+        };
         var bytes = method.Message.Write(message);
         add += TypeArgumentsOf(method.GenericContract);
         var reply = method.Timeout is null && IsPlain(target, bytes, ct)

@@ -47,6 +47,9 @@ readonly record struct CallTiming(TokenRole Token, TimeSpan? Timeout = null, boo
     /// <summary>Gets whether the method has <see cref="RepeatableAttribute"/>.</summary>
     public bool IsRepeatable { get; init; }
 
+    /// <summary>Gets whether the method has <see cref="AtMostOnceAttribute"/> in its interface.</summary>
+    public bool IsAtMostOnce { get; init; }
+
     /// <summary>Returns the timing of a call that its handler does not await. It gets at least as much time as that handler had.</summary>
     public CallTiming Outliving(TimeSpan ofHandler, TimeSpan requestTimeout, CancellationToken ct)
     {

@@ -33,6 +33,8 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
 
     public bool IsRepeatable { get; init; }
 
+    public bool IsAtMostOnce { get; init; }
+
     public ulong Content => content;
 
     public uint Occurrence => occurrence;

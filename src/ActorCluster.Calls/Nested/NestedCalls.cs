@@ -34,7 +34,9 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     uint _joinedDepth;
     bool _hasUnprotectedWrite;
     bool _hasMetEarlierRun;
-    volatile bool _hasAtMostOnceEffect;
+
+    /// <summary>Counts the reported starts of at-most-once handlers, and the calls of such methods that were not rejected.</summary>
+    int _atMostOnceEffects;
 
     /// <summary>Gets the position in the chain, from 1, of the outermost turn above this one that a callback has changed, or 0.</summary>
     public uint JoinedDepth => Volatile.Read(ref _joinedDepth);
@@ -42,10 +44,10 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Gets whether the handler declares that running twice is harmless, which includes all its calls.</summary>
     public bool IsRepeatable { get; init; }
 
-    /// <summary>Gets whether this handler, or one that it has called at any depth, has started although it must run at most once.</summary>
-    public bool HasAtMostOnceEffect => _hasAtMostOnceEffect;
+    /// <summary>Gets whether this handler, or one that it has called at any depth, may have started although it must run at most once.</summary>
+    public bool HasAtMostOnceEffect => Volatile.Read(ref _atMostOnceEffects) > 0;
 
-    public void NoteAtMostOnce() => _hasAtMostOnceEffect = true;
+    public void NoteAtMostOnce() => Interlocked.Increment(ref _atMostOnceEffects);
 
     /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
     public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing)
@@ -59,6 +61,9 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         var isRepeatable = IsRepeatable || timing.IsRepeatable;
         var hasSlot = HasSlots && !isRepeatable;
         var values = hasSlot ? Combine(key, CallValues.Of(message)) : 0;
+
+        // The handler may throw before it gets a reply.
+        if (timing.IsAtMostOnce) NoteAtMostOnce();
         lock (_calls)
         {
             if (_calls.Count == MaxCalls)
@@ -99,6 +104,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
                 Position = position.Count,
                 IsAwaited = !timing.IsOneWay,
                 IsRepeatable = isRepeatable,
+                IsAtMostOnce = timing.IsAtMostOnce,
                 JoinsOthers = Volatile.Read(ref _active) > 0,
             };
             _calls.Add(call);
@@ -151,7 +157,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         {
             summary.Wrote = _writes > 0;
             summary.JoinedDepth = _joinedDepth;
-            summary.IsAtMostOnce = _hasAtMostOnceEffect;
+            summary.IsAtMostOnce = HasAtMostOnceEffect;
             if (!_hasMetEarlierRun) return summary;
             var replays = _calls.Select(call => call.Report).OfType<NestedReport>().Where(report => report.WasReplayed).ToList();
             summary.WasReplayed = replays.Count > 0;
@@ -212,6 +218,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     {
         Release(call.Content, call.Occurrence);
         Release(call.Series, call.Position);
+        if (call.IsAtMostOnce) Interlocked.Decrement(ref _atMostOnceEffects);
     }
 
     void Release(ulong hash, uint number)

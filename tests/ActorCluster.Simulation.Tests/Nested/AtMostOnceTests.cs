@@ -12,6 +12,18 @@ public interface ICardGateway : IGrain
     Task<int> Pay();
 
     Task PayLater();
+
+    [AtMostOnce]
+    [OneWay]
+    void Tip();
+
+    [AtMostOnce]
+    [Transaction]
+    Task PayInTransaction();
+
+    [AtMostOnce]
+    [ReadOnly]
+    Task PayInRead();
 }
 
 /// <summary>The runtime never runs a handler with <see cref="AtMostOnceAttribute"/> twice for one call.</summary>
@@ -91,6 +103,42 @@ public sealed class AtMostOnceTests : FailoverTest
         Assert.Contains("would run an [AtMostOnce] handler again", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Nor_is_one_whose_handler_throws_without_the_reply(bool isOneWay) => Run(AddGateways, async () =>
+    {
+        _afterPayment = () => Delay(1_500);
+        var order = Script(async me =>
+        {
+            if (isOneWay) Gateway(me.Grains).Tip();
+            else await Gateway(me.Grains).Pay().WaitAsync(TimeSpan.FromMilliseconds(500), Cluster.Time);
+            throw new TimeoutException();
+        });
+        await Schedule(Trigger.Send, a => a.Plain(order));
+        await SettledAsync("a");
+        Assert.Equal(1, _payments);
+        Assert.Contains("would run an [AtMostOnce] handler again", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void A_message_is_retried_if_its_call_was_rejected() => Run(AddGateways, async () =>
+    {
+        var attempts = 0;
+        var order = Script(me => ++attempts == 1 ? Gateway(me.Grains).PayInRead() : Gateway(me.Grains).Pay());
+        await Schedule(Trigger.Send, a => a.Plain(order));
+        await SettledAsync("a");
+        Assert.Equal((2, 1, 0), (attempts, _payments, Cluster.DeadLetters.Count));
+    });
+
+    [Fact]
+    public void A_filter_cannot_retry_it() => Run(kinds => AddGateways(kinds).AddFilter(new RetryFilter()), async () =>
+    {
+        _afterPayment = () => throw new TimeoutException();
+        await AssertUnknownAsync(StartedBefore, Gateway(Client).Pay());
+        Assert.Equal(1, _payments);
+    });
+
     [Fact]
     public void A_caller_can_handle_its_exception() => Run(AddGateways, async () =>
     {
@@ -113,6 +161,12 @@ public sealed class AtMostOnceTests : FailoverTest
     [Fact]
     public void A_transaction_cannot_call_it() =>
         Run(AddGateways, () => AssertRejectedAsync("transaction", Client.RunTransactionAsync(Gateway(Client).Pay)));
+
+    [Fact]
+    public void It_cannot_start_a_transaction() => Run(AddGateways, () => AssertRejectedAsync("transaction", Gateway(Client).PayInTransaction()));
+
+    [Fact]
+    public void It_cannot_be_read_only() => Run(AddGateways, () => AssertRejectedAsync("read-only", Gateway(Client).PayInRead()));
 
     [Fact]
     public void It_is_rejected_until_all_members_are_upgraded()
@@ -142,9 +196,23 @@ public sealed class AtMostOnceTests : FailoverTest
         return number;
     }
 
+    sealed class RetryFilter : IIncomingGrainFilter
+    {
+        public async Task InvokeAsync(IncomingGrainCall call, Func<Task> next)
+        {
+            if (await Record.ExceptionAsync(next) is not null) await next();
+        }
+    }
+
     sealed class DurableGateway(AtMostOnceTests test) : Grain<Money>, ICardGateway
     {
         public Task<int> Pay() => test.PayAsync();
+
+        public void Tip() => test._payments++;
+
+        public Task PayInTransaction() => Pay();
+
+        public Task PayInRead() => Pay();
 
         public Task PayLater()
         {
@@ -156,6 +224,12 @@ public sealed class AtMostOnceTests : FailoverTest
     sealed class InMemoryGateway(AtMostOnceTests test) : InMemoryGrain, ICardGateway
     {
         public Task<int> Pay() => test.PayAsync();
+
+        public void Tip() => throw new NotSupportedException();
+
+        public Task PayInTransaction() => throw new NotSupportedException();
+
+        public Task PayInRead() => throw new NotSupportedException();
 
         public Task PayLater() => throw new NotSupportedException();
     }

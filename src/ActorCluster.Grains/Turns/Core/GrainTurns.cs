@@ -122,7 +122,7 @@ public sealed class GrainTurns
         work.IsAlwaysLogged |= request.Call is { UsesNumber: true, Transaction: null };
 
         // Only a stored reply lets a retry succeed.
-        work.IsAlwaysLogged |= request.Handler.Traits.IsAtMostOnce && request.Session is not null && !work.IsReadOnly;
+        work.IsAlwaysLogged |= request.Handler.Traits.IsAtMostOnce && request.Session is not null;
     }
 
     /// <summary>Serializes what a handler has returned, or converts what it has thrown.</summary>

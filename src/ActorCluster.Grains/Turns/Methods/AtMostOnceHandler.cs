@@ -12,6 +12,7 @@ static class AtMostOnceHandler
     public static Failure? Check(GrainHandler handler, CallMode mode, uint level)
     {
         var conflict = mode == CallMode.JoinsTransaction ? "be part of a transaction, whose code runs again after a conflict; Send to it instead"
+            : handler.IsReadOnly ? "be read-only, because its reply must be stored"
             : handler.Shape is { IsStream: true } ? "return a stream; return a list instead"
             : null;
         if (conflict is not null) return Failures.NotExecuted(ErrorCode.InvalidArgument, $"{handler.Key} has [AtMostOnce], so it cannot {conflict}");
@@ -21,23 +22,32 @@ static class AtMostOnceHandler
                 + $"the cluster has level {level} until all members are upgraded");
     }
 
-    public static GrainHandler Wrap(GrainHandler handler) =>
-        handler with { Run = null, NeverAwaits = false, RunAsync = (argument, ct) => RunAsync(handler, argument, ct) };
-
-    static async ValueTask<object?> RunAsync(GrainHandler handler, object argument, CancellationToken ct)
+    /// <summary>Returns the handler for one request.</summary>
+    public static GrainHandler Wrap(GrainHandler handler)
     {
-        var turn = Turn.Required;
+        var hasStarted = false;
+        return handler with { Run = null, NeverAwaits = false, RunAsync = RunAsync };
 
-        // Nothing retries a call without a name.
-        if (TurnIds.StartOf(turn) is { } start && turn.Grain.Client is { } client)
+        async ValueTask<object?> RunAsync(object argument, CancellationToken ct)
         {
-            var failure = await client.Caller.RecordStartAsync(start, turn.Expired);
-            if (failure is { Code: ErrorCode.Conflict }) throw new StartedBeforeException(turn);
-            if (failure is not null) throw new GrainCallException(failure);
-        }
+            var turn = Turn.Required;
 
-        ((ICallingTurn)turn).Nested?.NoteAtMostOnce();
-        return handler.RunAsync is { } run ? await run(argument, ct) : handler.Run?.Invoke(argument);
+            // The retry of a filter belongs to the same run, which the partition accepts again.
+            if (hasStarted) throw new StartedBeforeException(turn);
+            await RecordStartAsync(turn);
+            hasStarted = true;
+            ((ICallingTurn)turn).Nested?.NoteAtMostOnce();
+            return handler.RunAsync is { } run ? await run(argument, ct) : handler.Run?.Invoke(argument);
+        }
+    }
+
+    static async Task RecordStartAsync(Turn turn)
+    {
+        // Nothing retries a call without a name.
+        if (TurnIds.StartOf(turn) is not { } start || turn.Grain.Client is not { } client) return;
+        var failure = await client.Caller.RecordStartAsync(start, turn.Expired);
+        if (failure is { Code: ErrorCode.Conflict }) throw new StartedBeforeException(turn);
+        if (failure is not null) throw new GrainCallException(failure);
     }
 }
 
