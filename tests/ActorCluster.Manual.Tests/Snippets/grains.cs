@@ -9,6 +9,8 @@ using Microsoft.Extensions.Hosting;
 
 /*class OrderGrain*/
 
+/*interface IPaymentGateway*/
+
 /*IIncomingGrainFilter*/
 
 /*class CounterGrain*/
