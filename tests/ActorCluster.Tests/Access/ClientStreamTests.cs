@@ -27,8 +27,10 @@ public sealed class ClientStreamTests(TokensCluster cluster) : IDisposable
         // The versioned API is for clients, so it does not offer the fields with which an application node attaches.
         Assert.Equal(FieldsOf(LinkGreeting.Descriptor, "application_secret", "is_reversed"), FieldsOf(StreamGreeting.Descriptor));
         Assert.Subset(FieldsOf(LinkMessage.Descriptor), FieldsOf(StreamMessage.Descriptor));
+
+        // Nor does it offer the IDs of a handler's writes, which only nodes may claim.
         Assert.All(
-            LinkMessage.Descriptor.Fields.InFieldNumberOrder().Where(f => f.ContainingOneof is null),
+            LinkMessage.Descriptor.Fields.InFieldNumberOrder().Where(f => f is { ContainingOneof: null, Name: not ("nested" or "nested_report") }),
             f => Assert.NotNull(StreamMessage.Descriptor.FindFieldByName(f.Name)));
 
         static HashSet<string> FieldsOf(MessageDescriptor message, params string[] omitted) =>
