@@ -105,7 +105,8 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
             var busiest = await BusiestAsync(role);
             foreach (var node in isRolling ? role.OrderBy(other => other != busiest).ToList() : [busiest])
             {
-                Assert.Equal(0, await node.StopAsync());
+                // During splits, a node may use its whole ShutdownTimeout to wait for the copies of its partitions.
+                Assert.Equal(0, await node.StopAsync(WaitTimeout));
                 node.Start();
                 await ReadyAsync();
                 await _load.ProgressAsync();

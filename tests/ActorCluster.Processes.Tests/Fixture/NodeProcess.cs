@@ -125,16 +125,22 @@ sealed class NodeProcess : IDisposable
     }
 
     /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
-    public async Task<int> StopAsync()
+    public Task<int> StopAsync() => StopAsync(ExitTimeout);
+
+    public async Task<int> StopAsync(TimeSpan timeout)
     {
         Signals.Send(_process!.Id, Signals.Terminate);
-        return await EndAsync();
+        return await EndAsync(timeout);
     }
 
     /// <summary>Waits for the process to exit on its own.</summary>
-    public async Task<int> EndAsync()
+    public Task<int> EndAsync() => EndAsync(ExitTimeout);
+
+    static TimeSpan ExitTimeout => TimeSpan.FromSeconds(30);
+
+    async Task<int> EndAsync(TimeSpan timeout)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var patience = new CancellationTokenSource(timeout);
         try
         {
             await _process!.WaitForExitAsync(patience.Token);
@@ -142,7 +148,7 @@ sealed class NodeProcess : IDisposable
         catch (OperationCanceledException)
         {
             Kill();
-            Assert.Fail($"{Name} did not stop within 30 s:\n{Log()}");
+            Assert.Fail($"{Name} did not stop within {timeout}:\n{Log()}");
         }
 
         _running = false;
