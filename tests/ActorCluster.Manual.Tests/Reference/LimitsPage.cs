@@ -29,7 +29,7 @@ static class LimitsPage
         + "[grain transactions](../guides/transactions.md#limits), [reentrancy](../guides/grain-failures.md#with-other-features), "
         + "[one-way calls](../guides/messages.md#one-way-calls), [streams](../guides/interfaces.md#streams), "
         + "[observers](../guides/push.md#dead-and-slow-observers), [application nodes](../internals/application-nodes.md#attachments) and "
-        + "[SignalR](../guides/push.md#options-and-limits).\n\n"
+        + "[SignalR](../guides/signalr.md#options-and-limits).\n\n"
         + Markdown.Table(["area", "quantity", "limit"],
         [
             ["keys", "key, in UTF-8", Bytes(Limits.MaxKeyBytes)],
