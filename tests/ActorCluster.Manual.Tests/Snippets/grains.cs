@@ -40,8 +40,6 @@ public sealed class OrderState
     public bool IsPaid { get; set; }
 }
 
-sealed record Order(string Customer, long Number);
-
 static class Callers
 {
     static async Task BeginAsync(CancellationToken ct)
