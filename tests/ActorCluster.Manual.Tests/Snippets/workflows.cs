@@ -38,6 +38,11 @@ static class Callers
         /*run.SignalAsync*/
     }
 
+    static async Task<string> RaceAsync(WorkflowContext flow)
+    {
+        /*var approval*/
+    }
+
     static async Task TestAsync()
     {
         /*GrainTest.OfKinds*/
