@@ -15,6 +15,7 @@ public interface IDevice : IGrain
 
     /// <summary>Stores a batch of telemetry. Sending the same batch again is harmless.</summary>
     /// <returns>The result, or null if the token is not valid for this device.</returns>
+    [Repeatable]
     Task<TelemetryReply?> Take(string tokenHash, TelemetryBatch batch);
 
     /// <summary>Returns the packed records that are acknowledged but not yet in the telemetry table.</summary>
@@ -22,6 +23,7 @@ public interface IDevice : IGrain
     Task<byte[]> Recent();
 
     /// <summary>Moves the <see cref="Recent"/> records into their table.</summary>
+    [Repeatable]
     Task StoreRecent();
 
     /// <summary>Queues a command for the device.</summary>
@@ -31,6 +33,7 @@ public interface IDevice : IGrain
     Task<IReadOnlyList<Command>> HandOut();
 
     /// <returns>The command, or null if the device has no such command.</returns>
+    [Repeatable]
     Task<Command?> Acknowledge(string commandId, CommandAck ack);
 
     Task<DeviceConfig> Configure(string key, string value);
