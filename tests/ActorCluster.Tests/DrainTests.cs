@@ -36,6 +36,27 @@ public sealed class DrainTests : IAsyncLifetime
         await AssertDrainsAsync(_cluster.Nodes[0], () => merges ? ChangeAsync(new() { MergeNext = true }, 1) : ChangeAsync(new(), 2));
     }
 
+    /// <summary>The handler could be waiting for one of those keys.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_split_or_a_merge_does_not_keep_keys_unavailable_for_a_slow_handler(bool merges)
+    {
+        await StartAsync(nodes: 1);
+        if (merges) await ChangeAsync(new ChangePartition(), partitions: 2);
+        var keyspace = _cluster.Nodes[0].Keyspace;
+        keyspace.Handovers.Patience = 2 * WaitTimeout;
+        var inLowerHalf = Enumerable.Range(0, 100).Select(i => $"g{i}").First(identity => Protocol.StableHash.Of(identity) < long.MaxValue);
+        var call = _client.Grains.CallAsync<Empty>("slow", inLowerHalf, new Empty());
+        await _started.Task.WaitAsync(Soon);
+
+        await (merges ? ChangeAsync(new() { MergeNext = true }, 1) : ChangeAsync(new(), 2));
+
+        Assert.False(call.IsCompleted);
+        _mayReturn.SetResult();
+        await call;
+    }
+
     [Fact]
     public async Task A_move_of_the_leaders_replica_waits()
     {

@@ -59,6 +59,32 @@ public class SplitClusterTests
         await CheckAsync(cluster.Nodes[3], written);
     }
 
+    /// <summary>An election timeout exceeds the deadline of the writes here, so only a merged group that elects immediately serves them.</summary>
+    [Fact]
+    public async Task G7_A_merge_needs_no_election_timeout_while_its_preferred_leader_is_down()
+    {
+        var electionTicks = new ActorClusterOptions().ElectionTicksMin;
+        await using var cluster = await InProcessCluster.StartAsync(
+            3, configure: o => (o.Partitions, o.PlacementInterval, o.ElectionTicksMin) = (1, TimeSpan.FromHours(1), electionTicks));
+        await WriteAsync(cluster, new int[Writers], new ChangePartition());
+        var preferred = cluster.Nodes.Single(node => node.Uid.Value == node.Membership.Current.Partitions!.Partitions[0].Replicas[0]);
+        electionTicks = 1000;
+        foreach (var (number, node) in cluster.Nodes.Index().Where(other => other.Item != preferred).ToList())
+        {
+            await node.StopAsync();
+            var started = cluster.Nodes[number] = await cluster.StartNodeAsync(number);
+            await UntilAsync(() => started.Groups.Count(group => !group.Status.Leader.IsNone) == 3);
+        }
+
+        await preferred.StopAsync();
+        var survivor = cluster.Nodes.First(node => node != preferred);
+        await UntilAsync(() => survivor.Groups.All(group => !group.Status.Leader.IsNone && group.Status.Leader != preferred.Uid));
+        var options = new ActorClusterClientOptions { RequestTimeout = TimeSpan.FromSeconds(45) };
+        await using var client = await ActorClusterClient.ConnectAsync([survivor.System.Address], options);
+        await client.Admin.ChangePartitionAsync(new() { MergeNext = true }, Soon);
+        while (survivor.Membership.Current.Partitions!.Partitions.Count > 1) await client.Kv.PutAsync("key", new byte[1]);
+    }
+
     [Fact]
     public async Task An_oversized_partition_is_split_automatically()
     {

@@ -50,11 +50,11 @@ sealed class MergeWork(
             var (lower, upper, result) = (find(merge.Lower.Group), find(merge.Upper.Group), find(merge.Result.Group));
             var lives = result is { Group.Status: { Role: RaftRole.Leader, LeaderReady: true } status } ? status.CommitIndex : (ulong?)null;
             if (MergeSteps.Report(merge, lives, upper is not null && Leads(upper) ? upper.Place : null) is { } settled) report(settled);
-            // The preferred leader starts an election immediately, so the group does not wait for an election timeout.
-            if (result is { Group: { Status: { Leader.IsNone: true, Role: not RaftRole.Candidate } } first }
-                && merge.Result.PreferredLeader == state.Self)
-                first.StandFirst();
             if (lower is null || upper is null) continue;
+
+            // The lower partition's leader has the state first, and unlike the preferred leader it is never down for long. It therefore starts the
+            // new group's election instead of waiting for a timeout.
+            if (Leads(lower) && result?.Group is { Status: { Leader.IsNone: true, Role: not RaftRole.Candidate } } first) first.StandFirst();
             End(context, map, merge, merge.Upper, upper, lower, upper);
             End(context, map, merge, merge.Lower, lower, lower, upper);
         }
@@ -71,7 +71,9 @@ sealed class MergeWork(
     {
         if (_busy.Contains(partition.Group) || NextStep() is null) return;
         _busy.Add(partition.Group);
-        context.ReenterAfter(state.Handovers.RunAsync(partition.Id, time, ProposeAsync), async ended =>
+
+        // Once the upper partition has ended, its keys wait for the lower one.
+        context.ReenterAfter(state.Handovers.RunAsync(partition.Id, time, ProposeAsync, isUrgent: upper.Place.HasEnded), async ended =>
         {
             _busy.Remove(partition.Group);
             await ended;

@@ -110,9 +110,12 @@ sealed partial class HandoverGate
     /// <param name="change">
     /// Makes the change. Its task must end only when the replica shows the result, because an activation then sees that it is superseded.
     /// </param>
-    public async Task RunAsync(long partition, TimeProvider time, Func<Task> change)
+    /// <param name="isUrgent">
+    /// Whether some keys are unavailable until the change. It then tries only once, because the calls in progress may be waiting for those keys.
+    /// </param>
+    public async Task RunAsync(long partition, TimeProvider time, Func<Task> change, bool isUrgent = false)
     {
-        var wait = new Wait(time, time.GetTimestamp(), Patience);
+        var wait = new Wait(time, time.GetTimestamp(), Patience) { IsUrgent = isUrgent };
         try
         {
             var closedAt = await CloseAsync(partition, wait).ConfigureAwait(false);
@@ -168,7 +171,7 @@ sealed partial class HandoverGate
         while (work.Exists(IsRunning) && HasTime(wait)) await Task.Delay(CheckInterval, wait.Time).ConfigureAwait(false);
     }
 
-    bool HasTime(Wait change) => (_stop ?? change).Left > TimeSpan.Zero;
+    bool HasTime(Wait change) => !change.IsUrgent && (_stop ?? change).Left > TimeSpan.Zero;
 
     bool IsRunning(object work) => _calls.ContainsKey(work) || _local.ContainsKey(work);
 
@@ -200,6 +203,8 @@ sealed partial class HandoverGate
     sealed class Wait(TimeProvider time, long beganAt, TimeSpan patience)
     {
         public TimeProvider Time => time;
+
+        public bool IsUrgent { get; init; }
 
         public long BeganAt => beganAt;
 

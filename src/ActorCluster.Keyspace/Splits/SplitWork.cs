@@ -43,7 +43,10 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
             if (NextStep(map, partition, replica) is not null)
             {
                 Func<Task> propose = () => ProposeAsync(map, partition, replica);
-                Run(context, group, SplitSteps.IsDue(partition, replica.Place) ? state.Handovers.RunAsync(partition.Id, time, propose) : propose());
+
+                // The map already sends the requests for the upper half to the new group, which cannot start before the split.
+                var isSplit = SplitSteps.IsDue(partition, replica.Place);
+                Run(context, group, isSplit ? state.Handovers.RunAsync(partition.Id, time, propose, isUrgent: true) : propose());
             }
 
             // The parent's leader has the state first, so it starts the new group's election instead of waiting for a timeout.

@@ -105,7 +105,7 @@ sealed class SimPartitionHost(GrainRun run, SimCoordinator coordinator)
             Propose(upper, MergeSteps.Next(map, merge, merge.Upper, a.Place, b.Place, isTooLarge, 0, running.ClockForEnd(upper.Group)));
         if (lower.LeaderReady)
             Propose(lower, MergeSteps.Next(map, merge, merge.Lower, a.Place, b.Place, isTooLarge, 0, running.ClockForEnd(lower.Group)));
-        if (merge.Result.PreferredLeader == node.Uid) StandFirst(result);
+        if (lower.LeaderReady) StandFirst(result);
         if (MergeSteps.Report(merge, result is { LeaderReady: true } ? result.Core.CommitIndex : null, upper.LeaderReady ? b.Place : null)
             is { } settled)
             coordinator.Report(settled, settled.Refused ? "merge refused" : "partitions merged");
