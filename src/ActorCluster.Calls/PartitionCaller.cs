@@ -141,6 +141,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     async ValueTask<(LinkMessage? Answer, Failure? Failure)> RunAsync(
         PartitionRequest request, CancellationToken ct, ICallingTurn? turn = null, bool endsCall = false)
     {
+        Failure? unopened = null;
         try
         {
             while (true)
@@ -156,6 +157,14 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                     // One side has a stale partition map, which is refreshed soon.
                     await PauseAsync(options.MinRetryPause, leaders.HearAsync(partition), ct).ConfigureAwait(false);
                     continue;
+                }
+
+                // An attempt to open the session has a timeout of its own, because it serves requests with different deadlines.
+                if (refused?.Code is ErrorCode.NoQuorum or ErrorCode.DeadlineExceeded && !request.AcceptedBy.IsCancellationRequested && !IsClosed)
+                {
+                    unopened = refused;
+                    await PauseAsync(options.MinRetryPause, leaders.HearAsync(partition), ct).ConfigureAwait(false);
+                    if (!ct.IsCancellationRequested) continue;
                 }
 
                 if (refused is not null) return (null, refused);
@@ -190,7 +199,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            return (null, DeadlineFailure(null, mayHaveHappened: false)); // Nothing was sent, because an attempt never throws.
+            return (null, unopened ?? DeadlineFailure(null, mayHaveHappened: false)); // Nothing was sent, because an attempt never throws.
         }
         finally
         {

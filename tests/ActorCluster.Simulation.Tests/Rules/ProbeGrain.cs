@@ -20,6 +20,10 @@ public interface IProbe : IGrain
     [Reentrant]
     Task Interleaved(int script);
 
+    [Reentrant]
+    [GrainTimeout(60)]
+    Task InterleavedSlowly(int script);
+
     [GroupCommit]
     Task Batched(int script, CancellationToken ct = default);
 
@@ -101,6 +105,8 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
     public Task ReadingSlowly(int script) => scripts[script](this);
 
     public Task Interleaved(int script) => scripts[script](this);
+
+    public Task InterleavedSlowly(int script) => scripts[script](this);
 
     public Task Batched(int script, CancellationToken ct = default) => scripts[script](this);
 
