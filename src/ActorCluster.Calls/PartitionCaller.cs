@@ -90,6 +90,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         var scope = CallScope.Leave();
         var hold = scope?.Hold;
         var turn = scope?.Owner as ICallingTurn;
+        var isInTransaction = scope?.Transaction is not null;
         if (request is not { Effect: not Effect.None, OnlyReads: false }) scope = null;
         scope?.BeginRequest();
         var untimed = request.IsGrainCall ? null : turn;
@@ -98,15 +99,15 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         try
         {
             var held = hold is null ? null : await hold.PassAsync().ConfigureAwait(false);
-            var run = held is null && scope is { Transaction: null } && untimed is { IsRunning: true } ? untimed.Nested : null;
-            var write = run is { HasSlots: true } && request.Effect != Effect.Harmless ? NestedWrite.Of(request, run) : null;
+            var run = held is null && !isInTransaction && untimed is { IsRunning: true } ? untimed.Nested : null;
+            var data = run is { HasSlots: true } ? DataRequest.Of(request, run) : null;
             var (answer, failure) = held is not null ? (null, held)
-                : write is null ? await RunAsync(request, ct, turn).ConfigureAwait(false)
-                : await RunWriteAsync(write, request, run!, turn, ct).ConfigureAwait(false);
+                : data is null ? await RunAsync(request, ct, turn).ConfigureAwait(false)
+                : await RunIdentifiedAsync(data, request, run!, turn, ct).ConfigureAwait(false);
             mayHaveWritten = failure is null ? answer!.GrainReply is not { WroteNothing: true } : failure.Outcome != OutcomeKind.NotExecuted;
-            if (request.IsGrainCall || write is not null) return (answer, failure);
+            if (request.IsGrainCall || data is not null) return (answer, failure);
 
-            if (mayHaveWritten && scope is not null && request.Effect == Effect.Once) turn?.Nested?.NoteUnprotectedWrite();
+            if (mayHaveWritten && scope is not null && request is { Effect: Effect.Once, IsRepeatable: false }) turn?.Nested?.NoteUnprotectedWrite();
             if (failure is not null) turn?.Nested?.NoteFailure(failure);
             return (answer, failure);
         }
@@ -118,10 +119,10 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         }
     }
 
-    /// <summary>Only such a write allocates the closure.</summary>
-    ValueTask<(LinkMessage? Answer, Failure? Failure)> RunWriteAsync(
-        NestedWrite write, PartitionRequest request, NestedCalls run, ICallingTurn? turn, CancellationToken ct) =>
-        write.SendAsync(request, run, recorded => RunAsync(recorded, ct, turn), time, ct);
+    /// <summary>Only such a request allocates the closure.</summary>
+    ValueTask<(LinkMessage? Answer, Failure? Failure)> RunIdentifiedAsync(
+        DataRequest data, PartitionRequest request, NestedCalls run, ICallingTurn? turn, CancellationToken ct) =>
+        data.SendAsync(request, run, recorded => RunAsync(recorded, ct, turn), time, ct);
 
     /// <summary>Executes a request until <see cref="CallOptions.RequestTimeout"/> elapses or <paramref name="ct"/> cancels it earlier.</summary>
     public ValueTask<(LinkMessage? Answer, Failure? Failure)> CallInTimeAsync(PartitionRequest request, CancellationToken ct) =>
@@ -346,8 +347,9 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <summary>An earlier attempt may have written, including what this one has found as the replies of an earlier run.</summary>
     static void NoteEarlierAttempt(Protocol.Grains.GrainReply reply)
     {
+        // The first reply to a read is no sign of an effect.
+        if (reply is { WroteNothing: false, Nested: { WasReplayed: true, IsRecorded: false } nested }) nested.Wrote = true;
         reply.WroteNothing = false;
-        if (reply.Nested is { WasReplayed: true, IsRecorded: false } nested) nested.Wrote = true;
     }
 
     /// <summary>Sends the principal of a bound token in its own field, so that an older leader sees the token that the caller wrote.</summary>

@@ -28,12 +28,18 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
     /// <summary>Gets the number of earlier calls in its series.</summary>
     public uint Position { get; init; }
 
+    /// <summary>Gets the batch that it is a part of, or null.</summary>
+    public SharedPosition? Batch { get; init; }
+
     /// <summary>Gets whether its handler gets its reply, unlike that of a one-way call.</summary>
     public bool IsAwaited { get; init; }
 
     public bool IsRepeatable { get; init; }
 
     public bool IsAtMostOnce { get; init; }
+
+    /// <summary>Gets or sets whether it is the write of a <see cref="DataRequest"/>, whose reply only its partition can store.</summary>
+    public bool WritesData { get; set; }
 
     public ulong Content => content;
 
@@ -63,10 +69,17 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
     /// <summary>Returns whether an item of <see cref="NestedRequest.Follows"/> stands for this call, whatever its reply was.</summary>
     public bool IsListedAs(ulong listing) => (uint)listing == ShortId;
 
+    /// <summary>Returns whether such an item stands for a success of this call.</summary>
+    public bool HasSucceededAs(ulong listing) => IsListedAs(listing) && listing != ShortId;
+
     public ulong ListingWith(GrainReply reply) => reply.Failure is null ? (StableHash.Of(reply.Message.Span) << 32) | ShortId : ShortId;
+
+    /// <summary>Gets or sets the turn that waits for its reply, or null.</summary>
+    public ICallingTurn? Waiter { get; set; }
 
     public void AddTo(GrainCall call)
     {
+        call.AwaitedMs = Waiter?.AwaitedMs ?? 0;
         call.Nested = Request;
         call.LateCalls = run.LateCalls;
     }

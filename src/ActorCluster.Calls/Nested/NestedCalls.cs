@@ -7,7 +7,7 @@ using Google.Protobuf;
 namespace ActorCluster.Calls;
 
 /// <summary>
-/// Gives each grain call and each <see cref="NestedWrite"/> of one run of a handler an ID that every other run computes too, and collects what the
+/// Gives each grain call and each <see cref="DataRequest"/> of one run of a handler an ID that every other run computes too, and collects what the
 /// callees know about earlier runs (guarantee G12). This class is thread-safe.
 /// </summary>
 /// <param name="origin">The fields that all requests of the run share.</param>
@@ -47,10 +47,13 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Gets whether this handler, or one that it has called at any depth, may have started although it must run at most once.</summary>
     public bool HasAtMostOnceEffect => Volatile.Read(ref _atMostOnceEffects) > 0;
 
+    /// <summary>Gets whether a read of a key or an item gets an ID. Those reads must leave enough IDs for the writes.</summary>
+    public bool IdentifiesReads => _calls.Count < MaxCalls / 2;
+
     public void NoteAtMostOnce() => Interlocked.Increment(ref _atMostOnceEffects);
 
     /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
-    public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing)
+    public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing, SharedPosition? batch = null)
     {
         var targetHash = Combine(StableHash.Of(target.Kind), StableHash.Of(target.Identity));
         var methodHash = StableHash.Of(method);
@@ -72,7 +75,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
                 return null;
             }
 
-            var position = Take(series);
+            var position = TakePosition(series, batch);
             var equal = Take(content);
             while (_adopted?.Contains(Combine(content, equal.Count)) == true) equal = Take(content);
             var request = new NestedRequest
@@ -102,6 +105,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
             {
                 Series = series,
                 Position = position.Count,
+                Batch = batch,
                 IsAwaited = !timing.IsOneWay,
                 IsRepeatable = isRepeatable,
                 IsAtMostOnce = timing.IsAtMostOnce,
@@ -186,7 +190,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
                 _joinedDepth = report.JoinedDepth;
             if (reply.Failure?.Outcome == OutcomeKind.NotExecuted) Release(call);
             if (report.IsRecorded) _reads.Remove(call.Request.Target);
-            else if (reply is { Failure: null, WroteNothing: true, Message.Length: <= CarriedRead.MaxBytes }) Carry(call.Request, reply);
+            else if (!call.WritesData && IsRead(reply) && reply.Message.Length <= CarriedRead.MaxBytes) Carry(call.Request, reply);
 
             // A call that has changed a waiting turn is known to run again, so it does not count as one that had no effect.
             if (report is not { IsRecorded: false, JoinedDepth: 0 }) return;
@@ -198,10 +202,21 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         }
     }
 
+    /// <summary>A reply that follows a lost attempt never claims to have written nothing, so the callee's report decides then.</summary>
+    static bool IsRead(GrainReply reply) =>
+        reply.Failure is null && (reply.WroteNothing || reply.Nested is null or { Wrote: false, JoinedDepth: 0 });
+
     void Carry(NestedRequest request, GrainReply reply)
     {
         ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_reads, request.Target, out _);
         last = new CarriedRead(request.Request, reply.MessageType, reply.Message, last);
+    }
+
+    EqualRequests TakePosition(ulong series, SharedPosition? batch)
+    {
+        if (batch is null) return Take(series);
+        if (batch.Parts++ == 0) batch.Position = Take(series);
+        return batch.Position;
     }
 
     /// <summary>Counts a request, and returns the count before it.</summary>
@@ -217,7 +232,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     void Release(NestedCall call)
     {
         Release(call.Content, call.Occurrence);
-        Release(call.Series, call.Position);
+        if (call.Batch is null || --call.Batch.Parts == 0) Release(call.Series, call.Position);
         if (call.IsAtMostOnce) Interlocked.Decrement(ref _atMostOnceEffects);
     }
 
@@ -228,10 +243,4 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     }
 
     internal static ulong Combine(ulong first, ulong second) => StableHash.Of(MemoryMarshal.AsBytes<ulong>([first, second]));
-
-    struct EqualRequests
-    {
-        public uint Count;
-        public uint Rejections;
-    }
 }

@@ -40,8 +40,9 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
     public static RunComparison Of(IReadOnlyList<NestedCall> calls, bool hasUnprotectedWrite)
     {
         var replays = calls.Where(call => call.Report is { WasReplayed: true }).ToList();
+        var isOvertaken = replays.Exists(replay => IsOvertaken(replay, calls)) || WasOvertaken(replays);
         var conflict = replays.Count == 0 ? null
-            : replays.Exists(replay => IsOvertaken(replay, calls)) ? "a call has changed something before a call that an earlier run had completed"
+            : isOvertaken ? "a call has changed something before a call that an earlier run had completed"
             : calls.GroupBy(call => call.Request.Target).Any(OmitsCall) ? "it omits a call of an earlier run, which may have undone another one"
             : null;
         return new RunComparison(replays.Count, RepetitionOf(calls) ?? (hasUnprotectedWrite ? Calls.Repetition.Unprotected : null), conflict);
@@ -55,6 +56,13 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
     {
         if (replay is not { WritesBefore: > 0, Report.Follows: var follows }) return false;
         return follows.Count > MaxFollows || calls.Any(call => call.WriteNumber < replay.WritesBefore && follows.Any(call.IsListedAs));
+    }
+
+    /// <summary>Returns whether that has happened in a run between the first one and this one, whose failure did not reach the caller.</summary>
+    static bool WasOvertaken(List<NestedCall> replays)
+    {
+        var withoutEffect = replays.SelectMany(replay => replay.Report!.Follows).ToHashSet();
+        return replays.Exists(replay => replay.Report!.IsRecorded && withoutEffect.Any(replay.HasSucceededAs));
     }
 
     /// <summary>Returns whether an earlier run has called a method of a grain more often, as when it has refunded a payment.</summary>

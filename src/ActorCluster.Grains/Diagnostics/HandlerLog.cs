@@ -83,6 +83,16 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         if (IsDue(kind, method, fault, out var suppressed)) LogRanAgain(logger, kind, Printable.Of(identity), method, reason, suppressed);
     }
 
+    /// <summary>Every activation runs its hook, so only its state could show that an earlier one has made the calls.</summary>
+    public void ActivationMayRepeat(string kind, string identity, string method)
+    {
+        const string Reason = "it has changed its State and also made a call with an effect, which the next activation makes again if the node "
+            + "fails before the commit. Unless that is harmless, use Send, which commits with the State";
+        if (!IsDue(kind, method, nameof(ActivationMayRepeat), out _)) return;
+        Recent.Add(kind, identity, method, new ExceptionDetail { Type = nameof(ActivationMayRepeat), Message = Reason });
+        LogIneffective(logger, kind, $"{method}: {Reason}");
+    }
+
     public void UsedOutsideTurn(string kind, string identity, string member, Exception error)
     {
         if (!IsDue(kind, member, nameof(UsedOutsideTurn), out var suppressed)) return;

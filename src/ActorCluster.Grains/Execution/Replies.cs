@@ -92,6 +92,9 @@ readonly struct Replies(CallDispatcher calls)
             if (runs is not null) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);
         }
 
+        if (call is { Request.Origin: CallOrigin.Lifecycle, HasCommitted: true, Result.ChangesSomething: true, Turn.Requests.MayHaveWritten: true })
+            log.ActivationMayRepeat(Activation.Kind, Activation.Identity, call.Method);
+
         // The node counts all other calls when it routes them.
         if (call.Request.Origin is CallOrigin.Timer or CallOrigin.ActorMessage && !endsWithActivation)
             calls.Services.StatisticsOf?.Invoke(Activation.Kind).RecordUntimed(call.Method, failure);

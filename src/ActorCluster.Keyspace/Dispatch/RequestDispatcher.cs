@@ -42,7 +42,11 @@ sealed class RequestDispatcher(KeyspaceState state, DeadlineTokens deadlines)
             var reply = await execute(from, request);
             state.Complete(failureOf?.Invoke(reply));
             var response = envelope(reply);
-            if (request.Nested is { } nested && recordsAt is not null) response.NestedReport = ReplicaOf(recordsAt(request))?.Nested.ReportOn(nested);
+            if (request.Nested is not { } nested || recordsAt is null || ReplicaOf(recordsAt(request))?.Nested is not { } records) return response;
+
+            // This follows the read, so a replica that has shown the write of an earlier run also has its record.
+            if (records.ReplayRead(nested) is { } first) return new LinkMessage { GrainReply = first };
+            response.NestedReport = records.ReportOn(nested);
             return response;
         }
     }

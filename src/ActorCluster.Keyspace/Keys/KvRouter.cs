@@ -32,7 +32,8 @@ public sealed class KvRouter(KeyspaceState state, PartitionCaller caller, Partit
     public async ValueTask<KvReply> ExecuteAsync(string key, KvRequest request, CancellationToken ct)
     {
         // Fast path: most reads need no routing or retries. A read that fails here continues on the normal path, at the leader.
-        var readsLocally = request.OpCase == KvRequest.OpOneofCase.Get && here is not null
+        // A handler's read needs that path for its ID.
+        var readsLocally = request.OpCase == KvRequest.OpOneofCase.Get && here is not null && CallScope.Current is null
             && state.Map is { } map && state.Whom(map.Find(key).Id, isRead: true, attempt: 0) == state.Address;
         if (readsLocally && await here!.ExecuteAsync(request, _caller.AttemptTimeout).UntilAsync(ct) is { Failure: null } read) return read;
         if ((RequestValidation.CheckKey(key) ?? RequestValidation.Check(request)) is { } invalid) return new KvReply { Failure = invalid };

@@ -130,7 +130,7 @@ sealed class GrainNode : IDisposable
     public TableCaller Tables { get; }
 
     /// <summary>Uses keys as an application on this node does.</summary>
-    public KeyOperations Keys => _keys;
+    public KvRouter Keys => _keys;
 
     /// <summary>What this node knows about the code of all nodes.</summary>
     public BuildExchange Builds => _features.Hosts.Exchange;

@@ -90,6 +90,8 @@ sealed partial class GrainRun : GroupSimulation
 
     public Xoshiro256 Random { get; }
 
+    public SimCoordinator Coordinator => _coordinator;
+
     /// <summary>Gets by how much the wall clock of each node is ahead.</summary>
     public TimeSpan[] ClockErrors { get; }
 

@@ -67,7 +67,7 @@ sealed class SimCoordinator
         if (left > 0) _run.World.After(after + Draw(pause), () => ScheduleAttempts(tryOne() ? left - 1 : left, 0, pause, tryOne));
     }
 
-    bool TrySplit()
+    public bool TrySplit()
     {
         var partition = PickPartition();
         if (!TryChange(new PartitionMapCommand { Split = new PlanSplit { Partition = partition.Id, Generation = partition.Generation } }))
@@ -76,7 +76,7 @@ sealed class SimCoordinator
         return true;
     }
 
-    bool TryMerge()
+    public bool TryMerge()
     {
         var lower = PickPartition();
         return Map.Above(lower)?.Root == lower.Root

@@ -54,6 +54,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
         }
 
         var isDone = new bool[writes.Count];
+        var batch = new SharedPosition();
         await AskAllAsync(
             async (_, end) =>
             {
@@ -64,7 +65,7 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
                     var places = group.Select(i => left[i]).ToArray();
                     try
                     {
-                        var result = await WriteAsync(table, new Place("", group.Key), [.. places.Select(i => writes[i])], end);
+                        var result = await WriteAsync(table, new Place("", group.Key) { Batch = batch }, [.. places.Select(i => writes[i])], end);
                         foreach (var i in places) isDone[i] = true;
                         written(places, result);
                     }
@@ -323,6 +324,8 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
         new(place.Route, effect, session => new LinkMessage { TableRequest = Attempt(request, place, session) })
         {
             Partition = place.Partition,
+            Batch = place.Batch,
+            IsRepeatable = request.ChangeCatalog is not null,
             OnlyReads = request.Prepare?.Transaction is not null,
             Remedy = refusal => refusal.Code == ErrorCode.TableUnknown && tables.Count > 0
                 ? tables.Select(table => RequestOf(place, Effect.Harmless, new TableRequest { Define = table }, []))
@@ -378,6 +381,9 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
     /// <param name="FirstHash">The first hash of the target range.</param>
     internal readonly record struct Place(string Route, uint? Partition = null, ulong? LastHash = null, ulong FirstHash = 0)
     {
+        /// <inheritdoc cref="PartitionRequest.Batch"/>
+        public SharedPosition? Batch { get; init; }
+
         public static Place Of(PartitionRange range) => new("", range.Partition, range.LastHash, range.FirstHash);
 
         public static Place Of(TableDefinition table, Item key) => new(TableKeys.RouteOf(table, key));

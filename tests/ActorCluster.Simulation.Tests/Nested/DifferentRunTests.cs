@@ -1,3 +1,4 @@
+using ActorCluster.Grains;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
@@ -68,6 +69,58 @@ public sealed class DifferentRunTests : FailoverTest
         })));
         Assert.Equal(0, await SettledAsync("a"));
     });
+
+    [Fact]
+    public void A_third_run_does_not_hide_what_the_second_has_undone() => Run(async () =>
+    {
+        var clear = Script(me => me.State.Cents = 0);
+        var addToB = Script(me => me.Probe("b").Add(5));
+        var runs = 0;
+        await AssertUnknownAsync("has changed something before", Probe("a").Plain(Script(async me =>
+        {
+            await me.Probe("b").Plain(clear);
+            await me.Probe("c").Plain(addToB);
+            if (++runs < 3) await Cluster.FailLeaderAsync("a");
+        })));
+    });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_read_whose_first_reply_is_lost_is_still_a_read(int lostInRun)
+    {
+        var isLost = false;
+        Options = Options with
+        {
+            Tamper = (request, response) =>
+            {
+                if (isLost || Runs != lostInRun || request.GrainRequest?.Call.Nested is null || response.GrainReply is not { Failure: null }) return;
+                isLost = true;
+                response.Failure = Failures.Unknown(ErrorCode.DeadlineExceeded, "the reply is lost");
+            },
+        };
+        Run(async () =>
+        {
+            var stock = await ElsewhereAsync();
+            await Probe("a").Plain(Script(async me =>
+            {
+                if (await me.Probe(stock).Balance() > 0) return;
+                await me.Probe(stock).Add(1);
+                await CrashOnce();
+            }));
+            Assert.Equal((true, 2, 1), (isLost, Runs, await SettledAsync(stock)));
+        });
+    }
+
+    [Theory]
+    [InlineData("writes", true)]
+    [InlineData("reads", false)]
+    public void An_activation_whose_state_records_the_effect_of_a_call_is_logged(string identity, bool isLogged) =>
+        Run(kinds => kinds.Add("cashier", () => new Enrolling()), async () =>
+        {
+            await Client.Cashier(identity).Note(1);
+            Assert.Equal(isLogged, Faults.Contains("the next activation makes again", StringComparison.Ordinal));
+        });
 
     [Fact]
     public void A_handler_does_not_succeed_with_a_payment_that_it_has_refunded() => Run(async () =>
@@ -289,5 +342,18 @@ public sealed class DifferentRunTests : FailoverTest
         var command = PartitionCommand.Parser.ParseFrom(bytes);
         command.Session?.NestedCapacityKib = kib;
         return command.ToByteString();
+    }
+
+    sealed class Enrolling : Grain<Money>, ICashier
+    {
+        public Task Collect(Dictionary<string, int> prices) => throw new NotSupportedException();
+
+        public Task Note(int cents) => Task.CompletedTask;
+
+        protected override async Task OnActivateAsync(CancellationToken ct)
+        {
+            await (Identity == "writes" ? Grains.Probe("b").Add(1) : Grains.Probe("b").Balance());
+            State.Cents++;
+        }
     }
 }

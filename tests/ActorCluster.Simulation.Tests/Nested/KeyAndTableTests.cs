@@ -17,6 +17,8 @@ public sealed class KeyAndTableTests : FailoverTest
     static readonly TableDefinition Table =
         new() { Id = 6, Version = 1, Key = new TableKey { Partition = { new KeyAttribute { Name = "row", Type = KeyType.Number } } } };
 
+    int _loads;
+
     /// <summary>Gets the node that runs the grain "a".</summary>
     GrainNode Node => Cluster.Run.Running(Cluster.Run.Nodes.First(node => node == Cluster.Run.LeaderOf("a")))!;
 
@@ -86,6 +88,27 @@ public sealed class KeyAndTableTests : FailoverTest
         Assert.Equal((2, 1, ""), (Runs, await SumAsync(), Faults.Trim()));
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void G12_A_read_of_a_key_or_an_item_does_not_see_the_write_that_it_guards(bool isItem) => Run(async () =>
+    {
+        await Probe("a").Plain(Script(async me =>
+        {
+            if (await ExistsAsync()) return;
+            await (isItem ? Node.Tables.WriteAsync(Table, [AddTo(0)], default) : (Task)Node.Keys.AddAsync("sold"));
+            me.Send(to => to.Probe("b").Add(1));
+            Assert.True(await ExistsAsync());
+            await CrashOnce();
+        }));
+        Assert.Equal((2, 1, ""), (Runs, await SettledAsync("b"), Faults.Trim()));
+        Assert.Equal(1, isItem ? await SumAsync() : await SoldAsync());
+
+        async Task<bool> ExistsAsync() => isItem
+            ? (await Node.Tables.ReadAsync(Table, [KeyOf(0)], [], default))[0].Found
+            : (await Node.Keys.ExecuteAsync("sold", new() { Get = new() { Key = "sold" } }, default)).Version > 0;
+    });
+
     [Fact]
     public void G12_A_batch_of_items_takes_effect_once() => Run(async () =>
     {
@@ -96,6 +119,55 @@ public sealed class KeyAndTableTests : FailoverTest
         }));
         Assert.Equal((2, Rows), (Runs, await SumAsync()));
     });
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void G12_Items_that_a_split_or_a_merge_has_regrouped_are_not_written_again(bool isTransaction, bool merges)
+    {
+        Options = Options with { Partitions = 1 };
+        Run(async () =>
+        {
+            var coordinator = Cluster.Run.Coordinator;
+            if (merges) await ChangeAsync(coordinator.TrySplit);
+            var isChanged = false;
+            var write = Script(async me =>
+            {
+                while (Runs > 0 && !isChanged) await me.Delay(100);
+                ItemWrite[] writes = [.. Enumerable.Range(0, Rows).Select(AddTo)];
+                TransactionWrite[] atomic = [.. writes.Select(one => new TransactionWrite(Table, one))];
+                if (isTransaction) await Node.Tables.Transactions.WriteAsync(atomic, token: "", default);
+                else await Node.Tables.WriteAllAsync(Table, writes, (_, _) => { }, default);
+                await CrashOnce();
+            });
+            await Schedule(Trigger.Send, a => a.Plain(write));
+            while (Runs == 0) await Delay(10);
+            await ChangeAsync(merges ? coordinator.TryMerge : coordinator.TrySplit);
+            isChanged = true;
+
+            Assert.Equal(Rows, await SumAsync());
+            Assert.Contains("was not repeated", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void Batches_that_meet_splits_and_merges_in_their_first_run_succeed()
+    {
+        Options = Options with { Splits = 3, Merges = 3 };
+        Run(kinds => kinds.Add("cashier", () => new Loader(this), new GrainKindOptions { Workers = 1 }), async () =>
+        {
+            for (var i = 0; i < 40; i++)
+            {
+                _loads = 0;
+                var failure = await Record.ExceptionAsync(() => Client.Cashier("a").Collect([]));
+                Assert.True(failure is null || _loads > 1, failure?.Message);
+            }
+
+            Assert.Contains("partitions merged", Cluster.Run.Coverage.Counts.Keys);
+        });
+    }
 
     [Fact]
     public void G12_A_table_transaction_across_partitions_is_not_repeated() => Run(async () =>
@@ -156,6 +228,14 @@ public sealed class KeyAndTableTests : FailoverTest
         Update = new ItemUpdate { Adds = { new SetChange { Path = DocumentPaths.To("sold"), Value = new AttributeValue { N = "1" } } } },
     };
 
+    /// <summary>Changes the partitions, and waits until all nodes have the new map.</summary>
+    async Task ChangeAsync(Func<bool> tryChange)
+    {
+        while (!tryChange()) await Delay(10);
+        while (!Cluster.Run.Coordinator.IsIdle) await Delay(100);
+        await Delay(2_000);
+    }
+
     async Task<long> SoldAsync()
     {
         await SettledAsync("a");
@@ -178,5 +258,24 @@ public sealed class KeyAndTableTests : FailoverTest
             await test.Node.Keys.AddAsync("sold", cents + test.Runs);
             await test.CrashOnce();
         }
+    }
+
+    /// <summary>It is a worker, which no change of the partitions interrupts.</summary>
+    sealed class Loader(KeyAndTableTests test) : InMemoryGrain, ICashier
+    {
+        const int Batches = 5;
+
+        public async Task Collect(Dictionary<string, int> prices)
+        {
+            test._loads++;
+            var tables = test.Cluster.Run.Running(test.Cluster.Run.Nodes[0])!.Tables;
+            for (var i = 0; i < Batches; i++)
+            {
+                await tables.WriteAllAsync(Table, [.. Enumerable.Range(0, Rows).Select(AddTo)], (_, _) => { }, default);
+                await test.Delay(50);
+            }
+        }
+
+        public Task Note(int cents) => throw new NotSupportedException();
     }
 }

@@ -85,6 +85,14 @@ sealed class NestedRecords
     /// <summary>Returns the first reply to a request that changed nothing, if the record of a later request has carried it here.</summary>
     public NestedRead? FindRead(NestedRequest request) => Holder(request)?.ReplyTo(request.Request);
 
+    /// <summary>Returns that reply together with its report, or null.</summary>
+    public GrainReply? ReplayRead(NestedRequest request)
+    {
+        if (FindRead(request) is not { } read) return null;
+        var report = new NestedReport { WasReplayed = true, EarlierMethods = { MethodsOfOtherRuns(request) } };
+        return new GrainReply { MessageType = read.ReplyType, Message = read.Reply, WroteNothing = true, Nested = report };
+    }
+
     /// <summary>Returns the method of each record that other runs of a request's handler have left at its target.</summary>
     public IEnumerable<uint> MethodsOfOtherRuns(NestedRequest request)
     {

@@ -20,7 +20,7 @@ static class NestedReplies
         // A reentrant call may still be in progress, which only its activation knows.
         return records.Find(request)?.Parse() is { Reply: var stored } && !stored.PartReply.Equals(Segments.ProvisionalReply)
             ? Complete(records, request, CallResponse.Of(stored).Reply)
-            : ReplayRead(records, request);
+            : records.ReplayRead(request);
     }
 
     /// <summary>Returns a reply with what the records say about its request. It does not change the original.</summary>
@@ -29,7 +29,7 @@ static class NestedReplies
         if (reply.WroteNothing && !records.HasAnyFor(request)) return reply;
 
         // The record that carries this read may have been applied while the read was waiting.
-        if (reply is { Failure: null, WroteNothing: true } && ReplayRead(records, request) is { } read) return read;
+        if (reply is { Failure: null, WroteNothing: true } && records.ReplayRead(request) is { } read) return read;
         var report = records.ReportOn(request, reply.Nested, hasChanged: reply is { Failure: null, WroteNothing: false });
         if (!report.IsRecorded && !reply.WroteNothing && records.Find(Unrepeatable(request, joinedDepth: 0)) is { } unrepeatable)
         {
@@ -54,11 +54,4 @@ static class NestedReplies
     /// </summary>
     static NestedRequest Unrepeatable(NestedRequest request, uint joinedDepth) =>
         new(request) { Request = request.Request ^ request.Run, JoinedDepth = joinedDepth };
-
-    static GrainReply? ReplayRead(NestedRecords records, NestedRequest request)
-    {
-        if (records.FindRead(request) is not { } read) return null;
-        var report = new NestedReport { WasReplayed = true, EarlierMethods = { records.MethodsOfOtherRuns(request) } };
-        return new GrainReply { MessageType = read.ReplyType, Message = read.Reply, WroteNothing = true, Nested = report };
-    }
 }
