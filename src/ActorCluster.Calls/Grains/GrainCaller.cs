@@ -289,6 +289,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             return rejection;
         }
 
+        nested?.Waiter = turn;
         if (nested is not null) add += nested.AddTo;
         var needsTimeout = timing is { Token: TokenRole.Cancellation, Timeout: null } && ct.CanBeCanceled && turn is null;
         using var linked = LinkDeadlines(turn, timing, ct);

@@ -25,6 +25,9 @@ interface ICallingTurn
     /// <summary>Gets how long the handler may run in total.</summary>
     TimeSpan Timeout { get; }
 
+    /// <summary>Gets how much longer the outermost caller waits, or 0 if that is unknown.</summary>
+    uint AwaitedMs { get; }
+
     /// <summary>Gets the time that all runs of its handler share, and that its calls pass on.</summary>
     DateTimeOffset RequestedAt { get; }
 

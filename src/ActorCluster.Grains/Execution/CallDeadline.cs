@@ -56,6 +56,8 @@ sealed class CallDeadline : ITurnTokens
 
     public CancellationToken Expired => SourceIn(ref _expired).Token;
 
+    public uint AwaitedMs => _call.RemainingMs(Services.NowMs) is { } ms ? (uint)Math.Max(1, ms) : 0;
+
     /// <summary>Whether the caller canceled the call.</summary>
     public bool IsCanceled { get; private set; }
 

@@ -109,6 +109,7 @@ sealed class CallDispatcher
 
     public void Admit(Invocation call)
     {
+        call.Arrive(Services.NowMs);
         if (Duplicates.TryHandle(call)) return;
         if (call is { Retried.Work: var work, Request.Call.Chain: { } chain }
             && Services.Crashes.Check(work, chain, ErrorCode.GrainFailed) is { } crash)
@@ -175,7 +176,7 @@ sealed class CallDispatcher
 
         var outcome = Commits.Conclude(batch);
         if (batch.Suspended is null) batch.Work?.Seal();
-        if (!batch.IsRead) Scheduler.End(batch);
+        if (!batch.IsRead) EndWriter(batch);
         Survivor?.FollowCollections();
         // The suspended call keeps the writer's place. If the earlier turns have not committed, it ends with the activation below.
         var rest = HasEnded ? null : batch.SplitOff(Turns);
@@ -256,6 +257,9 @@ sealed class CallDispatcher
             case Admission.Full:
                 Replies.Reject(call, Replies.QueueFull());
                 break;
+            case Admission.TooLate:
+                Replies.Reject(call, Replies.CannotFinish());
+                break;
         }
     }
 
@@ -271,7 +275,9 @@ sealed class CallDispatcher
         }
         else if (next is Invocation call)
         {
-            if (call.HasExpired(Services.NowMs)) Replies.Expire(call);
+            var nowMs = Services.NowMs;
+            if (call.HasExpired(nowMs)) Replies.Expire(call);
+            else if (Scheduler.IsTooLate(call, nowMs)) Replies.Reject(call, Replies.CannotFinish());
             else if (!call.IsInOrder(previous: null)) Replies.Reject(call, Replies.NotStarted("the message before it has not committed"));
             else if (call.Mode == CallMode.Interleaved) Interleaving.Admit(call);
             else if (HoldsCalls) StartAlone(call);
@@ -319,7 +325,14 @@ sealed class CallDispatcher
     void Begin(Batch batch)
     {
         Scheduler.Begin(batch);
+        if (!batch.IsRead) Scheduler.Pace?.Begin(Services.NowMs);
         Services.Scheduler.Watch?.Invoke(batch.ReportedAsync());
+    }
+
+    void EndWriter(Batch writer)
+    {
+        Scheduler.Pace?.End(writer, Services.NowMs);
+        Scheduler.End(writer);
     }
 
     async Task StartNewCallsAsync(Batch batch)

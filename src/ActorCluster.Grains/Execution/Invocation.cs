@@ -45,7 +45,12 @@ abstract class Waiter
 /// <param name="expiresMs">When its caller stops waiting, by the node's own clock.</param>
 sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs) : Waiter
 {
+    const long Never = long.MaxValue;
+
     long _expiresMs = expiresMs;
+
+    /// <summary>When its caller stops waiting at the latest. Unlike the deadline, it is known only if the caller has stated it.</summary>
+    long _abandonedMs = Never;
     List<ReplyTarget>? _retries;
     CallResponse? _response;
     LazyTask<Invocation> _handlerEnded;
@@ -148,6 +153,18 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     public bool HasReplied => _response is not null;
 
+    public long ArrivedMs { get; private set; }
+
+    public void Arrive(long nowMs)
+    {
+        ArrivedMs = nowMs;
+        if (request.Call is not { } call || !IsAwaited || request.Origin.IsBackground()) return;
+        if (Math.Max(call.PatienceMs, call.AwaitedMs) is > 0 and var statedMs) _abandonedMs = nowMs + statedMs;
+    }
+
+    /// <summary>Returns how much longer its caller waits, or null if it has not stated that or does not wait.</summary>
+    public long? RemainingMs(long nowMs) => _abandonedMs == Never ? null : _abandonedMs - nowMs;
+
     /// <summary>Returns whether its caller's deadline has passed. Background work does not expire in a queue.</summary>
     public bool HasExpired(long nowMs) => IsAwaited && !request.Origin.IsBackground() && _expiresMs <= nowMs;
 
@@ -217,6 +234,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
         if (request.Origin.IsBackground() && _retries?.Count > 1) _retries.RemoveAt(0);
         (_retries ??= []).Add(retry.Caller);
         _expiresMs = Math.Max(_expiresMs, retry._expiresMs);
+        _abandonedMs = Math.Max(_abandonedMs, retry._abandonedMs);
         if (Timeout is null) Deadline?.Extend(_expiresMs);
     }
 

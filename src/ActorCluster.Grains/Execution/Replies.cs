@@ -71,6 +71,9 @@ readonly struct Replies(CallDispatcher calls)
     public Failure QueueFull() => Failures.NotExecuted(
         ErrorCode.Overloaded, $"the queue of {Activation.Address} is full ({calls.Scheduler.Capacity} messages); retry later or raise MaxWaiting");
 
+    public Failure CannotFinish() => Failures.NotExecuted(
+        ErrorCode.Overloaded, $"{Activation.Address} is overloaded, and cannot finish the call before its deadline; retry later or reduce its load");
+
     public Failure TurnEnded() =>
         Failures.NotExecuted(ErrorCode.TurnEnded, $"the turn of {Activation.Kind}/{Activation.Identity} that waited for this call has ended");
 

@@ -8,4 +8,7 @@ interface ITurnTokens
 
     /// <summary>Gets <see cref="Turn.Expired"/>.</summary>
     CancellationToken Expired { get; }
+
+    /// <inheritdoc cref="Calls.ICallingTurn.AwaitedMs"/>
+    uint AwaitedMs { get; }
 }

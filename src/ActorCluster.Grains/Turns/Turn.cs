@@ -147,6 +147,8 @@ public sealed class Turn : ICallingTurn
 
     TimeSpan ICallingTurn.Timeout => Timeout;
 
+    uint ICallingTurn.AwaitedMs => _tokens?.AwaitedMs ?? 0;
+
     NestedCalls? ICallingTurn.Nested => _nested ?? BeginNestedCalls();
 
     /// <summary>

@@ -25,4 +25,85 @@ public sealed class OverloadTests : RuleTest
         var results = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => Record.ExceptionAsync(() => Probe($"g{i}").Plain(relay))));
         Assert.Equal([ErrorCode.Overloaded], results.OfType<RequestFailedException>().Select(failure => failure.Cause).Distinct());
     });
+
+    [Theory]
+    [InlineData(3, 0, false)]
+    [InlineData(10, 0, false)]
+    [InlineData(3, 1, false)]
+    [InlineData(3, 0, true)]
+    public void An_overloaded_grain_keeps_its_throughput_and_recovers(int load, int applicationNodes, bool isRelayed)
+    {
+        const int HandlerMs = 150;
+        const int SpikeMs = 15_000;
+        Options = Options with { ApplicationNodes = applicationNodes };
+        Run(async () =>
+        {
+            var work = Script(async me =>
+            {
+                await me.Delay(HandlerMs);
+                me.State.Cents++;
+            });
+            var relay = Script(me => me.Probe("hot").Plain(work));
+            await Probe("hot").Balance();
+            var (started, succeeded) = (0, 0);
+
+            var spike = await OfferAsync(everyMs: HandlerMs / load, SpikeMs);
+            Assert.InRange(succeeded, 0.9 * SpikeMs / HandlerMs, started);
+
+            var recovery = await OfferAsync(everyMs: 2 * HandlerMs, 5_000);
+            var normal = await OfferAsync(everyMs: 2 * HandlerMs, 5_000);
+            Assert.All(await Task.WhenAll(normal), Assert.Null);
+
+            // A late call still starts if no other one waits, so a few commit after their callers have stopped waiting.
+            await Task.WhenAll(spike.Concat(recovery));
+            Assert.InRange(await Probe("hot").Balance(), succeeded, 1.02 * succeeded);
+
+            async Task<List<Task<Exception?>>> OfferAsync(int everyMs, int forMs)
+            {
+                List<Task<Exception?>> calls = [];
+                while (calls.Count < forMs / everyMs)
+                {
+                    calls.Add(Record.ExceptionAsync(CallAsync));
+                    await Delay(everyMs);
+                }
+
+                return calls;
+            }
+
+            async Task CallAsync()
+            {
+                started++;
+                await (isRelayed ? Probe($"g{started}").Plain(relay) : Probe("hot").Plain(work));
+                succeeded++;
+            }
+        });
+    }
+
+    [Fact]
+    public void Quick_calls_behind_slow_ones_are_not_rejected() => Run(async () =>
+    {
+        await Probe("a").Balance();
+        var work = Script(me => me.Delay(1_100));
+        var slow = InParallel(4, _ => Probe("a").Plain(work));
+        await Delay(50);
+        await Task.WhenAll(slow, InParallel(20, _ => Probe("a").Add(1)));
+        Assert.Equal(20, await Probe("a").Balance());
+    });
+
+    [Fact]
+    public void A_long_queue_that_meets_its_deadlines_rejects_nothing() => Run(async () =>
+    {
+        var runs = 0;
+        var work = Script(async me =>
+        {
+            await me.Delay(100);
+            runs++;
+        });
+        var relay = Script(me => me.Probe("hot").Plain(work));
+        await InParallel(32, async caller =>
+        {
+            for (var i = 0; i < 3; i++) await Probe($"g{caller}").Plain(relay);
+        });
+        Assert.Equal(96, runs);
+    });
 }

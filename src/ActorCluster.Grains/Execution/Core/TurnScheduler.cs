@@ -22,6 +22,9 @@ enum Admission
 
     /// <summary>It is rejected, because the activation is at its capacity.</summary>
     Full,
+
+    /// <summary>It is rejected, because it would expire in the queue of an overloaded grain.</summary>
+    TooLate,
 }
 
 /// <summary>
@@ -47,6 +50,9 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
 
     /// <summary>Gets the reentrant calls in progress, or null if there are none.</summary>
     public InterleavedCalls? Interleaved { get; private set; }
+
+    /// <summary>Gets the measurements of a slow queue, which end when that is empty, or null.</summary>
+    public QueuePace? Pace { get; private set; }
 
     public bool HasReads => _reads.Count > 0;
 
@@ -107,7 +113,17 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
         // A call must not overtake those that wait, even if the writer's place is free.
         if (Writer is null && _waiting is null) return Admission.Start;
         // With DropOldest, the dispatcher frees a place after it has queued the call.
-        return Waiting < capacity || grain.Options.WhenFull == WhenFull.DropOldest ? Admission.Wait : Admission.Full;
+        if (grain.Options.WhenFull == WhenFull.DropOldest) return Admission.Wait;
+        if (Waiting >= capacity) return Admission.Full;
+        // A read waits only for the current turn.
+        return call.Mode != CallMode.Read && Pace?.RejectsArrival(call, Waiting) == true ? Admission.TooLate : Admission.Wait;
+    }
+
+    /// <summary>Returns whether the oldest call must be rejected, because it would use the time of later calls and probably still expire.</summary>
+    public bool IsTooLate(Invocation next, long nowMs)
+    {
+        if (Waiting == 1 || next.Mode == CallMode.Read || nowMs - next.ArrivedMs < QueuePace.SlowWaitMs) return false;
+        return (Pace ??= new()).RejectsNext(next, nowMs);
     }
 
     /// <summary>Lets retries and cancellations find a call.</summary>
@@ -131,7 +147,7 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     {
         waiter.Position?.List?.Remove(waiter.Position);
         waiter.Position = null;
-        if (_waiting?.Count == 0) _waiting = null;
+        if (_waiting?.Count == 0) (_waiting, Pace) = (null, null);
     }
 
     public void BeginInterleaving(Invocation call) => (Interleaved ??= new()).Add(call);

@@ -171,15 +171,7 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
 
     bool HasPriority(Hold waiter) => !waiter.Context.HoldsNothing && !IsTooLate(waiter);
 
-    /// <summary>
-    /// Returns whether a waiter has used half of its time, and would probably expire while it holds the grain. Under overload, that is always true
-    /// of the oldest one, so nothing would commit if it went first.
-    /// </summary>
-    bool IsTooLate(Hold waiter)
-    {
-        var remainingMs = waiter.ExpiresMs - NowMs;
-        return remainingMs < (2 * _lastHoldMs) + TransactionLimits.DeadlineMarginMs && remainingMs < AgeMsOf(waiter);
-    }
+    bool IsTooLate(Hold waiter) => QueuePace.IsTooLate(AgeMsOf(waiter), waiter.ExpiresMs - NowMs, _lastHoldMs);
 
     long AgeMsOf(Hold hold) => Math.Max(0, calls.Services.Time.GetUtcNow().UtcTicks - hold.Context.BeganTicks) / TimeSpan.TicksPerMillisecond;
 

@@ -33,9 +33,6 @@ static class TransactionLimits
     /// <summary>How many transactions in a row may get a grain ahead of an older one that holds nothing yet.</summary>
     public const int Overtakes = 8;
 
-    /// <summary>How much earlier than its hold a transaction may expire at its caller, because its call was in transit, in milliseconds.</summary>
-    public const int DeadlineMarginMs = 250;
-
     /// <summary>How long a holder blocks the call of a plain turn before it searches for a cycle, in milliseconds.</summary>
     public const int FirstSearchMs = 2;
 
