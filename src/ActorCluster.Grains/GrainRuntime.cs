@@ -67,8 +67,8 @@ public sealed partial class GrainRuntime
     /// <summary>Gets the name and the version that this node advertises.</summary>
     internal ApplicationLabel Application { get; init; } = ApplicationLabel.None;
 
-    /// <summary>Gets the node's directory in the real file system, or null.</summary>
-    internal string? DataDirectory { get; init; }
+    /// <summary>Gets the real directory in which the node marks its work in progress, or null if it keeps no marks.</summary>
+    internal string? CrashDirectory { get; init; }
 
     /// <summary>Gets the observers of this node's application, which may create them before the node starts.</summary>
     internal ObserverRegistry Observers { get => field ??= new(Log.GetLoggerFactory(), _time); init; }
@@ -214,7 +214,7 @@ public sealed partial class GrainRuntime
     {
         try
         {
-            return DataDirectory is null ? null : new CrashFile(DataDirectory);
+            return CrashDirectory is null ? null : new CrashFile(CrashDirectory);
         }
         catch (IOException e)
         {

@@ -45,6 +45,9 @@ public sealed record ClusterNodeSetup
     /// <summary>Gets the function that returns the application's own warnings. They may depend on the node, so it runs at the start.</summary>
     internal Func<IEnumerable<INodeWarning>> Warnings { get; init; } = static () => [];
 
+    /// <summary>Gets whether a developer runs the node, whose debugger kills it without any fault of its grains.</summary>
+    internal bool IsDevelopment { get; init; }
+
     /// <summary>Gets whether the node takes its wall clock as it is, for a test that stops that clock while its timers run.</summary>
     internal bool TrustsClock { get; init; }
 

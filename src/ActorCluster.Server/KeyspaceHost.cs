@@ -43,7 +43,7 @@ sealed class KeyspaceHost(
     readonly GrainRuntime _runtime = new(member.Identity.Uid, name, setup.Kinds, options, grains, setup.Time, MembershipHost.Chance())
     {
         Application = setup.Application,
-        DataDirectory = dataDirectory,
+        CrashDirectory = setup.IsDevelopment ? null : dataDirectory,
         Observers = observers,
         OtherParts = partition => rows.Parts(partition.Group),
         KeyRows = partition => rows.Keys(partition.Group),

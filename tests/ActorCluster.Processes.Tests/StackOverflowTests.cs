@@ -9,7 +9,7 @@ namespace ActorCluster.Processes.Tests;
 public sealed class StackOverflowTests(ITestOutputHelper output)
 {
     /// <summary>Each of the three nodes counts its own crashes.</summary>
-    const int MostCrashes = 9;
+    const int MostCrashes = 12;
 
     [LongFact("STACK_OVERFLOW")]
     public async Task A_reminder_that_overflows_the_stack_becomes_a_dead_letter_and_its_neighbors_do_not()

@@ -109,7 +109,8 @@ public static class ActorClusterServices
         if (ActorClusterSettings.Problems(options, [.. sections.SelectMany(s => s.Problems)], time) is { Count: > 0 } problems)
             throw StartErrors.Mark(new ActorClusterOptionsException(problems, Describe, development.Advice(options)));
 
-        if (provider.GetService<TestNode>() is not null || provider.GetService<IHostEnvironment>()?.IsDevelopment() == true)
+        var isDevelopment = provider.GetService<IHostEnvironment>()?.IsDevelopment() == true;
+        if (isDevelopment || provider.GetService<TestNode>() is not null)
             options.Grains = options.Grains with { CompleteCopyCheck = options.Grains.CompleteCopyCheck ?? true };
 
         var kinds = provider.GetRequiredService<HostedKinds>();
@@ -120,6 +121,7 @@ public static class ActorClusterServices
             Time = time,
             Files = provider.GetService<IFileSystem>() ?? OsFileSystem.Instance,
             Loggers = loggers,
+            IsDevelopment = isDevelopment,
             IgnoredProtection = ignored?.Unprotected,
             Warnings = provider.GetServices<INodeWarning>,
         });

@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Protocol;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Simulation.Tests.Rules;
@@ -6,8 +7,8 @@ namespace ActorCluster.Simulation.Tests.Rules;
 /// <summary>Work that ends its process becomes a dead letter, and the work that ran concurrently does not.</summary>
 public sealed class CrashLoopTests : RuleTest
 {
-    /// <summary>Each of the three nodes can crash twice before one of them crashes for the third time.</summary>
-    const int MostCrashes = 9;
+    /// <summary>Each of the three nodes can crash four times.</summary>
+    const int MostCrashes = 12;
 
     const int Innocents = 6;
 
@@ -45,6 +46,83 @@ public sealed class CrashLoopTests : RuleTest
         await AssertContainedAsync("OnActivateAsync of fatal/a", () => Probe("sender").Plain(send));
     });
 
+    [Theory]
+    [InlineData(1, 40, 0)]
+    [InlineData(2, 20, 0)]
+    [InlineData(3, 1, 0)]
+    [InlineData(1, 40, 1)]
+    [InlineData(2, 20, 1)]
+    public void Each_further_crash_lets_fewer_interrupted_jobs_run_together(int kills, int together, int applicationNodes)
+    {
+        const int Jobs = 40;
+        Options = Options with { Nodes = 1, ApplicationNodes = applicationNodes };
+        Run(async () =>
+        {
+            HashSet<int> running = [];
+            await InParallel(Jobs, i => Probe($"job {i}").Plain(Script(me => me.Remind(500, self => self.Plain(Script(job => WorkAsync(job, i)))))));
+            HashSet<int> interrupted = [];
+            for (var kill = 0; kill < kills; kill++)
+            {
+                while (running.Count < (kill < 2 ? Jobs : Jobs / 2)) await Delay(10);
+                (interrupted, running) = (running, []);
+                await KillAsync();
+            }
+
+            var most = 0;
+            for (var ms = 0; ms < 8_000 || most == 0; ms += 50)
+            {
+                most = Math.Max(most, running.Intersect(interrupted).Count());
+                await Delay(50);
+            }
+
+            Assert.Equal(together, most);
+            await Delay(together == 1 ? 120_000 : 10_000);
+            await InParallel(Jobs, async i => Assert.Equal(1, await Probe($"job {i}").Balance()));
+
+            async Task WorkAsync(ProbeGrain job, int number)
+            {
+                running.Add(number);
+                await job.Delay(2_000);
+                running.Remove(number);
+                job.State.Cents++;
+            }
+        });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rejected_activation_gets_a_new_chance_with_time_or_a_new_build(bool deploys)
+    {
+        var isFixed = false;
+        Options = Options with { Nodes = 1 };
+        Run(AddFatal, async () =>
+        {
+            while (await Record.ExceptionAsync(CallAsync) is not RequestFailedException { Error: ErrorCode.ActivationFailed }) await Delay(100);
+            isFixed = true;
+            await KillAsync();
+            var rejection = await Assert.ThrowsAnyAsync<RequestFailedException>(CallAsync);
+            Assert.Contains("OnActivateAsync of fatal/a is rejected", rejection.Message, StringComparison.Ordinal);
+
+            await (deploys ? Cluster.DeployAsync(0, AddFatal(new GrainKinds())) : Delay(311_000));
+            await CallAsync();
+            Assert.DoesNotContain("grain_crashes", WarningsOf(), StringComparison.Ordinal);
+        });
+
+        GrainKinds AddFatal(GrainKinds kinds) => kinds.Add("fatal", () => new Fatal(() => isFixed ? Task.CompletedTask : CrashAsync()));
+
+        async Task CallAsync() => await Client.CallAsync(Fatal.Method, "fatal", "a", new Empty());
+    }
+
+    /// <summary>Kills and restarts the only node that runs grains.</summary>
+    Task KillAsync()
+    {
+        if (Options.ApplicationNodes == 0) return Cluster.Run.RestartAsync(Cluster.Run.Nodes[0]);
+        Cluster.Run.Applications.Kill(0);
+        Cluster.Run.Applications.Start(0);
+        return Task.CompletedTask;
+    }
+
     async Task AssertContainedAsync(string culprit, Func<Task> begin)
     {
         var slow = Script(async me =>
@@ -56,7 +134,7 @@ public sealed class CrashLoopTests : RuleTest
         await begin();
         await Delay(120_000);
 
-        Assert.InRange(_crashes, 3, MostCrashes);
+        Assert.InRange(_crashes, 4, MostCrashes);
         Assert.Contains(culprit, Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
         Assert.Contains(Enumerable.Range(0, 3).Select(WarningsOf), warnings => warnings.Contains(culprit, StringComparison.Ordinal));
         for (var i = 0; i < Innocents; i++) Assert.Equal(1, await Probe($"innocent {i}").Balance());

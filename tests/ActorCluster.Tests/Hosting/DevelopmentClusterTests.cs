@@ -43,6 +43,16 @@ public sealed class DevelopmentClusterTests : IDisposable
     }
 
     [Fact]
+    public async Task Development_keeps_no_record_of_crashes_because_a_debugger_kills_the_process()
+    {
+        await using var app = await Create(isWeb: false, Environments.Development).StartAsync();
+        await app.Grains.Jar("a").Fill(2);
+        var files = _project.GetFiles("*", SearchOption.AllDirectories).Select(file => file.Name).ToList();
+        Assert.Contains("votes", files);
+        Assert.DoesNotContain("running", files);
+    }
+
+    [Fact]
     public async Task A_second_instance_is_a_separate_cluster_and_says_so()
     {
         await using var first = Create(isWeb: false, Environments.Development);

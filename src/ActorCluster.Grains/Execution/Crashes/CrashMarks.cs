@@ -41,13 +41,17 @@ sealed class CrashMarks
             _suspects[work] = (crashes, position);
         }
 
-        HasSuspects = !_suspects.IsEmpty;
+        HasCounts = !_suspects.IsEmpty;
+        Suspects = _suspects.Values.Count(work => work.Crashes >= CrashPolicy.SuspectAt);
     }
 
-    /// <summary>Gets whether any work was interrupted when this process started.</summary>
-    public bool HasSuspects { get; }
+    /// <summary>Gets whether any work may have a count. It saves a node that has not crashed every lookup.</summary>
+    public bool HasCounts { get; private set; }
 
-    public int CrashesOf(ulong work) => HasSuspects ? _suspects.GetValueOrDefault(work).Crashes : 0;
+    /// <summary>Gets how much work was suspected when this process started.</summary>
+    public int Suspects { get; }
+
+    public int CrashesOf(ulong work) => _suspects.GetValueOrDefault(work).Crashes;
 
     /// <summary>Marks work as in progress, and returns its mark.</summary>
     public int Begin(ulong work)
@@ -62,7 +66,13 @@ sealed class CrashMarks
     /// <summary>Notes that work has run to its end without ending the process.</summary>
     public void Acquit(ulong work)
     {
-        if (_suspects.TryRemove(work, out var suspect)) _record[suspect.Position] = 0;
+        if (HasCounts && _suspects.TryRemove(work, out var suspect)) _record[suspect.Position] = 0;
+    }
+
+    public void AcquitAll()
+    {
+        foreach (var work in _suspects.Keys) Acquit(work);
+        HasCounts = false;
     }
 
     public void End(int mark)

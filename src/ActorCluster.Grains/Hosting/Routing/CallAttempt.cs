@@ -42,8 +42,8 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
     /// <summary>Gets or sets whether a timeout is reported as overload.</summary>
     public bool IsOverloaded { get; set; }
 
-    /// <summary>Gets or sets whether the other suspects of <see cref="HostLosses"/> wait for this attempt.</summary>
-    public bool IsAloneAmongSuspects { get; set; }
+    /// <summary>Gets or sets its turn among the suspects of <see cref="HostLosses"/>, or null.</summary>
+    public CrashPolicy.Claim? Claim { get; set; }
 
     /// <summary>Gets whether the grain has already moved for this call.</summary>
     public bool HasMoved { get; init; }
@@ -117,8 +117,8 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
 
     public void ReleaseSuspects()
     {
-        if (IsAloneAmongSuspects) router.Losses.Release();
-        IsAloneAmongSuspects = false;
+        if (Claim is { } claim) router.Losses.Release(claim);
+        Claim = null;
     }
 
     void Expire() => Receive(new CallResponse(MissingReplies.Late(Activation!), null));

@@ -52,8 +52,8 @@ sealed class CallRouter(
             if (admission.IsRejected) return Fail(admission.Failure);
         }
 
-        if (losses.Admit(request, out var isAlone) is { } suspected) return Fail(suspected);
-        attempt.IsAloneAmongSuspects = isAlone;
+        if (losses.Admit(request, out var claim) is { } suspected) return Fail(suspected);
+        attempt.Claim = claim;
         var active = directory.Find(request.Kind, request.Identity, admission.Term);
         var isReplicated = active is not null || finder.IsReplicated(request.Kind);
         attempt.Activation = active?.Pid;
