@@ -67,4 +67,17 @@ public sealed class BuildTests
 
         static NodeBuild CodeOf(int uid, Build build) => new(new NodeUid((ulong)uid), 1, 0, build);
     }
+
+    [Theory]
+    [InlineData("counter")]
+    [InlineData("topic")]
+    [InlineData("signalr")]
+    public async Task AnApplicationsKindReplacesABuiltInOne(string kind)
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var node = await cluster.AddAsync(kinds: kinds => kinds.Add<TallyGrain>(kind));
+        var client = await cluster.ConnectAsync();
+        Assert.Equal(1, await node.Grains.GetGrain<ITally>("t", kind).Add());
+        Assert.Equal(2, await client.GetGrain<ITally>("t", kind).Add());
+    }
 }

@@ -219,7 +219,9 @@ sealed class GrainDirectory : IActivationOutcomes
     void Begin(PID sender, Locate locate, PartitionView partition, int waits)
     {
         var hasCode = _hosts.HasCode(locate.Kind);
-        var plain = hasCode ? null : _finder.PlainKind(locate.Kind);
+
+        // Proto.Cluster also lists the built-in kind that an application node has replaced.
+        var plain = _finder.IsReplicated(locate.Kind) ? null : _finder.PlainKind(locate.Kind);
         var runsHere = hasCode || plain is not null;
         if (!_host.HasRoom(runsHere, waits, () => Locate(locate, waits + 1), Reject)) return;
 
