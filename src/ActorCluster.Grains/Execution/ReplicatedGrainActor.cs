@@ -177,7 +177,8 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
                 _calls.Survivor?.Adopt(leader).ForEach(Tick);
                 _calls.Continue();
                 break;
-            case Retire retire when retire == Retire.ToBalance && HasOngoingWork:
+            case Retire retire when retire == Retire.ToBalance && (HasOngoingWork || !_calls.Scheduler.IsIdle):
+                // New calls would have to wait for all calls in progress.
                 break;
             case Retire retire:
                 _calls.Retire(retire);
