@@ -105,6 +105,16 @@ public class DelayedRemindersTests
         Assert.Equal((0, 0), (_clock.Count, _clock.TakeDelays().Count));
     }
 
+    /// <remarks>Like a storage node, this process has no ICU, which .NET needs to translate such a name.</remarks>
+    [Fact]
+    public void A_reminder_with_the_Windows_name_of_a_time_zone_ticks_in_that_zone()
+    {
+        Lead();
+        Remind("a", Minute, new ReminderSchedule { Cron = "0 9 * * *", TimeZone = "W. Europe Standard Time" });
+        Run(2 * Minute);
+        Assert.Equal((1, 8 * 60 * Minute), (_ticked.Count, DueOf("a")));
+    }
+
     [Theory]
     [InlineData(MissedTicks.Once)]
     [InlineData(MissedTicks.Skip)]
