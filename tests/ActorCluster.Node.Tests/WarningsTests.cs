@@ -105,6 +105,22 @@ public sealed class WarningsTests
         }
     }
 
+    [Fact]
+    public void A_write_that_hangs_before_its_sync_raises_the_slow_disk_warning_until_it_returns()
+    {
+        var time = new ManualTime();
+        var disk = new SlowLog(time) { Takes = TimeSpan.FromSeconds(2) };
+        using var log = new TimedLog(disk, time);
+        var condition = DiskConditions.Slow(() => log.SyncTime);
+        string? whileHanging = null;
+        disk.WhileSyncing = () => whileHanging = condition.Look(false);
+
+        log.Append([]);
+
+        Assert.Contains("its disk is slow", whileHanging, StringComparison.Ordinal);
+        Assert.Null(condition.Look(true));
+    }
+
     /// <summary>Many members have default implementations, so the compiler would not report a missing one.</summary>
     [Fact]
     public void The_timed_log_forwards_every_call() =>
@@ -177,9 +193,7 @@ public sealed class WarningsTests
 
         public long SizeBytes => 0;
 
-        public void Append(IReadOnlyList<LogWrite> batch)
-        {
-        }
+        public void Append(IReadOnlyList<LogWrite> batch) => Sync();
 
         public void Sync()
         {
