@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace ActorCluster;
 
@@ -10,6 +11,9 @@ namespace ActorCluster;
 [AttributeUsage(AttributeTargets.Assembly, AllowMultiple = true)]
 public sealed class GrainInterfaceAttribute(Type contract, Type reference, string kind) : Attribute
 {
+    /// <summary>Reflection creates all attributes of an assembly for each lookup, so a node's start would be quadratic in its interfaces.</summary>
+    static readonly ConditionalWeakTable<Assembly, GrainInterfaceAttribute[]> OfAssembly = [];
+
     /// <summary>Describes an interface that code cannot name, because it is obsolete as an error.</summary>
     public GrainInterfaceAttribute(Type reference, string kind) : this(ContractOf(reference), reference, kind)
     {
@@ -32,11 +36,14 @@ public sealed class GrainInterfaceAttribute(Type contract, Type reference, strin
     internal static GrainInterfaceAttribute? Of(Type contract)
     {
         var declared = contract.IsGenericType ? contract.GetGenericTypeDefinition() : contract;
-        var found = contract.Assembly.GetCustomAttributes<GrainInterfaceAttribute>().FirstOrDefault(generated => generated.Contract == declared);
+        var all = Serialization.HotReload.Generation == 0 ? OfAssembly.GetValue(contract.Assembly, ReadAll) : ReadAll(contract.Assembly);
+        var found = Array.Find(all, generated => generated.Contract == declared);
         return found is null || !contract.IsGenericType || contract.ContainsGenericParameters
             ? found
             : new(contract, found.Reference.MakeGenericType(contract.GenericTypeArguments), found.Kind + GenericGrains.SuffixOf(contract));
     }
+
+    static GrainInterfaceAttribute[] ReadAll(Assembly assembly) => [.. assembly.GetCustomAttributes<GrainInterfaceAttribute>()];
 }
 
 /// <summary>A generated reference to a grain that implements an interface. Its type also describes the interface's methods.</summary>
