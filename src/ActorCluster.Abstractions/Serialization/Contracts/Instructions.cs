@@ -35,7 +35,8 @@ static class Instructions
         return call.Token >> 24 != GenericMethodTable && staticVoidOfInt32.SequenceEqual(call.Method.Module.ResolveSignature(call.Token));
     }
 
-    static IEnumerable<Instruction> Decode(MethodBase? method)
+    /// <summary>Returns all instructions of a method, including those that look like probes.</summary>
+    public static IEnumerable<Instruction> Decode(MethodBase? method)
     {
         var il = method?.GetMethodBody()?.GetILAsByteArray() ?? [];
         for (var at = 0; at < il.Length;)

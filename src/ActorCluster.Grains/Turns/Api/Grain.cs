@@ -25,7 +25,7 @@ public abstract class Grain<TState> : ReplicatedGrain where TState : class, new(
     /// </summary>
     protected TState State
     {
-        get => (TState)CurrentState.Value!;
+        get => (TState)(UncopiedState.Current ?? CurrentState.Value!);
         set => CurrentState.Value = value;
     }
 

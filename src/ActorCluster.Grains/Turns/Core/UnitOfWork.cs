@@ -261,6 +261,15 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     /// <summary>Adds the changed rows to the effects, and returns the collections that the turn leaves, or null if they are unchanged.</summary>
     public CollectionBasis? WriteCollections() => DeletesState ? basis.Collections.AfterDeletion() : _collections?.Write();
 
+    /// <summary>Returns the state for code that cannot change it, or null if that code needs <see cref="State"/> too.</summary>
+    public object? PeekState()
+    {
+        // A filter or an earlier call of the turn may have changed the state.
+        if (_state is not null || _releasedState is not null) return null;
+        grain.KeepLive(basis.State);
+        return grain.Model.Peek(basis.State);
+    }
+
     WorkingCopy LoadState()
     {
         if (_releasedState is { } released) return grain.Model.Read(released);

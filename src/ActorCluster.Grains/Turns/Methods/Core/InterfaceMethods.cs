@@ -24,10 +24,11 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         var declared = codec.Method.Method;
         var target = TargetOf(declared);
         var declarations = DeclarationsOf(declared);
+        var isGetter = IsScalar(typeof(TReply)) && target is not null && PureGetters.IsPure(target);
         KnownArguments? noArguments = null;
         add(new GrainHandler(method.Name, Read, Write)
         {
-            RunAsync = InterfaceCall.For(call),
+            RunAsync = InterfaceCall.For(isGetter ? UncopiedState.For(call) : call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
             IsReadOnly = method.IsReadOnly,
             IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),

@@ -46,6 +46,8 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
 
     public override bool CopiesCheaply(ByteString bytes) => bytes.Length <= GrainLimits.CopiedStateBytes && SpareOf(bytes)?.IsPlain == true;
 
+    public override object? Peek(ByteString bytes) => SpareOf(bytes)?.Original?.Value;
+
     public override object Show(ByteString bytes)
     {
         var spare = SpareOf(bytes);
