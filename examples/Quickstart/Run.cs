@@ -16,7 +16,7 @@ sealed class Run(Repository repository, FileInfo? file, bool keep)
     const int Nodes = 3;
     const int InFlight = 64;
     const string Kind = "counter";
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     readonly IAnsiConsole _console = OpenConsole();
     readonly ConcurrentQueue<MembershipChanged> _changes = new();

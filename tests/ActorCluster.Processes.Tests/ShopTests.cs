@@ -39,7 +39,7 @@ public sealed class ShopTests
         {
             using var http = new HttpClient { BaseAddress = new Uri(url) };
             await Eventually.HoldsAsync(
-                TimeSpan.FromMinutes(1),
+                SplitCluster.Patience,
                 async () => await StatusAsync("stock/book?count=5&cents=1200") is HttpStatusCode.OK ? null : "the shop does not answer");
             Assert.Equal(HttpStatusCode.OK, await StatusAsync("carts/alice/book?count=2"));
             Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("carts/alice/book?count=0"));
