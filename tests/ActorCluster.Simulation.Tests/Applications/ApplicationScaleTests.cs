@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace ActorCluster.Simulation.Tests.Applications;
 
 /// <summary>Measures what application nodes cost a storage node. APPLICATION_NODES sets their number.</summary>
+[Collection(nameof(CountsAllocations))]
 public sealed class ApplicationScaleTests(ITestOutputHelper output)
 {
     static readonly int Nodes = int.Parse(Environment.GetEnvironmentVariable("APPLICATION_NODES") ?? "40", CultureInfo.InvariantCulture);

@@ -80,6 +80,7 @@ public sealed class PriceListGrain : PriceListBase, IPriceList
 }
 
 /// <summary>A method that provably only reads gets no copy of the state, and every other one does.</summary>
+[Collection(nameof(CountsAllocations))]
 public sealed class GetterTests : RuleTest
 {
     IPriceList List => Client.PriceList("a");
