@@ -61,6 +61,23 @@ public sealed class OtherValuesTests : FailoverTest
         Assert.Matches(@"Add of subject/b was not repeated.*\[Repeatable]", Assert.Single(Cluster.DeadLetters).Failure.Message);
     });
 
+    [Theory]
+    [InlineData(Trigger.Send)]
+    [InlineData(Trigger.Reminder)]
+    public void KeepChanges_does_not_make_such_a_delivery_count_as_delivered(Trigger trigger) => Run(async () =>
+    {
+        var pay = Script(async me =>
+        {
+            me.State.Cents++;
+            me.KeepChanges();
+            await me.Probe("b").Add(1 + Runs);
+            await CrashOnce();
+        });
+        await Schedule(trigger, a => a.Plain(pay));
+        Assert.Equal((0, 1), (await SettledAsync("a"), await Probe("b").Balance()));
+        Assert.Contains("Add of subject/b was not repeated", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+    });
+
     [Fact]
     public void A_handler_that_catches_the_rejection_can_neither_call_again_nor_succeed() => Run(async () =>
     {

@@ -179,7 +179,8 @@ public sealed class GrainTurns
         var result = reply.Failure is null ? AddChanges(work, method, reply) : reply;
         // Keeping a part of a batch of events would skip the rest.
         if (request is not null && BatchHandlers.IsDivisible(request)) request = null;
-        if (result.Failure is { } failure && request is not null && work.TryReturnToKept())
+        // A run that differs from an earlier one was stopped by the runtime. If it kept changes, its message would count as delivered.
+        if (result.Failure is { WouldRepeat: false } failure && request is not null && work.TryReturnToKept())
             result = AddChanges(work, method, CommittedFailure.ReplyOf(failure, request.Origin) with { Error = result.Error });
         if (result.Failure is not null)
         {
