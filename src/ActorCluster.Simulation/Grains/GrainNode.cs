@@ -190,6 +190,9 @@ sealed class GrainNode : IDisposable
         _features.Update(members);
     }
 
+    /// <summary>Returns the token that is canceled when this node ends its attachment with another, or null if it has none.</summary>
+    public CancellationToken? AttachmentLost(string address) => _features.Hosting.Attachments.Find(address)?.Lost;
+
     /// <summary>Reports to a storage node that the connection of an application node has ended.</summary>
     public void Disconnected(string address) => _features.Applications!.Disconnected(address);
 

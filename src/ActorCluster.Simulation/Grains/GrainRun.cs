@@ -421,8 +421,12 @@ sealed partial class GrainRun : GroupSimulation
         var application = Applications.Find(to);
         var (sent, arrived, answered) = (question.Clone(), false, false);
 
+        // A storage node closes the connection together with the attachment, which ends the requests on it.
+        var connection = member is null && _running.TryGetValue(from, out var storage) ? storage.AttachmentLost(to) : CancellationToken.None;
+        if (connection is not { } closed) return new(new LinkAnswer(LinkOutcome.NotSent, null, "it is not connected to this node"));
+
         // Nothing responds for an application node that has ended.
-        if ((member?.Index ?? application?.Endpoint) is not { } target) return SimCaller.WaitAsync(answer.Task, time, timeout, ct);
+        if ((member?.Index ?? application?.Endpoint) is not { } target) return SimCaller.WaitAsync(answer.Task, time, timeout, ct, closed);
         if (sent.GrainRequest is { } call) _oracle.Deliveries.Requested(call);
         if (member is not null) Trace($"question {sent.ContentCase} from", member, default, (ulong)from);
         Carry(from, target, () =>
@@ -434,7 +438,7 @@ sealed partial class GrainRun : GroupSimulation
             else if (member.IsUp) member.After(0, () => _ = AnswerAsync(_running[target]));
             else Reply(new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.NotLeader, $"{to} is not listening") });
         });
-        return SimCaller.WaitAsync(answer.Task, time, timeout, ct);
+        return SimCaller.WaitAsync(answer.Task, time, timeout, ct, closed);
 
         async Task AnswerAsync(GrainNode node)
         {

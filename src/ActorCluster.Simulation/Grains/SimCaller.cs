@@ -14,17 +14,19 @@ static class SimCaller
         new(links, new Leaders(state), options with { Owner = state.Self.Value }, time.ForCalls, () =>
             (random.NextUInt64() >> 11) * (1.0 / (1UL << 53)));
 
-    /// <summary>Waits until a request gets its response, times out or is canceled.</summary>
-    public static async ValueTask<LinkAnswer> WaitAsync(Task<LinkMessage> answer, TimeProvider time, TimeSpan timeout, CancellationToken ct)
+    /// <summary>Waits until a request gets its response, times out, is canceled or loses its connection.</summary>
+    public static async ValueTask<LinkAnswer> WaitAsync(
+        Task<LinkMessage> answer, TimeProvider time, TimeSpan timeout, CancellationToken ct, CancellationToken closed = default)
     {
         var first = new TaskCompletionSource();
         await using var late = time.CreateTimer(_ => End(), null, timeout, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
         await using var given = ct.UnsafeRegister(_ => End(), null).ConfigureAwait(false);
+        await using var lost = closed.UnsafeRegister(_ => End(), null).ConfigureAwait(false);
         _ = answer.ContinueWith(_ => End(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         await first.Task.ConfigureAwait(false);
         return answer.IsCompleted
             ? new LinkAnswer(LinkOutcome.Answered, await answer.ConfigureAwait(false), "")
-            : new LinkAnswer(LinkOutcome.Unknown, null, "the request timed out");
+            : new LinkAnswer(LinkOutcome.Unknown, null, closed.IsCancellationRequested ? "its connection has ended" : "the request timed out");
 
         void End() => SimActors.WithoutContext(() => first.TrySetResult());
     }
