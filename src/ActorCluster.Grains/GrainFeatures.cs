@@ -194,6 +194,7 @@ sealed class GrainFeatures
         WaitForGraph = new WaitForGraph(environment.Transactions, kind => hosts.OptionsOf(kind).Workers > 0),
         ApplicationVersion = ByteString.CopyFromUtf8(environment.Application.Version is [_, ..] version ? version : ChangeNames.Unknown),
         Memory = new ActivationMemory(environment.Keyspace.Memory.Activations),
+        HeldRows = new HeldRows(environment.Keyspace.Memory.Activations / 4),
         StatisticsOf = statistics.Of,
     };
 

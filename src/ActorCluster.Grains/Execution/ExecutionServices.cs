@@ -56,6 +56,8 @@ sealed class ExecutionServices(NodeContext node)
 
     public required ActivationMemory Memory { get; init; }
 
+    public HeldRows HeldRows { get; init; } = new(long.MaxValue);
+
     /// <summary>Gets or sets the node's transactions. They call grains, so they are created later, but before any request is served.</summary>
     public ITransactionParticipants Transactions { get => field ?? throw new InvalidOperationException("The node has not started."); set; }
 

@@ -155,6 +155,9 @@ sealed class GrainNode : IDisposable
     /// <summary>Gets the number of activations that run here for other leaders.</summary>
     public int Guests => _features.Hosting.Guests.Count;
 
+    /// <summary>Gets the bytes of collection values that its running turns have reserved.</summary>
+    public long HeldRowBytes => Execution.HeldRows.Used;
+
     /// <summary>The active warnings about load and clocks, each after the name of its condition.</summary>
     public IEnumerable<string> Warnings =>
         from condition in DeliveryConditions.Of(_features.DeadLetters.LocalSummary, _time)

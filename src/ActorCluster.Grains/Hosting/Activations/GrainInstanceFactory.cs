@@ -20,6 +20,7 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
     {
         Level = () => node.Capability,
         ClusterId = () => node.State.Members.ClusterId,
+        ReserveRows = execution.HeldRows.Reserve,
     };
 
     /// <summary>

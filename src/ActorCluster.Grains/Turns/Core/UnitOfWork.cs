@@ -134,9 +134,17 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     }
 
     /// <summary>Notes that the turn will never commit. Its handlers can still read. This is safe from any thread.</summary>
-    public void Abandon() => _hasEnded = true;
+    public void Abandon()
+    {
+        _hasEnded = true;
+        _collections?.EndReservation();
+    }
 
-    public void Seal() => _isSealed = _hasEnded = true;
+    public void Seal()
+    {
+        _isSealed = _hasEnded = true;
+        _collections?.EndReservation();
+    }
 
     public void DeleteState()
     {

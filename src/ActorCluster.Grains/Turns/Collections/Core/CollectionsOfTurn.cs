@@ -15,6 +15,9 @@ sealed class CollectionsOfTurn
     /// <summary>A read-only turn can scan any number of values, so it checks and releases them whenever they reach this size.</summary>
     const int ReadOnlyTrackedBytes = 8 * 1024 * 1024;
 
+    /// <summary>A turn holds this much without a reservation, and reserves more in steps of this size.</summary>
+    const int ReservationStepBytes = 256 * 1024;
+
     readonly UnitOfWork _work;
     readonly CollectionBasis _basis;
     readonly CollectionView _began;
@@ -26,6 +29,7 @@ sealed class CollectionsOfTurn
     /// <summary>The unknown properties of the value whose member held a reference. Null: several values held it.</summary>
     Dictionary<object, UnknownProperties?>? _holders;
 
+    IRowReservation? _reservation;
     ulong _lastId;
     uint _collections;
     long _changedBytes;
@@ -129,10 +133,16 @@ sealed class CollectionsOfTurn
     /// <summary>Reserves memory for a value that is checked for changes at the end of the turn.</summary>
     public void Reserve(int bytes)
     {
-        if (IsReadOnly && _trackedBytes >= ReadOnlyTrackedBytes)
+        var hasMemory = HasMemory();
+        if (IsReadOnly && (!hasMemory || _trackedBytes >= ReadOnlyTrackedBytes))
         {
             foreach (var collection in _open.Values) collection.ReleaseValues();
             _trackedBytes = 0;
+        }
+        else if (!hasMemory)
+        {
+            throw _work.Fault = new RetryLaterException(
+                "the running turns of the node hold too many values of their collections; retry later, or scan in a read-only method", []);
         }
 
         _trackedBytes += bytes;
@@ -141,6 +151,9 @@ sealed class CollectionsOfTurn
             $"A turn that may write can use at most {GrainLimits.TrackedBytesPerTurn} bytes of values from its collections, because it must " +
             "check them for changes. Read a smaller range, or use a read-only method.");
     }
+
+    /// <summary>Returns the turn's memory to the node. This is safe from any thread.</summary>
+    public void EndReservation() => _reservation?.Dispose();
 
     /// <summary>Captures the saved values that match a condition.</summary>
     public List<CapturedValue> Capture(Func<object?, bool> matches, Func<WorkingCopy, WorkingCopy.Snapshot> capture) =>
@@ -231,6 +244,15 @@ sealed class CollectionsOfTurn
     /// <summary>Adds the changes to the turn's effects after its handlers have returned.</summary>
     /// <returns>The basis of the next turn, or null if nothing has changed.</returns>
     public CollectionBasis? Write() => _changes is null && _dropped is null ? null : Record(_work.Effects.Recorded);
+
+    /// <summary>Returns whether the node has memory for the values so far, and for one more.</summary>
+    bool HasMemory()
+    {
+        if (_trackedBytes < ReservationStepBytes + (_reservation?.Bytes ?? 0)) return true;
+        if (_work.HasEnded) return !IsReadOnly;
+        _reservation ??= _work.Grain.Scope.ReserveRows?.Invoke();
+        return _reservation?.TryGrowTo(_trackedBytes) != false;
+    }
 
     CollectionInfo? StoredInfoOf(string name) =>
         View.Find(CollectionKeys.InfoOf(name)) is { } bytes ? CollectionInfo.Parser.ParseFrom(bytes.Span) : null;

@@ -14,4 +14,7 @@ sealed record EffectsScope(Func<string, uint> PartitionOf, Func<string?> Missing
     public Func<uint> Level { get; init; } = static () => Capabilities.Current;
 
     public Func<string> ClusterId { get; init; } = static () => "";
+
+    /// <summary>Gets the function that opens a reservation for the values that a turn holds, or null if there is no limit.</summary>
+    public Func<Collections.IRowReservation>? ReserveRows { get; init; }
 }
