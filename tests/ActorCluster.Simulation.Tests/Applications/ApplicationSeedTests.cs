@@ -16,6 +16,7 @@ public sealed class ApplicationSeedTests(ITestOutputHelper output)
 
     static readonly GrainSimulationOptions AllFaults = new()
     {
+        RecordsCrashes = true,
         Nodes = 3,
         Partitions = 2,
         Splits = 2,

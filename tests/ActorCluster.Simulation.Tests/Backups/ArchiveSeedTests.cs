@@ -21,6 +21,7 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
 
     static readonly GrainSimulationOptions Options = new()
     {
+        RecordsCrashes = true,
         Nodes = 3,
         Splits = 2,
         Merges = 2,

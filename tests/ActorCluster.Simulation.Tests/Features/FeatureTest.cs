@@ -17,13 +17,16 @@ public abstract class FeatureTest
 
     static readonly GrainSimulationOptions Options = new()
     {
+        RecordsCrashes = true,
         Nodes = 3,
         Splits = 1,
         Faults = [NemesisMove.Kill, NemesisMove.PowerLoss, NemesisMove.Partition, NemesisMove.IsolateLeader],
         FaultEvery = TimeSpan.FromMilliseconds(600),
     };
 
-    static readonly GrainSimulationOptions OnApplicationNodes = Options with { ApplicationNodes = 2, ApplicationFaults = [ApplicationFault.Kill] };
+    /// <summary>Here a node dies about twice per second, so four are soon lost during the creation of one innocent grain.</summary>
+    static readonly GrainSimulationOptions OnApplicationNodes =
+        Options with { ApplicationNodes = 2, ApplicationFaults = [ApplicationFault.Kill], RecordsCrashes = false };
 
     GrainCluster? _cluster;
 

@@ -48,7 +48,7 @@ public sealed class CollectionSimulationTests
             Assert.NotEmpty(rejected);
             Assert.Empty(acknowledged.Except(stored));
             Assert.Empty(rejected.Intersect(stored));
-        }, Seeds, new GrainSimulationOptions { Partitions = 1, Splits = 3, Merges = 2 });
+        }, Seeds, new GrainSimulationOptions { Partitions = 1, Splits = 3, Merges = 2, RecordsCrashes = true });
         Assert.All(
             ["partition split", "partitions merged", "grain written by its next activation"],
             what => Assert.True(coverage.Counts.GetValueOrDefault(what) > 0, what));

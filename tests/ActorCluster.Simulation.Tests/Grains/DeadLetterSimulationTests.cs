@@ -23,6 +23,7 @@ public sealed class DeadLetterSimulationTests
 
     static readonly GrainSimulationOptions Stormy = new()
     {
+        RecordsCrashes = true,
         Partitions = 2,
         Splits = 4,
         Merges = 3,

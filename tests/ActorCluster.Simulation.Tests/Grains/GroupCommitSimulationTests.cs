@@ -20,6 +20,7 @@ public sealed class GroupCommitSimulationTests
 
     static readonly GrainSimulationOptions LeadersLost = new()
     {
+        RecordsCrashes = true,
         Nodes = 3,
         Partitions = 2,
         FaultEvery = TimeSpan.FromMilliseconds(60),

@@ -15,7 +15,7 @@ public sealed class SplitSimulationTests
 {
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("SPLIT_SEEDS") ?? "4", CultureInfo.InvariantCulture);
 
-    static readonly GrainSimulationOptions Options = new() { Partitions = 2, Splits = 4, Merges = 3, Moves = 6 };
+    static readonly GrainSimulationOptions Options = new() { Partitions = 2, Splits = 4, Merges = 3, Moves = 6, RecordsCrashes = true };
 
     /// <summary>Sends consecutive numbers, starting at 1, to a listener.</summary>
     sealed class TellerGrain : ReplicatedGrain<Int64Value>

@@ -19,7 +19,7 @@ public sealed class IndexSimulationTests
 
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("INDEX_SEEDS") ?? "2", CultureInfo.InvariantCulture);
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [] };
-    static readonly GrainSimulationOptions Rough = new() { Partitions = 1, Splits = 3, Merges = 2 };
+    static readonly GrainSimulationOptions Rough = new() { Partitions = 1, Splits = 3, Merges = 2, RecordsCrashes = true };
 
     static GrainKinds Plain => new GrainKinds().Add<TicketGrain>("ticket");
 

@@ -36,7 +36,8 @@ public sealed class NestedCallSeedTests
     const int Payers = 3;
 
     static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("NESTED_SEEDS") ?? "4", CultureInfo.InvariantCulture);
-    static readonly GrainSimulationOptions Faulty = new() { Nodes = 3, Splits = 2, Merges = 1, FaultEvery = TimeSpan.FromMilliseconds(150) };
+    static readonly GrainSimulationOptions Faulty =
+        new() { Nodes = 3, Splits = 2, Merges = 1, FaultEvery = TimeSpan.FromMilliseconds(150), RecordsCrashes = true };
 
     [Fact]
     public void G12_No_order_is_charged_twice_and_each_acknowledged_one_is_charged() => Check(Seeds, Faulty);

@@ -21,7 +21,7 @@ public sealed class QuerySimulationTests
             await Task.WhenAll(PageAsync(cluster, 1), PageAsync(cluster, 20), ReadOwnWritesAsync(cluster));
         },
         Seeds,
-        new GrainSimulationOptions { Splits = 4, Merges = 3 });
+        new GrainSimulationOptions { Splits = 4, Merges = 3, RecordsCrashes = true });
 
     static async Task PageAsync(GrainCluster cluster, int limit)
     {

@@ -17,6 +17,7 @@ public sealed class ReentrancySeedTests
 
     static readonly GrainSimulationOptions LeadersLost = new()
     {
+        RecordsCrashes = true,
         Nodes = 3,
         Partitions = 2,
         Splits = 1,

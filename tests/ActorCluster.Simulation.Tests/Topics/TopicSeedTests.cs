@@ -20,6 +20,7 @@ public sealed class TopicSeedTests
 
     static readonly GrainSimulationOptions Faulty = new()
     {
+        RecordsCrashes = true,
         Nodes = 3,
         Partitions = 2,
         Splits = 1,

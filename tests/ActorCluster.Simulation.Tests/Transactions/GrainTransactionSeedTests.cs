@@ -18,7 +18,8 @@ public sealed class GrainTransactionSeedTests(ITestOutputHelper output)
     internal static readonly int Seeds =
         int.Parse(Environment.GetEnvironmentVariable("GRAIN_TRANSACTION_SEEDS") ?? "4", CultureInfo.InvariantCulture);
 
-    internal static readonly GrainSimulationOptions Options = new() { Nodes = 3, Clients = Clients, Splits = 2, Merges = 2, Moves = 1 };
+    internal static readonly GrainSimulationOptions Options =
+        new() { Nodes = 3, Clients = Clients, Splits = 2, Merges = 2, Moves = 1, RecordsCrashes = true };
 
     [Fact]
     public void Every_read_only_transaction_sees_the_same_total() => Assert.Superset(

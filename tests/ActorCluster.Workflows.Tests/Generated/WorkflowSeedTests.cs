@@ -13,7 +13,7 @@ public sealed class WorkflowSeedTests
     static readonly GrainSimulationOptions Calm =
         new() { Nodes = 1, Partitions = 1, Faults = [], IsNetworkReliable = true, Limit = TimeSpan.FromMinutes(20) };
 
-    static readonly GrainSimulationOptions Faulty = new() { Nodes = 3, Partitions = 2, Splits = 1, Merges = 1 };
+    static readonly GrainSimulationOptions Faulty = new() { Nodes = 3, Partitions = 2, Splits = 1, Merges = 1, RecordsCrashes = true };
 
     public enum PlantedFault { LosesReminders, LosesMessages, ChangesOutcomes, ChangesSignals }
 
