@@ -348,6 +348,8 @@ public sealed class ActorCtl
     async Task<int> DrainAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
         var drained = await client.Admin.DrainAsync(parsed.GetRequiredValue(_member), ct: ct);
+        if (drained.IsApplicationNode)
+            return Say(parsed, drained, $"{drained.Name} gives its work to other nodes, until it restarts or \"actorctl undrain\" is run.");
         return Say(
             parsed, drained,
             $"{drained.Name} is leaving. \"actorctl members\" shows the progress, and \"actorctl undrain {drained.Name}\" cancels the drain.");
@@ -356,7 +358,7 @@ public sealed class ActorCtl
     async Task<int> UndrainAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
         var drained = await client.Admin.DrainAsync(parsed.GetRequiredValue(_member), stay: true, ct);
-        return Say(parsed, drained, $"{drained.Name} remains a member.");
+        return Say(parsed, drained, drained.IsApplicationNode ? $"{drained.Name} takes work again." : $"{drained.Name} remains a member.");
     }
 
     async Task<int> WhyAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)

@@ -113,11 +113,15 @@ sealed class GrainFeatures
         var jsonCalls = new JsonCalls(kinds, client, system, node.Options.StrictJson);
         NamedCalls = new NamedCalls(node, execution, kinds, hosts, Hosting.Attachments, jsonCalls);
         Deployment = new DeploymentMonitor(node, kinds, hosts, Hosting.Guests, DeadLetters.LocalSummary);
-        new DeploymentService(node, kinds, hosts, Hosting.Placer, calls, NamedCalls, Deployment).Serve(handlers);
         _stops.Push(Deployment.StopAsync);
 
         if (environment.Builds is { } registry) Applications = ServeApplications(hub, registry);
         if (environment.Attaches is { } settings) Role = Attach(hub, settings);
+        var deployments = new DeploymentService(node, kinds, hosts, Hosting.Placer, calls, NamedCalls, Deployment)
+        {
+            SetDrainedAsync = Role is null ? null : Role.Storage.SetDrainedAsync,
+        };
+        deployments.Serve(handlers);
     }
 
     public GrainHosting Hosting { get; }
@@ -219,7 +223,7 @@ sealed class GrainFeatures
             _node.Deadlines, _node.Time)
         {
             Memory = environment.Keyspace.Memory,
-            Pacer = new BackgroundPacer(_node.Scheduler.Schedule, _node.Time),
+            Pacers = new BackgroundPacers(_node, Hosts),
         };
         return StopLater(EffectsActor.Spawn(_system, services));
     }
@@ -233,7 +237,8 @@ sealed class GrainFeatures
 
     ApplicationRole Attach(ObserverHub hub, ApplicationSettings settings)
     {
-        var storage = new StorageNodes(_node, settings, Hosts.Catalog.Own, Hosting.Attachments, Hosting.Guests);
+        var workers = Hosting.Calls.Workers;
+        var storage = new StorageNodes(_node, settings, Hosts.Catalog.Own, Hosting.Attachments, () => Hosting.Guests.Count + workers.Count);
         var relay = new NotificationRelay(_node, hub.Local.Log);
         var role = new ApplicationRole(_system.Root, Host, _node, storage, relay, Hosting.Guests);
         hub.Relay = relay;
@@ -248,7 +253,7 @@ sealed class GrainFeatures
         {
             Hosting.Execution.AreEffectsHeldByStorage = reply.EffectsHeld || storage.AreEffectsHeld;
             relay.Apply(address, reply);
-            if (reply.IsOverloaded) role.Shed();
+            role.Shed(reply);
         };
         return role;
     }

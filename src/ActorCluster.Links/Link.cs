@@ -11,6 +11,8 @@ sealed class Link
     /// <summary>A connection that ends sooner than this was rejected after being accepted, so it is not retried immediately.</summary>
     static readonly TimeSpan SoonEnded = TimeSpan.FromSeconds(1);
 
+    static readonly TimeSpan UnusedCheck = TimeSpan.FromSeconds(1);
+
     readonly string _address;
     readonly LinkCaller _caller;
     readonly LinkOptions _options;
@@ -76,6 +78,16 @@ sealed class Link
     {
         await _closing.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
+    }
+
+    /// <summary>Closes a link that has been replaced, after its last request.</summary>
+    /// <param name="ct">Closes it immediately.</param>
+    public async Task CloseWhenUnusedAsync(CancellationToken ct)
+    {
+        // The first pause is for a sender that has found this link just before it was replaced.
+        do await Task.Delay(UnusedCheck, _time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (!_channel.IsEmpty && !ct.IsCancellationRequested);
+        await CloseAsync().ConfigureAwait(false);
     }
 
     async Task RunAsync()

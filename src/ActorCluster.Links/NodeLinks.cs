@@ -92,6 +92,20 @@ public sealed class NodeLinks : IAsyncDisposable
         _self = _self with { Address = ApplicationAddress.Of(ApplicationAddress.UidOf(secret.Span)) };
     }
 
+    /// <summary>Presents the current token from now on. A connection keeps the token of its handshake, so all are replaced.</summary>
+    internal void RenewToken()
+    {
+        _greeting = new LinkGreeting(_greeting) { Token = _options.Token?.Invoke() ?? "" };
+        foreach (var address in _urgent.Keys.Union(_bulk.Keys)) Reconnect(address);
+    }
+
+    /// <summary>Sends later messages to an address on new connections. The requests in flight finish on the old ones.</summary>
+    internal void Reconnect(string address)
+    {
+        if (_urgent.TryRemove(address, out var urgent)) _ = urgent.CloseWhenUnusedAsync(_closing.Token);
+        if (_bulk.TryRemove(address, out var bulk)) _ = bulk.CloseWhenUnusedAsync(_closing.Token);
+    }
+
     /// <summary>Opens a connection on which a storage node sends requests to this application node.</summary>
     /// <param name="address">The storage node's address.</param>
     /// <param name="logs">Logs the handlers that fail.</param>

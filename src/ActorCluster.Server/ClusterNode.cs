@@ -70,7 +70,8 @@ public sealed partial class ClusterNode : IAsyncDisposable
     {
         ActorClusterOptionsValidator.ThrowIfWrong(options, setup.Time);
         _options = options;
-        _setup = setup = setup with { Time = CoalescedTimers.For(setup.Time), Application = new(options.Application, options.ApplicationVersion) };
+        var application = new ApplicationLabel(options.Application, options.ApplicationVersion) { ClaimsKinds = options.ClaimsKinds };
+        _setup = setup = setup with { Time = CoalescedTimers.For(setup.Time), Application = application };
         _dated = setup.TrustsClock ? setup : setup with { Time = new ClusterTime(setup.Time) };
         _logger = setup.Loggers.CreateLogger<ClusterNode>();
         _tls = new(() => NodeTls.Open(options, setup.Time, setup.Loggers));
@@ -220,6 +221,11 @@ public sealed partial class ClusterNode : IAsyncDisposable
 
     internal bool IsApplication => _application is not null;
 
+    /// <inheritdoc cref="StorageNodes.CheckReaderAsync"/>
+    internal Task<Protocol.Failure?> CheckReaderAsync(string token) => _started
+        ? _application!.Storage.CheckReaderAsync(token)
+        : Task.FromResult<Protocol.Failure?>(Failures.NotExecuted(ErrorCode.NotAMember, Starting));
+
     /// <summary>Gets the grains of this node. Available after <see cref="StartAsync"/>.</summary>
     internal GrainRuntime Runtime => _application?.Runtime ?? _keyspace.Runtime;
 
@@ -243,7 +249,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     /// Starts decommissioning a member, or cancels its drain. The drain continues in the background: the member table and that node's
     /// <see cref="Left"/> show when it is complete.
     /// </summary>
-    /// <param name="node">The name or address of the member, which can be this node or another.</param>
+    /// <param name="node">The name or address of the member, which can be this node or another, or the name of an application node.</param>
     /// <param name="stay">True to cancel the drain, which is possible until the member is Removed.</param>
     /// <param name="ct">Cancels the request.</param>
     /// <exception cref="MembershipException">The member does not exist, or the coordinator rejected the request.</exception>
@@ -454,7 +460,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _admin = new AdminHost(Name, _member, _keyspace.State, MapChanges, _keyspace.Loads, () => IsStopping, Access.Audit)
         {
             Deployment = Deployment.ReportAsync,
-            RemoveApplication = Runtime.Applications!.Builds.RemoveAsync,
+            Applications = Runtime.Applications!,
             Backups = _backups?.Monitor,
             ResetTime = ct => TimeReset.RunAsync(_keyspace.State, _keyspace.Clock, ct),
             Tls = () => (_tls.Value?.ValidUntil, HttpTls is not null),

@@ -45,6 +45,9 @@ public sealed record ClusterNodeSetup
     /// <summary>Gets the function that returns the application's own warnings. They may depend on the node, so it runs at the start.</summary>
     internal Func<IEnumerable<INodeWarning>> Warnings { get; init; } = static () => [];
 
+    /// <inheritdoc cref="Grains.Applications.ApplicationSettings.WhyUnready"/>
+    internal Func<string?> WhyUnready { get; init; } = static () => null;
+
     /// <summary>Gets whether a developer runs the node, whose debugger kills it without any fault of its grains.</summary>
     internal bool IsDevelopment { get; init; }
 

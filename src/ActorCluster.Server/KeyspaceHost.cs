@@ -137,7 +137,7 @@ sealed class KeyspaceHost(
             DeliveryConditions.Of(() => _runtime.LocalDeliveries, setup.Time, () => State.Replicas.Any(replica => replica.IsRestoring)));
         member.Warnings.Watch(HeldThreads.Condition(HeldThreads.Limit));
         member.Warnings.Watch(Clock.Conditions);
-        member.Warnings.Watch(_runtime.Deployment.Start(system));
+        member.Warnings.Watch(_runtime.Deployment.Start(system), _runtime.Deployment.ContestedKinds, _runtime.Applications!.Condition);
         member.Membership.Changed += _runtime.Update;
         var placement = system.Root.SpawnNamed(Props.FromProducer(() => new PlacementActor(PlacementServices())), PlacementActor.ActorName);
         var settled = LinkMessage.ContentOneofCase.ReplicasSettled;

@@ -60,9 +60,12 @@ public sealed partial class HttpApi : IDisposable
         {
             if (_node.IsApplicationNode && !IsOfApplicationNode(RouteTable.Match(http, outside)))
             {
-                var served = _gate is null ? "/health and /metrics" : "/health, because it cannot check tokens";
-                var message = $"an application node serves only {served}; send this request to a storage node";
-                await JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.NotFound, message));
+                const string Message = "an application node serves only /health and /metrics; send this request to a storage node";
+                await JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.NotFound, Message));
+            }
+            else if (_node.IsApplicationNode && _gate is not null && !RouteTable.Match(http, outside).IsAnonymous)
+            {
+                await CheckReaderAndDispatchAsync(http, outside);
             }
             else if (_gate is not null)
             {
@@ -95,8 +98,16 @@ public sealed partial class HttpApi : IDisposable
         }
     }
 
-    bool IsOfApplicationNode(RoutedRequest request) =>
-        request.Resource.Template.StartsWith("/health", StringComparison.Ordinal) || (_gate is null && request.Resource.Template == "/metrics");
+    static bool IsOfApplicationNode(RoutedRequest request) =>
+        request.Resource.Template.StartsWith("/health", StringComparison.Ordinal) || request.Resource.Template == "/metrics";
+
+    async ValueTask CheckReaderAndDispatchAsync(HttpContext http, int outside)
+    {
+        var rejection = Credential.TokenIn(http.Request.Headers.Authorization.ToString()) is { } token
+            ? await _node.CheckReaderAsync(token)
+            : Failures.NotExecuted(ErrorCode.UnknownCaller, "a token is required (docs/guides/security.md)");
+        await (rejection is null ? DispatchAsync(RouteTable.Match(http, outside)) : JsonResponse.WriteAsync(http, rejection));
+    }
 
     ValueTask AuthorizeAndDispatchAsync(HttpContext http, HttpGate gate, int outside)
     {

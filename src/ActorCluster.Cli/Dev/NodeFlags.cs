@@ -9,7 +9,7 @@ static class NodeFlags
     /// </summary>
     static readonly string[] Settings =
     [
-        "Storage", "ApplicationToken",
+        "Storage", "ApplicationToken", "ApplicationTokenFile", "ClaimsKinds",
         "Advertise", "DynamoDb", "DynamoDbKeys", "DynamoDbS3", "OlderKeys", "OlderRaft", "OlderTables", "TlsCertificate", "TlsKey", "TlsAuthority",
         "TlsMemberName", "HttpTls", "Tokens", "AllowedOrigins", "ClusterSecret", "Issuer", "IssuerAudience", "IssuerNameClaim", "IssuerRoleClaim",
         "IssuerRoles", "IssuerClient", "IssuerClientSecret", "IssuerScope", "Roles", "Zone", "Application", "ApplicationVersion",

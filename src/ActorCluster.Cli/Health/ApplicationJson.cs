@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using ActorCluster.Protocol.Deployments;
 
 namespace ActorCluster.Cli.Health;
@@ -13,7 +14,10 @@ sealed record ApplicationJson(string Name, uint Waiting, IReadOnlyList<Applicati
     {
         var nodes = report.Nodes.Where(node => node.IsApplicationNode).ToLookup(
             node => node.Application,
-            node => new Node(node.Name, node.Version, node.Zone, node.Guests, node.CpuPercent, node.MemoryPercent, node.IsDraining),
+            node => new Node(node.Name, node.Version, node.Zone, node.Guests, node.CpuPercent, node.MemoryPercent, node.IsDraining)
+            {
+                Impairment = node.Impairment.Length > 0 ? node.Impairment : null,
+            },
             StringComparer.Ordinal);
         var applications = report.Applications.Where(DeploymentFindings.UsesApplicationNodes)
             .Select(application => new ApplicationJson(application.Name, application.Waiting, [.. nodes[application.Name]]))
@@ -21,5 +25,10 @@ sealed record ApplicationJson(string Name, uint Waiting, IReadOnlyList<Applicati
         return applications.Length > 0 ? applications : null;
     }
 
-    public sealed record Node(string Name, string Version, string Zone, uint Activations, uint CpuPercent, uint MemoryPercent, bool Draining);
+    public sealed record Node(string Name, string Version, string Zone, uint Activations, uint CpuPercent, uint MemoryPercent, bool Draining)
+    {
+        /// <summary>Gets why the node is impaired, or null while it is fit.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Impairment { get; init; }
+    }
 }

@@ -124,6 +124,8 @@ static class ClusterFindings
         "grains_not_indexed" => "repair or delete the grain that a query of the index names, or start a node that declares the index",
         "grain_threads" => "fix the handler that the node's log names, then restart the node",
         "grain_crashes" => "fix the code that the warning names, deploy it, then retry its dead letters",
+        "application_impaired" => "repair or replace that application node; end a drain with actorctl undrain",
+        "kinds_contested" => "stop the nodes of the application that does not belong here, and set ClaimsKinds in the other",
         "diskless_majority" => "add nodes that have a data directory, then drain those that use memory:",
         "dead_letters" => "find the cause with actorctl dead-letters list and show, fix it, then retry or discard them",
         "dead_letter_queue_full" => "free capacity with actorctl dead-letters retry or discard",

@@ -35,6 +35,9 @@ sealed record Retire(DeactivationReason Why, string Reason) : IIgnoreDeadLetterL
     /// <summary>An activation ignores this request if it has anything that the next one would not continue.</summary>
     public static readonly Retire ToBalance = new(DeactivationReason.Moved, "its node has more activations than the others");
 
+    /// <summary>This is like <see cref="ToBalance"/>, but an activation also obeys it while it has calls that are not reentrant.</summary>
+    public static readonly Retire ToEvacuate = new(DeactivationReason.Moved, "its node is impaired");
+
     public static readonly Retire OnRequest = new(DeactivationReason.Requested, "it called DeactivateOnIdle");
 }
 

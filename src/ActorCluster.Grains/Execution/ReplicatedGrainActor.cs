@@ -178,6 +178,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
                 _calls.Continue();
                 break;
             case Retire retire when retire == Retire.ToBalance && (HasOngoingWork || !_calls.Scheduler.IsIdle):
+            case Retire evacuate when evacuate == Retire.ToEvacuate && (HasOngoingWork || _calls.Scheduler.Interleaved is not null):
                 // New calls would have to wait for all calls in progress.
                 break;
             case Retire retire:

@@ -55,6 +55,9 @@ sealed class HostingActor(GrainHosting hosting, IGrainLocks locks) : IActor
             case Guests.Shed shed:
                 _guests.Handle(shed);
                 break;
+            case Guests.Evacuate evacuate:
+                _guests.Handle(evacuate);
+                break;
             case Guests.Drain:
                 _guests.RetireAll();
                 break;

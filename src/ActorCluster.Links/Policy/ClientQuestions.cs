@@ -48,6 +48,14 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
             : reply;
     }
 
+    /// <summary>Returns why a token may not read all data, or null. An application node has no token table, so a storage node checks for it.</summary>
+    internal async ValueTask<Failure?> CheckReaderAsync(string token)
+    {
+        var credential = Credential.Of(token);
+        await guard.PrepareAsync(credential).ConfigureAwait(false);
+        return guard.Enter(credential).Refusal(new AccessRight(AccessRole.Reader, AccessScope.Everything));
+    }
+
     /// <summary>Adds the alternatives to the rejection of a table request whose token is limited to tables.</summary>
     static Failure Explain(Failure refused, LinkMessage question, Caller? caller) =>
         question.TableRequest is not null && caller is { Limits.Tables.Count: > 0 }

@@ -33,8 +33,7 @@ sealed class AdminHost(
 
     public required Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; }
 
-    /// <summary>Gets the function that removes the builds of an application, and returns their number.</summary>
-    public required Func<string, Task<(int Builds, Failure? Failure)>> RemoveApplication { get; init; }
+    public required Grains.Applications.ApplicationService Applications { get; init; }
 
     public BackupMonitor? Backups { get; init; }
 
@@ -56,10 +55,17 @@ sealed class AdminHost(
     /// <inheritdoc cref="ClusterNode.DecideLeaveAsync"/>
     public async Task<Drained> DecideLeaveAsync(string node, bool stay, CancellationToken ct)
     {
-        var leaver = member.Membership.Current.FindCalled(node)
-            ?? throw new MembershipException(Failures.NotExecuted(ErrorCode.NotFound, $"no member has the name, address or uid '{node}'"));
+        if (member.Membership.Current.FindCalled(node) is not { } leaver) return await DrainApplicationAsync(node, stay, ct).ConfigureAwait(false);
         var view = await member.Membership.DecideLeaveAsync(leaver.Uid, stay, ct).ConfigureAwait(false);
         return new Drained { Uid = leaver.Uid.Value, Name = leaver.Name, View = view };
+    }
+
+    async Task<Drained> DrainApplicationAsync(string name, bool stay, CancellationToken ct)
+    {
+        var (drained, failure) = await Applications.SetDrainedAsync(name, !stay, ct).ConfigureAwait(false);
+        if (drained is null) failure = Failures.NotExecuted(ErrorCode.NotFound, $"no member has the name, address or uid '{name}'");
+        if (failure is not null) throw new MembershipException(failure);
+        return new Drained { Uid = drained!.Uid.Value, Name = drained.Name, IsApplicationNode = true };
     }
 
     /// <summary>Requests that a partition be split or merged, or that a node hold a replica of it or lead it.</summary>
@@ -99,7 +105,7 @@ sealed class AdminHost(
 
     async Task<ApplicationRemoved> RemoveApplicationAsync(string application)
     {
-        var (builds, failure) = await RemoveApplication(application).ConfigureAwait(false);
+        var (builds, failure) = await Applications.Builds.RemoveAsync(application).ConfigureAwait(false);
         return failure is null ? new ApplicationRemoved { Builds = (uint)builds } : throw new MembershipException(failure);
     }
 

@@ -23,6 +23,7 @@ sealed class ApplicationHost
     readonly ILogger _logger;
     readonly ByteString _secret = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(ApplicationAddress.SecretBytes));
     NodeLinks _links = null!;
+    TokenFile? _tokenFile;
     ApplicationRole? _role;
     IDisposable? _log;
     int _isPreparing;
@@ -64,12 +65,17 @@ sealed class ApplicationHost
 
         // The cluster's secret is what a member has, so it works until the node has a token of its own.
         var token = _options.ApplicationToken?.Trim();
-        _links = new NodeLinks(string.IsNullOrEmpty(token) ? options : options with { Token = () => token }, _setup.Time);
+        if (!string.IsNullOrEmpty(token)) options = options with { Token = () => token };
+        if (_options.ApplicationTokenFile is [_, ..] path) _tokenFile = new TokenFile(path);
+        if (_tokenFile is { } file) options = options with { Token = () => file.Token };
+        _links = new NodeLinks(options, _setup.Time);
         _links.IntroduceAsApplication(_secret, System.Id);
+        _tokenFile?.Follow(_setup.Time, _links.RenewToken);
     }
 
     public async Task CloseLinksAsync()
     {
+        _tokenFile?.Dispose();
         if (_links is not null) await _links.DisposeAsync().ConfigureAwait(false);
         if (System is not null) await System.ShutdownAsync("the node is stopping").ConfigureAwait(false);
         _log?.Dispose();
@@ -86,11 +92,14 @@ sealed class ApplicationHost
             Zone = _options.Zone,
             Roles = [.. _options.Roles.Distinct().Order(StringComparer.Ordinal)],
             MeasureLoad = new LoadMeter(System, static () => [], _setup.Time).Measure,
+            WhyUnready = _setup.WhyUnready,
             OnOutOfMemory = FullHeap.EndProcessIfFull,
         });
         Storage.Responded += (_, _) => seeds.Answered();
         Warnings = new NodeWarnings(_options.Name, _setup.Time, _logger);
         Warnings.Watch([Storage.Condition, Storage.TimeoutsCondition, HeldThreads.Condition(HeldThreads.Limit), .. Runtime.Conditions]);
+        Warnings.Watch(Storage.Fitness.Condition);
+        if (_tokenFile is not null) Warnings.Watch(_tokenFile.Condition);
         Storage.Start();
 
         async Task<IReadOnlyList<string>> FindSeedsAsync()
@@ -126,6 +135,7 @@ sealed class ApplicationHost
     {
         var hasJoined = Storage.Joined.IsCompletedSuccessfully;
         var reason = IsPreparing ? $"{_options.Name} is about to stop" : Storage.WhyDetached ?? (hasJoined ? null : $"{_options.Name} is attaching");
+        reason ??= Storage.Fitness.WhyOthersAreBetter;
         var state = IsPreparing ? MemberState.Leaving : hasJoined ? MemberState.Up : MemberState.Joining;
         string[] broken = Storage.Condition.Look(false) is { } problem ? [problem] : [];
         return new HealthReport(

@@ -20,6 +20,6 @@ public static class ActorClusterHealthChecks
         this IHealthChecksBuilder checks, string name = "actorcluster", HealthStatus? failureStatus = null, IEnumerable<string>? tags = null)
     {
         checks.Services.TryAddSingleton<NodeHealthCheck>();
-        return checks.Add(new HealthCheckRegistration(name, static services => services.GetRequiredService<NodeHealthCheck>(), failureStatus, tags));
+        return checks.Add(new HealthCheckRegistration(name, NodeHealthCheck.Factory, failureStatus, tags));
     }
 }

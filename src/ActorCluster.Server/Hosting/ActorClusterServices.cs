@@ -47,6 +47,7 @@ public static class ActorClusterServices
         });
         HostStartLogger.AddTo(services);
         services.TryAddSingleton<HostClock>();
+        services.TryAddSingleton<ApplicationReadiness>();
         EarlyWebServer.AddTo(services);
         services.TryAddSingleton<DevelopmentCluster>();
         services.TryAddSingleton(static provider => DesignTime.IsActive ? CreateIdleNode() : StartErrors.Guard(() => MakeNode(provider)));
@@ -65,6 +66,7 @@ public static class ActorClusterServices
 
         // Services stop in reverse order, and the requests of both servers need the node. HttpService starts in an earlier phase.
         services.AddHostedService<ClusterNodeService>().AddHostedService<HttpService>().AddHostedService<OlderService>();
+        services.AddHostedService(static provider => provider.GetRequiredService<ApplicationReadiness>());
         return services.AddHostedService<DataDirectoryWatches>(); // after the node, which creates the directory
     }
 
@@ -114,8 +116,10 @@ public static class ActorClusterServices
             options.Grains = options.Grains with { CompleteCopyCheck = options.Grains.CompleteCopyCheck ?? true };
 
         var kinds = provider.GetRequiredService<HostedKinds>();
+        var readiness = provider.GetRequiredService<ApplicationReadiness>();
         return new ClusterNode(options, new ClusterNodeSetup
         {
+            WhyUnready = () => readiness.WhyUnready,
             Kinds = kinds.Replicated,
             PlainKinds = kinds.Plain,
             Time = time,

@@ -1,4 +1,5 @@
 using ActorCluster.Web.Admin;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActorCluster.Hosting;
@@ -6,6 +7,9 @@ namespace ActorCluster.Hosting;
 /// <summary>The health of the application's node, for ASP.NET Core.</summary>
 sealed class NodeHealthCheck(ClusterNode node) : IHealthCheck
 {
+    /// <summary>The factory of every registration of this check, by which it can be told from the application's own.</summary>
+    public static readonly Func<IServiceProvider, IHealthCheck> Factory = static services => services.GetRequiredService<NodeHealthCheck>();
+
     readonly NodeHealth _health = new(node.Name, new NodeOperations(node));
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)

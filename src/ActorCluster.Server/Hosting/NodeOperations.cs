@@ -49,6 +49,8 @@ sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
 
     public HealthReport? ApplicationHealth => node.ApplicationHealth;
 
+    public Task<Failure?> CheckReaderAsync(string token) => node.CheckReaderAsync(token);
+
     public bool IsStopping => node.IsStopping;
 
     public string Starting => node.Starting;

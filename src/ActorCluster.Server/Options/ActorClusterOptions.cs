@@ -58,6 +58,9 @@ public sealed class ActorClusterOptions
     /// </summary>
     public string? ApplicationToken { get; set; }
 
+    /// <summary>Gets or sets a file with the <see cref="ApplicationToken"/>. The node uses a new token within a second, without a restart.</summary>
+    public string? ApplicationTokenFile { get; set; }
+
     /// <summary>Gets or sets the address, as host:port, at which this node listens for other nodes and clients (Proto.Remote).</summary>
     public string Listen { get; set; } = "";
 
@@ -175,6 +178,12 @@ public sealed class ActorClusterOptions
     /// Gets or sets the version of the application, which operators see. The default is the informational version of the entry assembly.
     /// </summary>
     public string ApplicationVersion { get; set; } = EntryAssembly.Version;
+
+    /// <summary>
+    /// Gets or sets whether the application claims its kinds. The cluster then rejects an application node that has one of them and belongs to
+    /// another <see cref="Application"/>.
+    /// </summary>
+    public bool ClaimsKinds { get; set; }
 
     /// <summary>Gets or sets the failure zone of this node. Nodes in one zone (rack, data center) may fail together.</summary>
     public string Zone

@@ -177,6 +177,7 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
     {
         problems.AddRange(NodeOrigins.Check(options));
         problems.AddRange(IssuerSettingsReader.Check(options));
+        if (TokenFile.Check(options) is { } tokenFile) problems.Add(tokenFile);
         if (!string.IsNullOrEmpty(options.ClusterSecret))
         {
             if (ClusterSecret.Read(options.ClusterSecret, out var unread).Count == 0)

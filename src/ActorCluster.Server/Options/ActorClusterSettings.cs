@@ -47,6 +47,9 @@ public static class ActorClusterSettings
             "ApplicationToken", "--application-token", "TOKEN", "none",
             "token with which an application node authenticates; set it in the environment or a secret store, because arguments are visible",
             (o, v) => o.ApplicationToken = v),
+        String(
+            "ApplicationTokenFile", "--application-token-file", "FILE", "none",
+            "file with the ApplicationToken, which is read again when it changes", (o, v) => o.ApplicationTokenFile = v),
         String("Listen", "--listen", "HOST:PORT", "", "address on which this node listens for other nodes and clients", (o, v) => o.Listen = v),
         String(
             "Advertise", "--advertise", "HOST:PORT", "Listen", "address that other nodes and clients connect to, if it differs from Listen", (o, v) =>
@@ -152,6 +155,9 @@ public static class ActorClusterSettings
             "the entry assembly's version",
             "version of the application, as actorctl status shows it",
             (o, v) => o.ApplicationVersion = v),
+        Flag(
+            "ClaimsKinds", "--claims-kinds", Defaults.ClaimsKinds,
+            "reject the application nodes of other applications that have a kind of this one", (o, v) => o.ClaimsKinds = v),
         String("Seeds", "--seeds", "A,B,C", "", "cluster addresses through which this node discovers the cluster", (o, v) => o.Seeds = SplitList(v)),
         Integer("Expect", "--expect", "", "number of nodes that form the initial cluster; must be the same on every node", (o, v) => o.Expect = v),
         String(

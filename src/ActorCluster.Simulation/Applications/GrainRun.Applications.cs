@@ -46,7 +46,11 @@ sealed partial class GrainRun
             (to, question, timeout, ct) => Ask(process.Endpoint, ApplicationAddress.Of(uid), Within, to, question, timeout, time, ct),
             new CallOptions(),
             _options.Memory(),
-            role: new NodeRole.Application($"application-{_applications}", secret, [AddressOf(slot % Options.Nodes), AddressOf(0)]));
+            role: new NodeRole.Application($"application-{_applications}", secret, [AddressOf(slot % Options.Nodes), AddressOf(0)])
+            {
+                WhyUnready = () => process.WhyUnready,
+                ScheduleCode = code => Within(process.LagMicros, code),
+            });
         node.Peers = _running.Values;
         node.Reaches = peer => Nodes.First(other => Running(other) == peer) is { IsPaused: false, Index: var index }
             && !Network.IsCut(process.Endpoint, index) && !Network.IsCut(index, process.Endpoint) && !random.Chance(Network.Faults.Loss);

@@ -17,6 +17,12 @@ sealed class SimApplication(SimWorld world, int endpoint)
     /// <summary>Gets or sets whether it has begun to stop gracefully.</summary>
     public bool IsStopping { get; set; }
 
+    /// <summary>Gets or sets why its application is not ready, or null.</summary>
+    public string? WhyUnready { get; set; }
+
+    /// <summary>Gets or sets how long its grain code waits for a thread, in microseconds.</summary>
+    public long LagMicros { get; set; }
+
     public GrainNode Node { get; set; } = null!;
 
     /// <summary>Schedules an action that runs only if the process is still alive. A paused process runs it when it resumes.</summary>

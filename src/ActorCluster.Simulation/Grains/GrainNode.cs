@@ -81,7 +81,7 @@ sealed class GrainNode : IDisposable
         _lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random), OutgoingFilters.Of(kinds.OutgoingFilters));
         options = options with { CompleteCopyCheck = options.CompleteCopyCheck ?? true };
-        var node = new NodeContext(_state, _links, options, _time, name) { Scheduler = new CodeScheduler(soon, waits) };
+        var node = new NodeContext(_state, _links, options, _time, name) { Scheduler = new CodeScheduler(application?.ScheduleCode ?? soon, waits) };
         var caller = SimCaller.Make(_links, _state, new CallOptions(), time, random);
         var observers = new ObserverRegistry(NullLoggerFactory.Instance, time) { Schedule = soon };
         var environment = new GrainEnvironment(_options, SimCaller.Make(_links, _state, deliveries, time, random), caller, observers)
@@ -89,7 +89,7 @@ sealed class GrainNode : IDisposable
             Crashes = crashes,
             Builds = (role as NodeRole.Storage)?.Builds,
             CountsLosses = role is NodeRole.Storage { CountsLosses: true },
-            Attaches = application is null ? null : new ApplicationSettings(() => Task.FromResult(application.Seeds)),
+            Attaches = application is null ? null : new(() => Task.FromResult(application.Seeds)) { WhyUnready = application.WhyUnready },
         };
         _features = new GrainFeatures(_system, node, kinds, Grains, _lookup, environment);
         Execution = _features.Hosting.Execution;
@@ -162,6 +162,7 @@ sealed class GrainNode : IDisposable
     public IEnumerable<string> Warnings =>
         from condition in DeliveryConditions.Of(_features.DeadLetters.LocalSummary, _time)
             .Concat(_features.Conditions)
+            .Concat(_features.Applications is { } applications ? [applications.Condition] : [])
             .Concat(_state.Clock?.Conditions ?? [])
         let reason = condition.Look(false)
         where reason is not null
@@ -195,6 +196,9 @@ sealed class GrainNode : IDisposable
 
     /// <summary>Returns the token that is canceled when this node ends its attachment with another, or null if it has none.</summary>
     public CancellationToken? AttachmentLost(string address) => _features.Hosting.Attachments.Find(address)?.Lost;
+
+    /// <summary>Gets why a load balancer should not send requests to this application node, or null.</summary>
+    public string? WhyUnready => _features.Role!.Storage.WhyDetached ?? _features.Role.Storage.Fitness.WhyOthersAreBetter;
 
     /// <summary>Reports to a storage node that the connection of an application node has ended.</summary>
     public void Disconnected(string address) => _features.Applications!.Disconnected(address);

@@ -12,5 +12,12 @@ abstract record NodeRole
     public sealed record Storage(IBuildRegistry Builds, bool CountsLosses) : NodeRole;
 
     /// <summary>An application node.</summary>
-    public sealed record Application(string Name, ByteString Secret, IReadOnlyList<string> Seeds) : NodeRole;
+    public sealed record Application(string Name, ByteString Secret, IReadOnlyList<string> Seeds) : NodeRole
+    {
+        /// <inheritdoc cref="ApplicationSettings.WhyUnready"/>
+        public Func<string?> WhyUnready { get; init; } = static () => null;
+
+        /// <summary>Gets the action that queues grain code, or null if that never waits for a thread.</summary>
+        public Action<Action>? ScheduleCode { get; init; }
+    }
 }

@@ -26,6 +26,7 @@ static class ApplicationNodesJson
             json.WriteNumber("cpuPercent"u8, node.CpuPercent);
             json.WriteNumber("memoryPercent"u8, node.MemoryPercent);
             json.WriteBoolean("draining"u8, node.IsDraining);
+            if (node.Impairment.Length > 0) json.WriteString("impairment"u8, node.Impairment);
             json.WriteEndObject();
         }
 

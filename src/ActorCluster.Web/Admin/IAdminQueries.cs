@@ -31,6 +31,10 @@ public interface IAdminQueries
     /// <summary>Gets the health of an application node that has started, or null for a member.</summary>
     HealthReport? ApplicationHealth => null;
 
+    /// <summary>On an application node, returns why a token may not read its metrics, or null if it may.</summary>
+    Task<Failure?> CheckReaderAsync(string token) =>
+        Task.FromResult<Failure?>(Failures.NotExecuted(ErrorCode.Refused, "this node cannot check tokens"));
+
     /// <summary>Gets a value that indicates whether the node is about to stop, in which case callers should use other nodes.</summary>
     bool IsStopping { get; }
 

@@ -8,6 +8,7 @@ namespace ActorCluster.Workflows;
 /// turns, so a failover loses none of them.
 /// Invariant: it always has a reminder, which admits waiting steps, checks the holders, or deletes it when it is no longer used.
 /// </summary>
+[SharedKind]
 sealed class LimitGrain : ReplicatedGrain<LimitState>
 {
     public const string KindName = "workflows-limit";

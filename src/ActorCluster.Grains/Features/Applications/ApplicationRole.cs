@@ -5,27 +5,50 @@ using Proto;
 namespace ActorCluster.Grains.Applications;
 
 /// <summary>
-/// What an application node does in addition to hosting grains: it gives activations away while it has more than its share, and ends all of them
-/// before it stops. This class is thread-safe.
+/// What an application node does in addition to hosting grains: it gives activations away while it is impaired or has more than its
+/// share, and ends all of them before it stops. This class is thread-safe.
 /// </summary>
 sealed class ApplicationRole(IRootContext root, PID host, NodeContext node, StorageNodes storage, NotificationRelay relay, GuestIndex guests)
 {
+    /// <summary>The number of heartbeats within which an impaired node gives its activations away.</summary>
+    const int EvacuationSteps = 3;
+
+    static readonly long HeartbeatMs = (long)ApplicationLimits.Heartbeat.TotalMilliseconds;
+    static readonly long EvacuationDelayMs = 5 * HeartbeatMs / 2;
+
     static readonly TimeSpan DrainPause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>How often the activations that have arrived late, or could not end yet, are asked again.</summary>
     static readonly TimeSpan RetirePause = TimeSpan.FromMilliseconds(200);
 
     long _nextShedMs;
+    (long? SinceMs, int Step) _evacuation;
 
     public StorageNodes Storage => storage;
 
-    /// <summary>Retires 1% of the activations, at most once per heartbeat, because every storage node responds to it.</summary>
-    public void Shed()
+    /// <summary>Gives activations away if a response to a heartbeat asks for it: more if the node is avoided, and otherwise 1%.</summary>
+    public void Shed(ApplicationReply reply)
     {
+        if (!reply.IsAvoided && !reply.IsOverloaded) return;
+
+        // Every storage node responds to the same heartbeat.
         var dueMs = Volatile.Read(ref _nextShedMs);
-        var nextMs = node.NowMs + (long)(0.9 * ApplicationLimits.Heartbeat.TotalMilliseconds);
-        if (node.NowMs < dueMs || Interlocked.CompareExchange(ref _nextShedMs, nextMs, dueMs) != dueMs) return;
-        root.Send(host, new Guests.Shed(Math.Max(1, guests.Count / 100)));
+        if (node.NowMs < dueMs || Interlocked.CompareExchange(ref _nextShedMs, node.NowMs + (9 * HeartbeatMs / 10), dueMs) != dueMs) return;
+        if (reply.IsAvoided) Evacuate();
+        else root.Send(host, new Guests.Shed(Math.Max(1, guests.Count / 100)));
+    }
+
+    void Evacuate()
+    {
+        // The other nodes may be about to report the same cause.
+        if (storage.Fitness.AvoidedSinceMs is not { } sinceMs || node.NowMs - sinceMs < EvacuationDelayMs) return;
+
+        // A node that was only overloaded stops being slow after some steps, and keeps the rest.
+        if (storage.Fitness.IsRecovering) return;
+        if (_evacuation.SinceMs != sinceMs) _evacuation = (sinceMs, Step: (guests.Count / EvacuationSteps) + 1);
+
+        // An activation that arrives after all leaders avoid this node can run nowhere else, and would only come back.
+        root.Send(host, new Guests.Evacuate(_evacuation.Step, BeganBeforeMs: sinceMs + EvacuationDelayMs));
     }
 
     /// <summary>

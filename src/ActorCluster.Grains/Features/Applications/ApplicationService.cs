@@ -8,6 +8,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
+using ActorCluster.Raft.Actors;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Grains.Applications;
@@ -22,11 +23,15 @@ sealed partial class ApplicationService(
     readonly Lock _gate = new();
     readonly ILogger _logger = Proto.Log.CreateLogger("ActorCluster.Applications");
     readonly Dictionary<string, AttachedNode> _nodes = new(StringComparer.Ordinal);
+    BuildCatalog? _claimsCheckedIn;
     ITimer? _timer;
     long _loggedInterval = -1;
     bool _isStopped;
 
     public RecordedBuilds Builds => builds;
+
+    /// <summary>Gets the warning about impaired application nodes.</summary>
+    public NodeCondition Condition => new("application_impaired", _ => ImpairedHosts.Describe(hosts.Catalog.Applications));
 
     public void Serve()
     {
@@ -35,6 +40,17 @@ sealed partial class ApplicationService(
         hosts.Changed += KeepTicking;
         node.Links.Handlers.Answer(LinkMessage.ContentOneofCase.ApplicationRequest, async (from, message) =>
             new LinkMessage { ApplicationReply = await ExecuteAsync(from, message.ApplicationRequest).ConfigureAwait(false) });
+    }
+
+    /// <summary>Drains the application nodes of a name, or cancels that. It returns no node if none has the name.</summary>
+    public async Task<(Member? Node, Failure? Failure)> SetDrainedAsync(string name, bool isDrained, CancellationToken ct)
+    {
+        var named = hosts.Catalog.ApplicationNodes.Where(member => member.Name == name).ToList();
+        var replies = await Task.WhenAll(named.Select(AskAsync)).ConfigureAwait(false);
+        return (named.FirstOrDefault(), replies.Select(reply => reply.Failure).OfType<Failure>().FirstOrDefault());
+
+        Task<DeploymentReply> AskAsync(Member member) =>
+            hosts.AskAsync(member, new DeploymentRequest { SetDrained = isDrained }, ApplicationLimits.AttachTimeout, ct).AsTask();
     }
 
     public void Disconnected(string address)
@@ -79,12 +95,17 @@ sealed partial class ApplicationService(
         return request switch
         {
             { Relay: { } relayed } => Relay(from.Application, relayed),
+            { OpCase: ApplicationRequest.OpOneofCase.CheckReader } => await CheckReaderAsync(request.CheckReader).ConfigureAwait(false),
             { Heartbeat.Attachment: 0 } => Describe(knownView: null),
             { Heartbeat.Attach: not null } => await AttachAsync(from, request.Heartbeat).ConfigureAwait(false),
             { Heartbeat: { } heartbeat } => Continue(from.Application, heartbeat),
             _ => Reject(ErrorCode.InvalidArgument, $"node {node.Name} cannot serve {request.OpCase}"),
         };
     }
+
+    async ValueTask<ApplicationReply> CheckReaderAsync(string token) => node.Links.Handlers.Clients is { } clients
+        ? new ApplicationReply { Failure = await clients.CheckReaderAsync(token).ConfigureAwait(false) }
+        : Reject(ErrorCode.Refused, $"node {node.Name} cannot check the token, because it runs without Tokens");
 
     async ValueTask<ApplicationReply> AttachAsync(LinkPeer from, Heartbeat heartbeat)
     {
@@ -117,7 +138,7 @@ sealed partial class ApplicationService(
 
         // The attachment exists before a leader can choose the node.
         var attachment = attachments.Open(uid, attach.Name, address);
-        var member = ApplicationNode.MemberOf(info, isDraining: heartbeat.Stage != ApplicationStage.Serving);
+        var member = ApplicationNode.MemberOf(info, isDraining: heartbeat.Stage != ApplicationStage.Serving || heartbeat.Impairment.Length > 0);
         var attached = _nodes[address] = new AttachedNode(heartbeat.Attachment, attachment, hosts.Exchange.Add(member, attach.StartedMs, build));
         LogAttached(node.Name, attach.Name, build.Manifest.Name, build.Manifest.Version);
         KeepTicking();
@@ -139,10 +160,15 @@ sealed partial class ApplicationService(
     ApplicationReply Apply(AttachedNode attached, Heartbeat heartbeat, ulong? knownView)
     {
         var wasListed = attached.Stage < ApplicationStage.Closed;
+        var wasImpaired = attached.IsImpaired;
         attached.Apply(heartbeat);
+
+        // A node that is not ready must get no activation before the next tick.
+        if (attached.IsImpaired != wasImpaired) ReviewFitness();
         if (wasListed && attached.Stage >= ApplicationStage.Closed) hosts.Exchange.Remove(attached.Listed);
         var reply = Describe(knownView);
         reply.IsOverloaded = attached.IsOverloaded;
+        reply.IsAvoided = attached.IsAvoided;
         return reply;
     }
 
@@ -155,8 +181,11 @@ sealed partial class ApplicationService(
             NowMs = node.State.EnsureTimeIsSet() ? (ulong)node.Time.GetUtcNow().ToUnixTimeMilliseconds() : 0,
             EffectsHeld = node.State.Replicas.FirstOrDefault()?.Part<GrainStatePart>().AreEffectsHeld == true,
             Revivals = observers.Revivals,
+            UnfitMembers = { members.Members.Values.Where(IsUnfit).Select(member => member.Uid.Value) },
         };
     }
+
+    static bool IsUnfit(Member member) => member.State != MemberState.Removed && (!member.IsActive || member.Suspected);
 
     ApplicationReply Relay(string address, RelayedNotifications relayed)
     {
@@ -214,6 +243,8 @@ sealed partial class ApplicationService(
             if (_isStopped) return;
             foreach (var silent in _nodes.Values.Where(attached => ++attached.SilentTicks > ApplicationLimits.SilentTicks).ToArray())
                 Disconnect(silent, $"it has sent no heartbeat for {ApplicationLimits.SilentTicks} s");
+            EnforceClaims();
+            ReviewFitness();
             CompareLoads();
             losses.Sweep();
             builds.Tick();
@@ -221,9 +252,34 @@ sealed partial class ApplicationService(
         }
     }
 
+    void ReviewFitness()
+    {
+        if (!_nodes.Values.Any(attached => attached.IsImpaired || attached.IsAvoided)) return;
+        var serving = _nodes.Values.Where(attached => attached.Stage == ApplicationStage.Serving);
+        foreach (var application in serving.GroupBy(attached => attached.Listed.Code.Build.Manifest.Name, StringComparer.Ordinal))
+        {
+            var avoided = AvoidedHosts.Of([.. application.Select(attached => attached.Report)]);
+            foreach (var attached in application) attached.Avoid(avoided.Contains(attached.Attachment.Uid));
+        }
+    }
+
+    /// <summary>A stray node may have attached before the application that claims its kinds.</summary>
+    void EnforceClaims()
+    {
+        var catalog = hosts.Catalog;
+        if (catalog == _claimsCheckedIn) return;
+        _claimsCheckedIn = catalog;
+        foreach (var build in _nodes.Values.ToLookup(attached => attached.Listed.Code.Build))
+        {
+            if (KindClaims.Check(build.Key.Manifest, catalog.Builds) is not { } claimed) continue;
+            foreach (var stray in build) Disconnect(stray, claimed);
+        }
+    }
+
     void CompareLoads()
     {
-        var serving = _nodes.Values.Where(attached => attached.Stage == ApplicationStage.Serving);
+        // The nodes that take the work of an avoided one must not seem overloaded.
+        var serving = _nodes.Values.Where(attached => attached is { Stage: ApplicationStage.Serving, IsAvoided: false });
         foreach (var build in serving.GroupBy(attached => attached.Listed.Code.Build))
         {
             var mean = build.Average(attached => (double)attached.Activations);

@@ -13,6 +13,9 @@ sealed record ApplicationSettings(Func<Task<IReadOnlyList<string>>> FindSeeds)
     /// <summary>Gets the function that measures the usage of processors and memory since its last call.</summary>
     public Func<NodeLoad> MeasureLoad { get; init; } = static () => new NodeLoad();
 
+    /// <summary>Gets the function that returns why the application is not ready, or null. It must not block.</summary>
+    public Func<string?> WhyUnready { get; init; } = static () => null;
+
     /// <inheritdoc cref="Actors.HandlerLog.OnOutOfMemory"/>
     public Action? OnOutOfMemory { get; init; }
 }

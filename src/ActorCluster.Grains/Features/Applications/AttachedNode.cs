@@ -1,5 +1,7 @@
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 
@@ -12,6 +14,7 @@ sealed class AttachedNode(ulong number, Attachment attachment, ApplicationNode l
     const int TicksUntilOverloaded = 3;
 
     int _ticksAboveMean;
+    bool _isSlow;
 
     /// <summary>Gets the number that the application node has given to this attachment.</summary>
     public ulong Number => number;
@@ -28,7 +31,15 @@ sealed class AttachedNode(ulong number, Attachment attachment, ApplicationNode l
     /// <summary>Gets the number of activations that it has last reported.</summary>
     public uint Activations => listed.Member.Node.Load?.Actors ?? 0;
 
-    public bool IsOverloaded => _ticksAboveMean >= TicksUntilOverloaded;
+    /// <summary>Gets its fitness as of its last heartbeat.</summary>
+    public HostReport Report => new(attachment.Uid, IsImpaired, _isSlow, IsAvoided, listed.Member.Node.Load?.CpuPercent ?? 0);
+
+    public bool IsImpaired => listed.Impairment.Length > 0;
+
+    /// <summary>Gets whether it gets only the activations that no other node can run, because it is impaired.</summary>
+    public bool IsAvoided => listed.IsAvoided;
+
+    public bool IsOverloaded => _ticksAboveMean >= TicksUntilOverloaded && !IsAvoided;
 
     /// <summary>Counts the ticks at which it exceeds the mean by a quarter. The added one keeps a single activation from moving forever.</summary>
     public void CompareWith(double mean) =>
@@ -48,6 +59,19 @@ sealed class AttachedNode(ulong number, Attachment attachment, ApplicationNode l
             CpuPercent = Math.Min(heartbeat.Load?.CpuPercent ?? 0, 100),
             MemoryPercent = Math.Min(heartbeat.Load?.MemoryPercent ?? 0, 100),
         };
-        listed.Update(ApplicationNode.MemberOf(info, isDraining: Stage != ApplicationStage.Serving));
+        listed.Update(MemberOf(info));
+        var impairment = heartbeat.Impairment;
+        listed.Impairment = Printable.Of(impairment[..Math.Min(impairment.Length, ApplicationLimits.ImpairmentLength)]);
+        listed.NeedsOperator = IsImpaired && heartbeat.NeedsOperator;
+        _isSlow = IsImpaired && heartbeat.IsSlow;
     }
+
+    public void Avoid(bool isAvoided)
+    {
+        if (IsAvoided == isAvoided) return;
+        listed.IsAvoided = isAvoided;
+        listed.Update(MemberOf(listed.Member.Node));
+    }
+
+    Member MemberOf(NodeInfo info) => ApplicationNode.MemberOf(info, isDraining: IsAvoided || Stage != ApplicationStage.Serving);
 }

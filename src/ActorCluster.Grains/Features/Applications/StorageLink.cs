@@ -33,6 +33,8 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
     volatile string? _otherTimeouts;
     volatile bool _areEffectsHeld;
 
+    public NodeUid Uid => uid;
+
     public string Name => name;
 
     public string Address => address;
@@ -44,6 +46,9 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
 
     /// <summary>Gets how the storage node's timeouts differed from this node's when it last attached, or null.</summary>
     public string? OtherTimeouts => _otherTimeouts;
+
+    /// <summary>Gets the time that a heartbeat takes, or null until one of the current attachment has got a response.</summary>
+    public long? RoundTripMs => _attached?.Beats.DurationMs(node.NowMs);
 
     public bool AreEffectsHeld => _areEffectsHeld;
 
@@ -80,8 +85,10 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
     public async Task BeatAsync()
     {
         if (_attached is not { } attempt) return;
-        if (await SendAsync(attempt, attaches: false, ApplicationLimits.Silence).ConfigureAwait(false) is { } problem)
-            attempt.Ended.TrySetResult(problem);
+        var isMeasured = attempt.Beats.TryBegin(node.NowMs);
+        var problem = await SendAsync(attempt, attaches: false, ApplicationLimits.Silence).ConfigureAwait(false);
+        if (isMeasured) attempt.Beats.End(node.NowMs);
+        if (problem is not null) attempt.Ended.TrySetResult(problem);
     }
 
     /// <summary>Sends the node's new stage. A storage node may have accepted an attachment whose response is still in flight.</summary>
@@ -141,6 +148,9 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
         heartbeat.Attachment = attempt.Number;
         var began = node.Time.GetTimestamp();
         var reply = await AskAsync(node.Links, address, new ApplicationRequest { Heartbeat = heartbeat }, timeout).ConfigureAwait(false);
+
+        // A firewall may have dropped the connections silently. The next attempt would then wait in vain on the same one.
+        if (reply.Failure is { Code: ErrorCode.DeadlineExceeded } && !attempt.Ended.Task.IsCompleted) node.Links.Reconnect(address);
         if (reply.Failure is { } failure) return failure.Message;
         _areEffectsHeld = reply.EffectsHeld;
         if (reply.Timeouts is { } timeouts) _otherTimeouts = SharedTimeouts.Compare(node.Options, timeouts, name);
@@ -151,6 +161,8 @@ sealed class StorageLink(NodeContext node, Attachments attachments, IStorageLink
     sealed class Attempt(ulong number)
     {
         public ulong Number => number;
+
+        public LatencyProbe Beats { get; } = new();
 
         public bool HasAttached { get; set; }
 

@@ -2,6 +2,7 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft.Actors;
@@ -17,8 +18,8 @@ namespace ActorCluster.Grains.Applications;
 /// <param name="settings">Its seeds and labels.</param>
 /// <param name="own">Its code.</param>
 /// <param name="attachments">Its attachments.</param>
-/// <param name="guests">Its activations.</param>
-sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings, NodeBuild own, Attachments attachments, GuestIndex guests)
+/// <param name="countActivations">Counts its activations, including its stateless workers.</param>
+sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings, NodeBuild own, Attachments attachments, Func<int> countActivations)
     : IStorageLinkOwner, IDisposable
 {
     /// <summary>A response that took longer says too little about the time. A smaller difference does not move the clock back and forth.</summary>
@@ -50,6 +51,8 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
     /// <summary>Gets a task that faults when the seeds belong to another cluster than the one whose grains this process has run.</summary>
     public Task Failed => _failed.Task;
 
+    public ApplicationFitness Fitness { get; } = new(node, settings.WhyUnready);
+
     public IReadOnlyDictionary<string, string>? KindAliases => _view?.KindAliases;
 
     public bool AreEffectsHeld => Links().Any(link => link.IsAttached && link.AreEffectsHeld);
@@ -77,6 +80,22 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
         return Task.WhenAll(Links().Select(link => link.AnnounceAsync()));
     }
 
+    /// <summary>Applies an operator's drain or cancels it, and completes when the storage nodes know.</summary>
+    public Task SetDrainedAsync(bool isDrained)
+    {
+        Fitness.IsDrained = isDrained;
+        return Task.WhenAll(Links().Select(link => link.AnnounceAsync()));
+    }
+
+    /// <summary>Returns why a caller's token may not read all data, or null if a storage node has confirmed that it may.</summary>
+    public async Task<Failure?> CheckReaderAsync(string token)
+    {
+        if (Array.Find(Links(), link => link.IsAttached) is not { } attached)
+            return Failures.NotExecuted(ErrorCode.NotAMember, $"{node.Name} cannot check tokens until it is attached to a storage node");
+        var request = new ApplicationRequest { CheckReader = token };
+        return (await StorageLink.AskAsync(node.Links, attached.Address, request, ApplicationLimits.Silence).ConfigureAwait(false)).Failure;
+    }
+
     public void Dispose()
     {
         lock (_gate)
@@ -93,7 +112,8 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
     {
         Heartbeat heartbeat;
         lock (_gate) heartbeat = new Heartbeat { Load = _load.Clone(), Stage = _stage, View = _view?.View ?? 0 };
-        heartbeat.Load.Actors = (uint)guests.Count;
+        heartbeat.Load.Actors = (uint)countActivations();
+        Fitness.Describe(heartbeat);
         if (!attaches) return heartbeat;
         heartbeat.Attach = new AttachApplication
         {
@@ -111,6 +131,7 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
     {
         if (reply.NowMs > 0) SetTime((long)reply.NowMs, roundTrip);
         if (reply.View is { } view) Apply(view);
+        Fitness.Apply(reply);
         Responded?.Invoke(address, reply);
     }
 
@@ -149,7 +170,9 @@ sealed partial class StorageNodes(NodeContext node, ApplicationSettings settings
             if (_search.IsCompleted && _links.Values.All(link => link.Problem is not null)) _search = SearchAsync();
         }
 
-        foreach (var link in Links()) _ = link.BeatAsync();
+        var links = Links();
+        Fitness.Sample(links);
+        foreach (var link in links) _ = link.BeatAsync();
     }
 
     async Task SearchAsync()

@@ -57,7 +57,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
     {
         public required MemoryBudget Memory { get; init; }
 
-        public required BackgroundPacer Pacer { get; init; }
+        public required BackgroundPacers Pacers { get; init; }
     }
 
     /// <summary>
@@ -279,7 +279,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
 
     void Execute(IContext context, LedPartition led, TickCommand order) => Run(context, led, async () =>
     {
-        var failure = await services.Pacer.RunAsync(() => _calls.TickAsync(order));
+        var failure = await services.Pacers.Of(order.Due.Kind).RunAsync(() => _calls.TickAsync(order));
         return l => l.Reminders.Ended(order.Due.Id, failure, WallMs);
     });
 

@@ -29,6 +29,9 @@ sealed class DeploymentMonitor(NodeContext node, GrainKinds kinds, KindHosts hos
     readonly PartitionInventories _inventories = new(node);
     EventStreamSubscription<object>? _leaderships;
 
+    /// <summary>Gets the warning about kinds that several applications host.</summary>
+    public NodeCondition ContestedKinds => new("kinds_contested", _ => KindClaims.FindContested(hosts.Catalog.AvailableBuilds));
+
     /// <summary>Starts monitoring, and returns the node warning. Sends are left to the warning <c>awaiting_deployment</c>.</summary>
     public NodeCondition Start(ActorSystem system)
     {

@@ -19,6 +19,9 @@ namespace ActorCluster.Grains.Deployments;
 sealed class DeploymentService(
     NodeContext node, GrainKinds kinds, KindHosts hosts, GrainPlacer placer, GrainService grains, NamedCalls named, DeploymentMonitor monitor)
 {
+    /// <summary>Gets the function that drains an application node or cancels that, or null on a member.</summary>
+    public Func<bool, Task>? SetDrainedAsync { get; init; }
+
     public void Serve(LinkHandlers handlers) => handlers.Answer(
         LinkMessage.ContentOneofCase.DeploymentRequest,
         async (from, message) => new LinkMessage { DeploymentReply = await ExecuteAsync(from, message.DeploymentRequest).ConfigureAwait(false) });
@@ -44,9 +47,21 @@ sealed class DeploymentService(
                 return new DeploymentReply();
             case Op.Report:
                 return monitor.ReportOwn();
+            case Op.AskCredit:
+                return await GrantCreditAsync().ConfigureAwait(false);
+            case Op.SetDrained when SetDrainedAsync is { } setDrained:
+                await setDrained(request.SetDrained).ConfigureAwait(false);
+                return new DeploymentReply();
             default:
                 return new() { Failure = Failures.NotExecuted(ErrorCode.InvalidArgument, $"node {node.Name} cannot serve {request.OpCase}") };
         }
+    }
+
+    /// <summary>The reply waits behind all grain code that is queued, so the leader starts nothing more before that has run.</summary>
+    Task<DeploymentReply> GrantCreditAsync()
+    {
+        var queuedMs = node.NowMs;
+        return InBackground(() => new DeploymentReply { LagMs = (uint)(node.NowMs - queuedMs), IsMemoryShort = node.Options.IsMemoryShort() });
     }
 
     /// <summary>Runs application code, which must not block the thread that reads the link.</summary>

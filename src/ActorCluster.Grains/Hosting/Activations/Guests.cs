@@ -57,6 +57,9 @@ sealed class Guests
     /// <summary>Has some guests end after their turns, so that other nodes get them.</summary>
     internal sealed record Shed(int Count) : IIgnoreDeadLetterLogging;
 
+    /// <summary>Has some durable guests end after their turns, because this node is impaired.</summary>
+    internal sealed record Evacuate(int Count, long BeganBeforeMs) : IIgnoreDeadLetterLogging;
+
     /// <summary>Starts the activation that a leader requests, and responds to that request.</summary>
     public void Take(string id, HostGrain request, int waits = 0)
     {
@@ -137,16 +140,11 @@ sealed class Guests
         foreach (var guest in _guests.Values) _context.Send(guest.Pid, Retire.ToDrain);
     }
 
-    /// <summary>Retires the guests that have been here for longest without being asked, except those that were meant to stay.</summary>
-    public void Handle(Shed shed)
-    {
-        var movable = _guests.Values.Where(guest => !guest.Activation.Survives && _kinds.OptionsOf(guest.Activation.Kind).Placement is null);
-        foreach (var guest in movable.OrderBy(guest => Math.Max(guest.Activation.BeganMs, guest.Activation.AskedToEndMs)).Take(shed.Count))
-        {
-            guest.Activation.AskedToEndMs = _node.NowMs;
-            _context.Send(guest.Pid, Retire.ToBalance);
-        }
-    }
+    public void Handle(Shed shed) =>
+        RetireSome(shed.Count, Retire.ToBalance, activation => !activation.Survives && _kinds.OptionsOf(activation.Kind).Placement is null);
+
+    public void Handle(Evacuate evacuate) =>
+        RetireSome(evacuate.Count, Retire.ToEvacuate, guest => guest.BeganMs < evacuate.BeganBeforeMs && !_kinds.IsInMemory(guest.Kind));
 
     /// <summary>
     /// Checks the guests that stay although they get no calls, such as those with timers. Their leader may have dropped them, and its unload request
@@ -181,6 +179,17 @@ sealed class Guests
 
     /// <summary>This is a separate method, so that the activation does not keep the variables of <see cref="Start"/> alive.</summary>
     static Action StopOf(IRootContext root, PID pid) => () => root.Stop(pid);
+
+    /// <summary>Retires the movable guests that have been here for longest without being asked.</summary>
+    void RetireSome(int count, Retire request, Func<Activation, bool> isMovable)
+    {
+        var movable = _guests.Values.Where(guest => isMovable(guest.Activation));
+        foreach (var guest in movable.OrderBy(guest => Math.Max(guest.Activation.BeganMs, guest.Activation.AskedToEndMs)).Take(count))
+        {
+            guest.Activation.AskedToEndMs = _node.NowMs;
+            _context.Send(guest.Pid, request);
+        }
+    }
 
     Failure? CheckAdmission(HostGrain request, StoredGrain stored)
     {

@@ -11,6 +11,10 @@ sealed class LocalWorkers(ActorSystem system, NodeContext node, GrainKinds kinds
     : IAsyncDisposable
 {
     readonly ConcurrentDictionary<string, Lazy<PID>> _pools = new(StringComparer.Ordinal);
+    int _count;
+
+    /// <summary>Gets the number of workers in all pools. An idle worker ends like any other activation.</summary>
+    public int Count => Volatile.Read(ref _count);
 
     /// <summary>Returns whether a kind has stateless workers, whose calls run on the calling node.</summary>
     public bool Has(string kind) => kinds.OptionsOf(kind).Workers > 0;
@@ -29,7 +33,10 @@ sealed class LocalWorkers(ActorSystem system, NodeContext node, GrainKinds kinds
     PID SpawnPool(string kind)
     {
         var name = $"workers${kind}";
-        var props = Props.FromProducer(() => new WorkerPool(kind, node, kinds, execution, factory));
+        var props = Props.FromProducer(() => new WorkerPool(kind, node, kinds, execution, factory)
+        {
+            CountChanged = change => Interlocked.Add(ref _count, change),
+        });
         return system.Root.SpawnNamed(props.FailingTheNode(system, name), name);
     }
 

@@ -22,7 +22,11 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
     readonly ulong _id = node.State.Self.Value ^ (ulong)node.Time.GetUtcNow().Ticks;
 
     ulong _created;
+    int _reportedWorkers;
     ITimer? _sweep;
+
+    /// <summary>Gets the action that receives each change of the number of workers.</summary>
+    public required Action<int> CountChanged { get; init; }
 
     /// <summary>One attempt of a call.</summary>
     public sealed class Call(string identity, GrainCall envelope, CancellationToken cancellation) : IIgnoreDeadLetterLogging
@@ -66,6 +70,8 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
         }
 
         Assign(context);
+        if (_workers.Count != _reportedWorkers) CountChanged(_workers.Count - _reportedWorkers);
+        _reportedWorkers = _workers.Count;
         return Task.CompletedTask;
     }
 

@@ -14,7 +14,11 @@ namespace ActorCluster.Grains.Actors;
 /// <param name="IsLeaderSuitable">Whether this node has that code.</param>
 /// <param name="Caller">The address of the calling node, or empty for a client's call.</param>
 /// <param name="FormerKind">The result of <see cref="GrainPlacer.FormerKind"/>.</param>
-sealed record PlacementPlan(List<Member> Candidates, bool IsLeaderSuitable, string Caller, string? FormerKind);
+sealed record PlacementPlan(List<Member> Candidates, bool IsLeaderSuitable, string Caller, string? FormerKind)
+{
+    /// <summary>Gets the avoided application nodes that have the code. They become candidates if no other node takes the grain.</summary>
+    public List<Member> Reserve { get; init; } = [];
+}
 
 /// <summary>
 /// Runs on a partition's leader. It chooses a node for each activation whose kind has a placement strategy or whose code the leader lacks, and
@@ -32,9 +36,10 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
     {
         var catalog = hosts.Catalog;
         var fits = catalog.IsMixed || !hosts.HasCode(activation.Kind) ? RequirementOf(activation, stored.StateVersion, catalog) : null;
-        if (fits?.Invoke(catalog.Own.Build) == false) return new(catalog.HostsOf(fits), IsLeaderSuitable: false, caller, formerKind);
-        if (StrategyOf(activation.Kind) is null) return null;
-        return new(UpNodes(activation.Kind, fits, catalog), IsLeaderSuitable: true, caller, formerKind);
+        var isLeaderSuitable = fits?.Invoke(catalog.Own.Build) != false;
+        if (isLeaderSuitable && StrategyOf(activation.Kind) is null) return null;
+        var candidates = isLeaderSuitable ? UpNodes(activation.Kind, fits, catalog) : catalog.HostsOf(fits!);
+        return new(candidates, isLeaderSuitable, caller, formerKind) { Reserve = AvoidedNodes(activation.Kind, fits, catalog, candidates) };
     }
 
     /// <summary>Runs a kind's strategy for a leader that lacks the code. The strategy sees this node in the role of the leader.</summary>
@@ -67,6 +72,13 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
                 ? RunStrategy(activation, self!, plan.Caller, plan.Candidates)
                 : await ChooseElsewhereAsync(plan, activation);
             if (failure is not null) return (null, failure);
+            if (chosen is null && plan.Reserve.Count > 0)
+            {
+                plan.Candidates.AddRange(plan.Reserve);
+                plan.Reserve.Clear();
+                continue;
+            }
+
             if (chosen is null) return (null, refused ?? NoNode(plan, activation));
             if (chosen.Uid == node.State.Self) return default;
 
@@ -138,6 +150,14 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
             member.State == MemberState.Up && (catalog.Of(member) is not { } code || fits?.Invoke(code.Build) != false);
     }
 
+    static List<Member> AvoidedNodes(string kind, Func<Build, bool>? fits, BuildCatalog catalog, List<Member> candidates) =>
+    [
+        .. from avoided in catalog.Applications.Nodes.Values
+           where avoided.IsAvoided && avoided.Code.Build.Find(kind) is not null && fits?.Invoke(avoided.Code.Build) != false
+           where !candidates.Exists(candidate => candidate.Uid == avoided.Code.Uid)
+           select avoided.Member,
+    ];
+
     (Member? Chosen, Failure? Failure) RunStrategy(Activation activation, Member leader, string caller, List<Member> candidates)
     {
         if (StrategyOf(activation.Kind) is not { } strategy) return (leader, null);
@@ -182,7 +202,7 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
         if (!nodes.TryGetValue(first.Uid, out var one) || ranked.Take(2).FirstOrDefault(host => host.Uid != first.Uid) is not { } second)
             return first;
         if (!nodes.TryGetValue(second.Uid, out var other)) return first;
-        return (GrainPlacement.IsBusy(second), other.Activations).CompareTo((GrainPlacement.IsBusy(first), one.Activations)) < 0 ? second : first;
+        return other.Activations < one.Activations ? second : first;
     }
 
     PlacedGrain HostRequest(PlacedActivation placed, uint root, StoredGrain stored, string? formerKind)

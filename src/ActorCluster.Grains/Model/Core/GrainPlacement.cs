@@ -50,7 +50,7 @@ public static class GrainPlacement
     static IEnumerable<Member> ByRank(PlacementRequest request, Func<Member, bool> fits) =>
         request.Candidates.Where(fits).OrderByDescending(m => StableHash.Of($"{m.Uid.Value}/{request.Identity}"));
 
-    internal static bool IsBusy(Member member) => member.Node.Load is { } load && Math.Max(load.CpuPercent, load.MemoryPercent) >= BusyPercent;
+    static bool IsBusy(Member member) => member.Node.Load is { } load && Math.Max(load.CpuPercent, load.MemoryPercent) >= BusyPercent;
 
     sealed class Rule(Func<PlacementRequest, Member?> choose) : IGrainPlacement
     {

@@ -4,13 +4,14 @@ import { count, counted } from './words.js';
 
 const maxRows = 50;
 const load = node => Math.max(node.cpuPercent, node.memoryPercent);
+const stateOf = node => (node.impairment ? `Impaired: ${node.impairment}` : node.isDraining ? 'Draining' : 'Up');
 const isolated = text => h('bdi', {}, text);
 
 export class ApplicationNodes {
   // Names need not be unique, so rows are identified by their position.
   #rows = new LiveTable($('#application-node-rows'), node => node.row, [
     { name: 'Node', cell: node => node.name, make: isolated },
-    { name: 'State', cell: node => node.isDraining, make: is => h('span', { class: `state ${is ? 'Leaving' : 'Up'}` }, is ? 'Draining' : 'Up') },
+    { name: 'State', cell: stateOf, make: state => h('span', { class: `state ${state === 'Up' ? 'Up' : 'Leaving'}` }, state) },
     { name: 'Application', cell: node => node.application, make: isolated },
     { name: 'Version', cell: node => node.version, make: isolated },
     { name: 'Zone', class: 'spare', cell: node => node.zone, make: isolated },

@@ -16,6 +16,9 @@ static class ApplicationLimits
 
     public const int Roles = 64;
 
+    /// <summary>The number of characters that a storage node keeps of the reason for an impairment.</summary>
+    public const int ImpairmentLength = 256;
+
     /// <summary>The number of heartbeat intervals without a heartbeat, or without its response, after which an attachment ends.</summary>
     public const int SilentTicks = 3;
 

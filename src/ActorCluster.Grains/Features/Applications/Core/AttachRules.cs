@@ -17,10 +17,11 @@ static class AttachRules
     /// <param name="attach">The node's description.</param>
     /// <param name="hostable">The kinds to which its token limits it, or null.</param>
     /// <param name="others">The builds that the cluster knows.</param>
-    public static Failure? Check(AttachApplication attach, IReadOnlyCollection<string>? hostable, IEnumerable<Build> others)
+    public static Failure? Check(AttachApplication attach, IReadOnlyCollection<string>? hostable, IReadOnlyList<Build> others)
     {
         if (attach.Manifest is not { } manifest) return Invalid("manifest is missing");
         if ((CheckNames(attach) ?? CheckKinds(manifest) ?? CheckIndexIds(manifest, others)) is { } problem) return Invalid(problem);
+        if (KindClaims.Check(manifest, others) is { } claimed) return Failures.NotExecuted(ErrorCode.Refused, claimed);
         var foreign = manifest.Kinds.Select(kind => kind.Name).Where(kind => hostable?.Contains(kind) == false).ToList();
         return foreign.Count == 0
             ? null

@@ -45,6 +45,7 @@ static class DeploymentReports
         {
             IsApplicationNode = true,
             IsDraining = node.State == MemberState.Leaving,
+            Impairment = catalog.Applications.Nodes[node.Uid].Impairment,
             Zone = node.Node.Zone,
             Guests = node.Node.Load?.Actors ?? 0,
             CpuPercent = node.Node.Load?.CpuPercent ?? 0,

@@ -11,12 +11,24 @@ namespace ActorCluster.Grains.Deployments;
 sealed class ApplicationNode(NodeBuild code, Member member)
 {
     volatile Member _member = member;
+    volatile string _impairment = "";
+    volatile bool _needsOperator;
+    volatile bool _isAvoided;
     int _placed;
 
     public NodeBuild Code => code;
 
-    /// <summary>Gets the node as of its last heartbeat. It is Leaving while it drains.</summary>
+    /// <summary>Gets the node as of its last heartbeat. It is Leaving while it drains or is avoided.</summary>
     public Member Member => _member;
+
+    /// <summary>Gets or sets why it is impaired. The text is empty while it is fit.</summary>
+    public string Impairment { get => _impairment; set => _impairment = value; }
+
+    /// <summary>Gets or sets whether the cause of its impairment lasts.</summary>
+    public bool NeedsOperator { get => _needsOperator; set => _needsOperator = value; }
+
+    /// <summary>Gets or sets whether fit nodes take its work.</summary>
+    public bool IsAvoided { get => _isAvoided; set => _isAvoided = value; }
 
     /// <summary>Gets its reported activations, and those that this node has placed on it since.</summary>
     public long Activations => (long)(_member.Node.Load?.Actors ?? 0) + Volatile.Read(ref _placed);

@@ -7,6 +7,9 @@ namespace ActorCluster.Grains.Deployments;
 sealed record ApplicationLabel(string Name, string Version)
 {
     public static readonly ApplicationLabel None = new("", "");
+
+    /// <summary>Gets whether application nodes of other applications must not host its kinds.</summary>
+    public bool ClaimsKinds { get; init; }
 }
 
 /// <summary>Describes a node's code for other nodes. The same code always has the same description.</summary>
@@ -16,7 +19,7 @@ static class Manifests
     {
         Name = application.Name,
         Version = application.Version,
-        Kinds = { kinds.Names.Where(kind => kinds.ClassOf(kind) is not null).Select(kind => Describe(kind, kinds)) },
+        Kinds = { kinds.Names.Where(kind => kinds.ClassOf(kind) is not null).Select(kind => Describe(kind, kinds, application)) },
     };
 
     /// <summary>Returns the options that a leader applies to a kind whose code it lacks.</summary>
@@ -29,9 +32,10 @@ static class Manifests
         MaxCalls = kind.MaxCalls > 0 ? (int)kind.MaxCalls : null,
     };
 
-    static KindManifest Describe(string kind, GrainKinds kinds)
+    static KindManifest Describe(string kind, GrainKinds kinds, ApplicationLabel application)
     {
         var options = kinds.OptionsOf(kind);
+        var isShared = kinds.ClassOf(kind)!.IsDefined(typeof(SharedKindAttribute), inherit: false);
         return new KindManifest
         {
             Name = kind,
@@ -47,6 +51,8 @@ static class Manifests
             MaxCalls = (uint)(options.MaxCalls ?? 0),
             UnsubscribesOnDelete = options.UnsubscribeOnDelete,
             HasRedactedCollections = kinds.PrototypeOf(kind).HasRedactedCollections,
+            IsClaimed = application.ClaimsKinds && !isShared,
+            IsShared = isShared,
             FormerKinds = { kinds.FormerKindsOf(kind) },
             OtherKinds = { kinds.OtherKindsOf(kind).Order(StringComparer.Ordinal) },
         };

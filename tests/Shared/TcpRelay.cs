@@ -1,13 +1,14 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorCluster.Tests;
+namespace ActorCluster.Testing;
 
 /// <summary>Forwards the connections that it accepts on loopback to one address, unless it is cut.</summary>
 sealed class TcpRelay : IDisposable
 {
     readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     volatile CancellationTokenSource _cut = new();
+    int _generation;
 
     public TcpRelay(IPEndPoint target)
     {
@@ -22,6 +23,9 @@ sealed class TcpRelay : IDisposable
 
     public void Repair() => _cut = new CancellationTokenSource();
 
+    /// <summary>Discards all further data of the open connections without closing them, as a firewall does that has lost its state.</summary>
+    public void Forget() => Interlocked.Increment(ref _generation);
+
     public void Dispose()
     {
         Cut();
@@ -34,12 +38,25 @@ sealed class TcpRelay : IDisposable
         while (true) _ = ForwardAsync(await _listener.AcceptTcpClientAsync(), target, _cut.Token);
     }
 
-    static async Task ForwardAsync(TcpClient accepted, IPEndPoint target, CancellationToken ct)
+    async Task ForwardAsync(TcpClient accepted, IPEndPoint target, CancellationToken ct)
     {
+        var generation = Volatile.Read(ref _generation);
         using var caller = accepted;
         using var server = new TcpClient { NoDelay = true };
         caller.NoDelay = true;
         await server.ConnectAsync(target, ct);
-        await Task.WhenAny(caller.GetStream().CopyToAsync(server.GetStream(), ct), server.GetStream().CopyToAsync(caller.GetStream(), ct));
+        await Task.WhenAny(CopyAsync(caller.GetStream(), server.GetStream()), CopyAsync(server.GetStream(), caller.GetStream()));
+        if (IsForgotten()) await Task.Delay(Timeout.Infinite, ct);
+
+        bool IsForgotten() => generation != Volatile.Read(ref _generation);
+
+        async Task CopyAsync(Stream from, Stream to)
+        {
+            var buffer = new byte[64 * 1024];
+            while (await from.ReadAsync(buffer, ct) is > 0 and var count)
+            {
+                if (!IsForgotten()) await to.WriteAsync(buffer.AsMemory(0, count), ct);
+            }
+        }
     }
 }
