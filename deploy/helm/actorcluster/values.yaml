@@ -99,6 +99,8 @@ applicationNodes:
   tlsSecretName: ""
   # Required with tokens.required: a Secret whose key "token" has a token of the role application.
   tokenSecretName: ""
+  # Set this while your image uses ActorCluster 0.5.0, which rejects the settings ClaimsKinds and ApplicationTokenFile.
+  olderImage: false
 
   autoscaling:
     enabled: false

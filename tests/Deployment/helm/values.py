@@ -6,6 +6,7 @@ from pathlib import Path
 from commands import CHART, passed, rejected, run
 
 NODES = "applicationNodes.enabled=true,applicationNodes.image.repository=shop,applicationNodes.image.tag=1.0.0"
+TOKENS = f"{NODES},tokens.required=true,tokens.secretName=secret,applicationNodes.tokenSecretName=token"
 SCALED = f"{NODES},applicationNodes.autoscaling.enabled=true"
 KEDA = f"{SCALED},applicationNodes.autoscaling.minReplicas=0,applicationNodes.autoscaling.keda.prometheusUrl=http://prometheus:9090"
 VOLUME = "{0}volumes[0].name=mine,{0}volumes[0].configMap.name=mine,{0}volumeMounts[0].name=mine,{0}volumeMounts[0].mountPath=/mine"
@@ -20,7 +21,9 @@ ACCEPTED = {
     "backup.url=s3://bucket/shop,serviceAccount.annotations.role=backups": '{"role":"backups"}',
     "serviceAccount.name=mine,zones.kubectlImage=kubectl:1.34.3": 'serviceAccountName: "mine"',
     f"{NODES},applicationNodes.shutdownSeconds=60": "terminationGracePeriodSeconds: 130",
-    f"{NODES},tokens.required=true,tokens.secretName=secret,applicationNodes.tokenSecretName=token": 'secretKeyRef: { name: "token", key: token }',
+    TOKENS: "ActorCluster__ApplicationTokenFile, value: /token/token",
+    f"{TOKENS},applicationNodes.olderImage=true": 'secretKeyRef: { name: "token", key: token }',
+    f"{NODES},applicationNodes.olderImage=false": 'ActorCluster__ClaimsKinds, value: "true"',
     f"{SCALED},applicationNodes.autoscaling.cpuPercent=50,image.pullSecrets={{registry}}": "averageUtilization: 50",
     NODES: 'readinessProbe: { httpGet: {"path":"/health/ready"',
     f"{NODES},applicationNodes.http.pathPrefix=/cluster": '"path":"/cluster/health/ready"',

@@ -46,8 +46,13 @@ the release uses server-side apply and the autoscaler has taken the field by cha
 - { name: ActorCluster__ShutdownTimeout, value: {{ $nodes.shutdownSeconds }}s }
 - { name: DOTNET_SHUTDOWNTIMEOUTSECONDS, value: "{{ include "actorcluster.applicationStopSeconds" . }}" }
 {{- include "actorcluster.zoneAndTlsVariables" . }}
-{{- with $nodes.tokenSecretName }}
-- { name: ActorCluster__ApplicationToken, valueFrom: { secretKeyRef: { name: {{ quote . }}, key: token } } }
+{{- if and $nodes.tokenSecretName $nodes.olderImage }}
+- { name: ActorCluster__ApplicationToken, valueFrom: { secretKeyRef: { name: {{ quote $nodes.tokenSecretName }}, key: token } } }
+{{- else if $nodes.tokenSecretName }}
+- { name: ActorCluster__ApplicationTokenFile, value: /token/token }
+{{- end }}
+{{- if not (or $nodes.olderImage (keys $nodes.settings | join " " | lower | splitList " " | has "claimskinds")) }}
+- { name: ActorCluster__ClaimsKinds, value: "true" }
 {{- end }}
 {{- if and .Values.tokens.required (not (keys $nodes.settings | join " " | lower | splitList " " | has "tokens")) }}
 - { name: ActorCluster__Tokens, value: "true" }

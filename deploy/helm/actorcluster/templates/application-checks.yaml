@@ -46,8 +46,8 @@
   {{- end }}
 {{- end }}
 
-{{- $owned := list "storage" "applicationtoken" "name" "listen" "advertise" "http" "seeds" "datadirectory" "zone" "clustersecret" }}
-{{- $owned = concat $owned (list "tlscertificate" "tlskey" "tlsauthority" "tlsmembername" "httptls" "stopdelay" "shutdowntimeout") }}
+{{- $owned := list "storage" "applicationtoken" "applicationtokenfile" "name" "listen" "advertise" "http" "seeds" "datadirectory" "zone" }}
+{{- $owned = concat $owned (list "clustersecret" "tlscertificate" "tlskey" "tlsauthority" "tlsmembername" "httptls" "stopdelay" "shutdowntimeout") }}
 {{- range $name, $_ := $nodes.settings }}
   {{- if has (lower $name) $owned }}
     {{- fail (printf "applicationNodes.settings.%s is managed by the chart. Remove it, and see values.yaml for the values that you can set." $name) }}

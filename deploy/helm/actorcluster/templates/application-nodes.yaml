@@ -58,10 +58,16 @@ spec:
             {{- if $nodes.tlsSecretName }}
             - { name: tls, mountPath: /tls, readOnly: true }
             {{- end }}
+            {{- if $nodes.tokenSecretName }}
+            - { name: actorcluster-token, mountPath: /token, readOnly: true }
+            {{- end }}
             {{- include "actorcluster.items" $nodes.volumeMounts | indent 12 }}
       volumes:
         {{- with $nodes.tlsSecretName }}
         - { name: tls, secret: { secretName: {{ quote . }} } }
+        {{- end }}
+        {{- with $nodes.tokenSecretName }}
+        - { name: actorcluster-token, secret: { secretName: {{ quote . }}, items: [{ key: token, path: token }] } }
         {{- end }}
         {{- include "actorcluster.items" $nodes.volumes | indent 8 }}
 ---
