@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using ActorCluster.Benchmarks;
+using ActorCluster.Benchmarks.Availability;
 using ActorCluster.Benchmarks.Backups;
 using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Dashboards;
@@ -50,6 +51,7 @@ var command = new RootCommand(
 };
 shared.AddTo(command);
 command.Add(FailoverCommand.Make(place));
+command.Add(AvailabilityCommand.Make(place));
 command.Add(GroupsCommand.Make(place));
 command.Add(GroupsCommand.MakeServer());
 command.Add(GrainsCommand.Make(place));

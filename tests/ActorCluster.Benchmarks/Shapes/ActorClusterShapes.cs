@@ -48,6 +48,10 @@ sealed class ActorClusterShapes : IShapeSystem
             _system.Addresses, new ActorClusterClientOptions { RequestTimeout = TimeSpan.FromMinutes(2) }, ct);
     }
 
+    /// <summary>Connects a client that waits only as long as the callers on a node do. The caller disposes it.</summary>
+    public Task<ActorClusterClient> ConnectImpatientlyAsync(CancellationToken ct) =>
+        ActorClusterClient.ConnectAsync(_system.Addresses, new() { RequestTimeout = new ActorClusterOptions().RequestTimeout }, ct);
+
     public async Task<Usage> UsageAsync(CancellationToken ct) => CallMeter.CpuOf(Servers) + await UsageEndpoint.ReadAsync(_usage, ct);
 
     /// <inheritdoc cref="ActorClusterSystem.LeaderCountsAsync"/>

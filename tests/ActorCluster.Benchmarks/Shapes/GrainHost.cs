@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using ActorCluster.Benchmarks.Availability;
 using ActorCluster.Benchmarks.Calls;
 using ActorCluster.Benchmarks.Customers;
 using ActorCluster.Benchmarks.Indexes;
@@ -7,6 +8,7 @@ using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Workflows;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Benchmarks.Shapes;
@@ -29,12 +31,13 @@ static class GrainHost
         var leaseReads = new Option<bool>("--lease-reads");
         var onDisk = new Option<bool>("--grains-on-disk");
         var workflows = new Option<bool>("--workflows");
+        var patients = new Option<bool>("--patients");
         var remote = new Option<bool>("--remote");
         var onlyStorage = new Option<bool>("--only-storage");
         var noStorage = new Option<bool>("--no-storage");
         var command = new Command(Verb)
         {
-            name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows, remote, onlyStorage, noStorage,
+            name, listen, http, seeds, expect, data, partitions, usage, leaseReads, onDisk, workflows, patients, remote, onlyStorage, noStorage,
         };
         var customers = new CustomerHostOptions();
         customers.AddTo(command);
@@ -63,12 +66,18 @@ static class GrainHost
                     if (parsed.GetValue(onDisk)) node.GrainsOn = StatePlace.Disk;
                 });
             if (!parsed.GetValue(onlyStorage)) AddGrains(builder.Services, options, customers.IsEnabled(parsed));
+            if (parsed.GetValue(patients) && !parsed.GetValue(onlyStorage)) AddPatients(builder.Services, new Dependency(parsed.GetValue(data)!));
             if (parsed.GetValue(workflows)) builder.Services.AddWorkflows();
             await builder.Build().RunAsync(ct);
             return 0;
         });
         return command;
     }
+
+    static void AddPatients(IServiceCollection services, Dependency dependency) => services
+        .AddSingleton(dependency)
+        .AddGrain<PatientGrain>()
+        .AddHealthChecks().AddCheck("dependency", () => dependency.IsDown ? HealthCheckResult.Unhealthy() : HealthCheckResult.Healthy());
 
     static void AddGrains(IServiceCollection services, Grains.GrainKindOptions? options, bool hasCustomers)
     {

@@ -17,6 +17,9 @@ sealed record GrainHostSettings
 
     public bool HasWorkflows { get; init; }
 
+    /// <summary>Gets whether the nodes have the grain and the health check of the <c>availability</c> command.</summary>
+    public bool HasPatients { get; init; }
+
     /// <summary>Gets whether the customers, counters and inventories run away from their partitions' leaders.</summary>
     public bool IsRemote { get; init; }
 
@@ -34,6 +37,7 @@ sealed record GrainHostSettings
         if (IsRemote) arguments.Add("--remote");
         if (ApplicationNodes > 0) arguments.Add(isMember ? "--only-storage" : "--no-storage");
         if (HasWorkflows) arguments.Add("--workflows");
+        if (HasPatients) arguments.Add("--patients");
         if (Customers is { } customers) arguments.AddRange(CustomerHostOptions.Arguments(customers, web));
         return [.. arguments];
     }
