@@ -291,6 +291,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
         nested?.Waiter = turn;
         if (nested is not null) add += nested.AddTo;
+        if (timing is { Timeout: { } ownTimeout, IsOneWay: false, IsStream: false }) add += DeadlineSetter(ownTimeout);
         var needsTimeout = timing is { Token: TokenRole.Cancellation, Timeout: null } && ct.CanBeCanceled && turn is null;
         using var linked = LinkDeadlines(turn, timing, ct);
         ct = linked?.Token ?? (turn is null || ct.CanBeCanceled ? ct : turn.Expired);
@@ -335,6 +336,17 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     }
 
     ulong RequestedMsOf(ICallingTurn? turn) => (ulong)(turn?.RequestedAt ?? Time.GetUtcNow()).ToUnixTimeMilliseconds();
+
+    /// <summary>Lets an overloaded grain know when a call with a timeout of its own is abandoned, unless an outer caller stops sooner.</summary>
+    Action<GrainCall> DeadlineSetter(TimeSpan timeout)
+    {
+        var began = Time.GetTimestamp();
+        return call =>
+        {
+            var remainingMs = (uint)Math.Clamp((timeout - Time.GetElapsedTime(began)).TotalMilliseconds, 1, uint.MaxValue);
+            if (call.AwaitedMs == 0 || remainingMs < call.AwaitedMs) call.AwaitedMs = remainingMs;
+        };
+    }
 
     static Action<GrainCall>? TypeArgumentsOf(Type? generic)
     {

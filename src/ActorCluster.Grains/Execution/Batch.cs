@@ -68,6 +68,9 @@ sealed class Batch(BatchKind kind, IReadOnlyList<Invocation> calls, GrainTurns t
     /// <summary>Gets or sets the call whose turn is open.</summary>
     public Invocation? Current { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Gets or sets when it began to wait for a thread, or null if the threads were keeping up.</summary>
+    public long? PostedMs { get; set; }
+
     /// <summary>Gets or sets the work of the latest turn.</summary>
     public UnitOfWork? Work { get; set; }
 

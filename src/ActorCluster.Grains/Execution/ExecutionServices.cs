@@ -41,6 +41,8 @@ sealed class ExecutionServices(NodeContext node)
 
     public BatchExclusions BatchExclusions { get; } = new();
 
+    public Saturation Saturation { get; } = new();
+
     public PendingDeactivations PendingDeactivations { get; } = new();
 
     public CodeScheduler Scheduler { get; } = node.Scheduler;

@@ -14,7 +14,11 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     ReplicatedGrain Grain => turns.Grain;
 
     /// <summary>Runs the turns of a batch, and then passes it to the commit pipeline.</summary>
-    public void Start(Batch batch) => Context.Post(new BatchStart(this, batch));
+    public void Start(Batch batch)
+    {
+        if (services.Scheduler.IsBehind()) batch.PostedMs = services.NowMs;
+        Context.Post(new BatchStart(this, batch));
+    }
 
     /// <summary>Continues the turn of a group's suspended call in its own batch. The handler may have returned meanwhile.</summary>
     public void HandOver(Batch group, Batch rest) => Context.Post(
@@ -111,7 +115,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         if (call.Phase != CallPhase.Running) return;
         var work = batch.Work = turns.BeginWork(batch.Basis, batch.IsRead);
         if (call.DiscardsChanges) work.Abandon();
-        call.Result = SkippedResultOf(call, work, isFirst);
+        call.Result = SkippedResultOf(call, work, isFirst) ?? (isFirst ? ShedResultOf(batch, call) : null);
         if (call.Result is not null)
         {
             if (isFirst) call.Return(default);
@@ -144,6 +148,16 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
             return TurnResult.Of(TransactionFailures.Invalid(
                 $"{work.Grain.Kind}/{work.Grain.Identity} cannot be called after the same transaction has deleted its state"));
         return null;
+    }
+
+    /// <summary>Returns the rejection of a call that has waited too long for its thread. A handler's calls run, because it has done work.</summary>
+    TurnResult? ShedResultOf(Batch batch, Invocation call)
+    {
+        if (batch.PostedMs is not { } postedMs || call.HasChain) return null;
+        var nowMs = services.NowMs;
+        if (call.RemainingMs(nowMs) is not { } remainingMs || !services.Saturation.Rejects(nowMs - postedMs, remainingMs, nowMs)) return null;
+        return TurnResult.Of(Failures.NotExecuted(
+            ErrorCode.Overloaded, $"the node of {Grain.Kind}/{Grain.Identity} has no thread to finish the call in time; retry later or add nodes"));
     }
 
     /// <summary>A read-only handler within a writing turn gets its own copy of the turn's data.</summary>

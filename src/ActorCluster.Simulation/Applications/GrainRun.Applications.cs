@@ -50,6 +50,7 @@ sealed partial class GrainRun
             {
                 WhyUnready = () => process.WhyUnready,
                 ScheduleCode = code => Within(process.LagMicros, code),
+                IsBehind = () => process.LagMicros >= 500_000,
             });
         node.Peers = _running.Values;
         node.Reaches = peer => Nodes.First(other => Running(other) == peer) is { IsPaused: false, Index: var index }

@@ -19,5 +19,8 @@ abstract record NodeRole
 
         /// <summary>Gets the action that queues grain code, or null if that never waits for a thread.</summary>
         public Action<Action>? ScheduleCode { get; init; }
+
+        /// <inheritdoc cref="ActorCluster.Grains.Actors.CodeScheduler.IsBehind"/>
+        public Func<bool> IsBehind { get; init; } = static () => false;
     }
 }

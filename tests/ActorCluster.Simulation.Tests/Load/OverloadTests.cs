@@ -80,6 +80,46 @@ public sealed class OverloadTests : RuleTest
     }
 
     [Fact]
+    public void Calls_with_a_timeout_of_their_own_keep_the_throughput_too() => Run(async () =>
+    {
+        const int HandlerMs = 150;
+        const int Calls = 300;
+        var work = Script(me => me.Delay(HandlerMs));
+        List<Task<Exception?>> calls = [];
+        while (calls.Count < Calls)
+        {
+            calls.Add(Record.ExceptionAsync(() => Probe("hot").Hurried(work)));
+            await Delay(HandlerMs / 3);
+        }
+
+        Assert.InRange((await Task.WhenAll(calls)).Count(failure => failure is null), 0.9 * Calls / 3, Calls);
+    });
+
+    [Theory]
+    [InlineData(2_000, 1)]
+    [InlineData(4_000, 0)]
+    public void A_call_that_gets_its_thread_too_late_does_not_start(int waitMs, int expectedCents)
+    {
+        Options = Options with { ApplicationNodes = 1 };
+        Run(async () =>
+        {
+            await Probe("a").Balance();
+            var host = Cluster.Run.Applications[0]!;
+            host.LagMicros = waitMs * 1000L;
+
+            // The threads stay behind, but a started handler would have the time to finish.
+            var call = Record.ExceptionAsync(() => Probe("a").Add(1));
+            await Delay(100);
+            host.LagMicros = 1_100_000;
+            var failure = await call;
+            host.LagMicros = 0;
+            await Delay(2_000);
+
+            Assert.Equal((expectedCents, expectedCents == 0), (await Probe("a").Balance(), failure is RequestFailedException));
+        });
+    }
+
+    [Fact]
     public void Quick_calls_behind_slow_ones_are_not_rejected() => Run(async () =>
     {
         await Probe("a").Balance();

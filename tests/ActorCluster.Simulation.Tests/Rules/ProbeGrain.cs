@@ -10,6 +10,9 @@ public interface IProbe : IGrain
 
     Task Cancelable(int script, CancellationToken ct);
 
+    [GrainTimeout(3)]
+    Task Hurried(int script);
+
     [ReadOnly]
     Task Reading(int script);
 
@@ -99,6 +102,8 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
     public Task Plain(int script) => scripts[script](this);
 
     public Task Cancelable(int script, CancellationToken ct) => scripts[script](this);
+
+    public Task Hurried(int script) => scripts[script](this);
 
     public Task Reading(int script) => scripts[script](this);
 

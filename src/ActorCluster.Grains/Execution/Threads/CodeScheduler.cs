@@ -18,7 +18,7 @@ sealed record CodeScheduler(Action<Action> Schedule, Action<Task>? Watch = null)
     public Action<Action> ScheduleBackground { get => field ?? Schedule; private init; }
 
     /// <summary>Gets the function that returns whether application code has to wait long for a thread.</summary>
-    public Func<bool> IsBehind { get; private init; } = static () => false;
+    public Func<bool> IsBehind { get; init; } = static () => false;
 
     /// <summary>Gets the options of a task whose continuations must leave the thread that completes it, if there are other threads.</summary>
     public TaskCreationOptions Continuations { get; private init; }
