@@ -116,11 +116,19 @@ public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture
     {
         var run = _client.Workflow<Batches>("all");
         await run.StartAsync(260);
+        for (var entries = 10_000; entries < 50_000; entries += 10_000)
+            await UntilAsync(() => run.GetInfoAsync(), info => info.HistoryLength >= entries);
         await UntilAsync(() => run.GetInfoAsync(), info => info.Status == WorkflowStatus.Paused);
         await using var window = await SignInAsync(AccessRole.Reader, "workflow?name=batches&id=all");
         await window.ShowsAsync("#timeline-pages", "Page 1 of");
-        await window.Page.FillAsync("#timeline [name=page]", "250");
-        await window.ShowsAsync("#timeline-rows", "#24999 step");
+
+        // The page reads the history with 200 consecutive requests, so each timeout covers only a tenth of them.
+        for (var page = 25; page <= 250; page += 25)
+        {
+            await window.Page.FillAsync("#timeline [name=page]", $"{page}");
+            await window.ShowsAsync("#timeline-rows", $"#{(100 * page) - 1} step");
+        }
+
         Assert.Equal(100, await window.Page.Locator("#timeline details").CountAsync());
         await window.Page.SelectOptionAsync("#timeline [name=only]", "errors");
         await window.ShowsAsync("#timeline .name", "Paused");

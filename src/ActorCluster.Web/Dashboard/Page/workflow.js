@@ -79,12 +79,14 @@ export class Workflow {
     this.#history = undefined;
   }
 
-  /** Reads up to the length that the first page reports, so that a busy instance is shown too. */
+  /** Reads up to the length that the first page reports, so that a busy instance is shown too. A long history is drawn as it arrives. */
   async #read(history) {
     await history.readPage();
     const length = history.state.entries;
     while (history === this.#history && history.length < Math.min(length, history.state.entries)) {
       say($('#workflow-said'), `Reading entry ${count(history.length + 1)} of ${count(length)} …`);
+      // A restart empties the history. The earlier rows stay until new ones replace them, so that they remain expanded.
+      if (history.length > 0) this.#timeline.draw();
       await history.readPage();
     }
   }
