@@ -15,7 +15,11 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, background, clusters, cores, packages, processes]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -24,7 +28,8 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - uses: actions/cache@v4
+        if: matrix.part == 'packages'
         with:
           path: ~/.cache/actorcluster/releases
           key: releases-${{ runner.os }}-${{ hashFiles('.ci/release', 'tests/ActorCluster.Rollout.Tests/ReleaseUpgradeTests.cs') }}
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
