@@ -98,6 +98,23 @@ public sealed class GracefulStopTests : FailoverTest
     });
 
     [Fact]
+    public void G7_A_short_reentrant_call_that_has_committed_a_change_finishes() => Run(async () =>
+    {
+        await Probe("a").Balance();
+        var call = Probe("a").Interleaved(Script(async me =>
+        {
+            me.State.Cents++;
+            await me.Delay(900);
+            me.State.Cents++;
+        }));
+        while (Cluster.State<Money>("subject", "a").Cents == 0) await Delay(10);
+
+        await TransferAsync(TimeSpan.FromSeconds(60));
+        await call;
+        Assert.Equal(2, await SettledAsync("a"));
+    });
+
+    [Fact]
     public void G7_An_application_node_waits_for_the_call_of_a_stateless_worker()
     {
         Options = Options with { ApplicationNodes = 1 };
