@@ -72,14 +72,9 @@ public class HandlersAtCompileTimeTests
         }
     }
 
-    static CSharpCompilation Compile(string source)
-    {
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(
-            path => MetadataReference.CreateFromFile(path));
-        return CSharpCompilation.Create(
-            $"cart{Guid.NewGuid():N}",
-            [CSharpSyntaxTree.ParseText(source)],
-            references,
-            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
-    }
+    static CSharpCompilation Compile(string source) => CSharpCompilation.Create(
+        $"cart{Guid.NewGuid():N}",
+        [CSharpSyntaxTree.ParseText(source)],
+        PlatformAssemblies.References,
+        new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
 }

@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using ActorCluster.Generator;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace ActorCluster.Manual.Tests;
 
@@ -21,6 +23,13 @@ public partial class SnippetTests
         "Microsoft.Extensions.DependencyInjection",
     ];
 
+    static readonly ImmutableArray<DiagnosticAnalyzer> Analyzers =
+    [
+        .. typeof(TypedGrainGenerator).Assembly.GetTypes()
+            .Where(type => type.IsDefined(typeof(DiagnosticAnalyzerAttribute), inherit: false))
+            .Select(type => (DiagnosticAnalyzer)Activator.CreateInstance(type)!),
+    ];
+
     /// <summary>Gets the guides that have a context. Message.cs is a part of every context.</summary>
     public static TheoryData<string> Pages => new(
         Directory.GetFiles(Path.Combine(Repository.Root, "tests/ActorCluster.Manual.Tests/Snippets"))
@@ -28,7 +37,7 @@ public partial class SnippetTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void Every_snippet_compiles(string page)
+    public async Task Every_snippet_compiles(string page)
     {
         var snippets = Snippet().Matches(Repository.Read($"docs/guides/{page}.md")).Select(snippet => snippet.Groups["text"].Value).ToList();
         var left = snippets.ToList();
@@ -41,14 +50,16 @@ public partial class SnippetTests
         });
         Assert.True(left.Count == 0, $"docs/guides/{page}.md has snippets without a place in Snippets/{page}.cs:\n{string.Join('\n', left)}");
 
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(
-            path => MetadataReference.CreateFromFile(path));
         var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable);
         var usings = string.Concat(Usings.Select(name => $"global using {name};\n"));
-        var compilation = CSharpCompilation.Create(
-            page, new[] { usings, Around("Message"), source }.Select(text => CSharpSyntaxTree.ParseText(text)), references, options);
+        var trees = new[] { usings, Around("Message"), source }.Select(text => CSharpSyntaxTree.ParseText(text));
+        var compilation = CSharpCompilation.Create(page, trees, PlatformAssemblies.References, options);
         CSharpGeneratorDriver.Create(new TypedGrainGenerator()).RunGeneratorsAndUpdateCompilation(compilation, out var result, out _);
-        Assert.Empty(result.GetDiagnostics().Where(problem => problem.Severity == DiagnosticSeverity.Error));
+        var problems = await result.WithAnalyzers(Analyzers).GetAllDiagnosticsAsync();
+
+        // A snippet omits code, which causes compiler warnings. It must not cause a warning of ours.
+        Assert.DoesNotContain(problems, problem =>
+            problem.Severity == DiagnosticSeverity.Error || !problem.Id.StartsWith("CS", StringComparison.Ordinal));
     }
 
     static string Around(string name) => Repository.Read($"tests/ActorCluster.Manual.Tests/Snippets/{name}.cs");

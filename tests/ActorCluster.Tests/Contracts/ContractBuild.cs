@@ -15,14 +15,8 @@ sealed record ContractBuild(IReadOnlyList<Diagnostic> Diagnostics, string Writte
     const string Usings = "using System; using System.Collections.Generic; using System.Text.Json.Serialization; using System.Threading.Tasks; "
         + "using System.Linq; using ActorCluster; using ActorCluster.Grains; using Microsoft.Extensions.DependencyInjection; ";
 
-    static readonly MetadataReference[] References =
-    [
-        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Select(path => MetadataReference.CreateFromFile(path)),
-    ];
-
     public static CSharpCompilation Compile(string source, string name = "shop") => CSharpCompilation.Create(
-        name, [CSharpSyntaxTree.ParseText(Usings + source, path: "Shop.cs")], References,
+        name, [CSharpSyntaxTree.ParseText(Usings + source, path: "Shop.cs")], PlatformAssemblies.References,
         new(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
 
     /// <summary>Returns the contract file after an update, which must succeed.</summary>

@@ -8,9 +8,6 @@ namespace ActorCluster.Tests.Observers;
 
 public sealed class ObserverGeneratorTests
 {
-    static readonly MetadataReference[] References =
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(p => MetadataReference.CreateFromFile(p))];
-
     [Theory]
     [InlineData("Task<int> Ask();", "must return void, Task or ValueTask")]
     [InlineData("int Count { get; }", "only methods")]
@@ -31,7 +28,7 @@ public sealed class ObserverGeneratorTests
     static IEnumerable<Diagnostic> Compile(string source)
     {
         var compilation = CSharpCompilation.Create(
-            "views", [CSharpSyntaxTree.ParseText($"using ActorCluster; using System.Threading.Tasks; {source}")], References,
+            "views", [CSharpSyntaxTree.ParseText($"using ActorCluster; using System.Threading.Tasks; {source}")], PlatformAssemblies.References,
             new(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
         CSharpGeneratorDriver.Create(new ObserverGenerator(), new RoundTripGenerator())
             .RunGeneratorsAndUpdateCompilation(compilation, out var result, out var reported);

@@ -245,9 +245,8 @@ public class GeneratorTests
               }
             }
             """;
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(
-            path => MetadataReference.CreateFromFile(path));
-        return CSharpCompilation.Create("shop", [CSharpSyntaxTree.ParseText(source)], references, new(OutputKind.DynamicallyLinkedLibrary));
+        return CSharpCompilation.Create(
+            "shop", [CSharpSyntaxTree.ParseText(source)], PlatformAssemblies.References, new(OutputKind.DynamicallyLinkedLibrary));
     }
 
     sealed class Text(string text) : AdditionalText
