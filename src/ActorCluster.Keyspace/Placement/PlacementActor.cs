@@ -28,6 +28,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
 
     /// <summary>The reported loads, kept on every node that may become the coordinator's leader.</summary>
     readonly LoadBook _loads = new();
+    readonly EarlierLoads _earlier = new();
     (MembershipSnapshot? Members, long Loads, bool MayEvenOut) _leftAlone;
     (PartitionMap Map, PartitionMapView View)? _viewed;
     int _looks;
@@ -66,6 +67,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
                 _timer = services.Time.CreateTimer(_ => root.Send(self, Look.Instance), null, services.Every, services.Every);
                 break;
             case Look:
+                _earlier.Check(_loads.Loads);
                 Plan(context);
                 break;
             case ReplicasSettled settled:
@@ -117,7 +119,8 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
     /// <summary>Runs the policy. It is a pure function, so it is not run again on inputs that produced no plan.</summary>
     PartitionMap? PlanFor(MembershipSnapshot members, PartitionMapView map, bool isMeasured, bool mayEvenOut)
     {
-        if (ReferenceEquals(_leftAlone.Members, members) && (_leftAlone.Loads, _leftAlone.MayEvenOut) == (_loads.Version, mayEvenOut)) return null;
+        var version = _loads.Version + _earlier.Version;
+        if (ReferenceEquals(_leftAlone.Members, members) && (_leftAlone.Loads, _leftAlone.MayEvenOut) == (version, mayEvenOut)) return null;
         var staying = members.Members.Values.Where(m => m.CommittedState is MemberState.Up or MemberState.Joining).ToList();
 
         // A diskless member gets replicas only if there are too few others.
@@ -125,8 +128,8 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         var standing = staying.ToDictionary(m => m.Uid, m => m.State == MemberState.Up && !(hasEnoughDisks && m.Node.IsDiskless));
         var leaving = members.Members.Values.Where(m => m.CommittedState == MemberState.Leaving).Select(m => m.Uid).ToHashSet();
         var zones = members.Members.Values.ToDictionary(m => m.Uid, m => m.Node.Zone);
-        var plan = _policy.Plan(map, standing, leaving, zones, isMeasured ? _loads.Loads : null, mayEvenOut);
-        if (plan is null) _leftAlone = (members, _loads.Version, mayEvenOut);
+        var plan = _earlier.Confirm(_loads.Loads, loads => _policy.Plan(map, standing, leaving, zones, isMeasured ? loads : null, mayEvenOut));
+        if (plan is null) _leftAlone = (members, version, mayEvenOut);
         return plan;
     }
 

@@ -30,10 +30,13 @@ sealed class Work(IReadOnlyDictionary<uint, PartitionLoad> loads, int replicatio
     /// <summary>Returns the size of one copy of a partition, in bytes.</summary>
     public long StateBytes(uint partition) => loads.TryGetValue(partition, out var load) ? (long)load.StateBytes : 0;
 
-    /// <summary>Returns how much more work than another node a node must have to trigger rebalancing.</summary>
+    /// <summary>
+    /// Returns how much more work than another node a node must have to trigger rebalancing. Partitions rarely divide evenly among the nodes, so the
+    /// tolerance comes on top of the load of an average partition.
+    /// </summary>
     /// <param name="work">The node's work.</param>
     /// <param name="partitions">The node's number of partitions.</param>
-    public static double Margin(double work, int partitions) => 2 + (Tolerance * (work - partitions));
+    public static double Margin(double work, int partitions) => 2 + ((Tolerance + (1.0 / Math.Max(1, partitions))) * (work - partitions));
 
     /// <summary>
     /// Returns whether moving part of a node's work is worthwhile. The parts that make up most of a node's work are at least half its mean size, so a
