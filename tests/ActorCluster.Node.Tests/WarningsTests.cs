@@ -2,6 +2,7 @@ using ActorCluster.Hosting;
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Web.Admin;
 using ActorCluster.Protocol;
@@ -105,22 +106,6 @@ public sealed class WarningsTests
         }
     }
 
-    [Fact]
-    public void A_write_that_hangs_before_its_sync_raises_the_slow_disk_warning_until_it_returns()
-    {
-        var time = new ManualTime();
-        var disk = new SlowLog(time) { Takes = TimeSpan.FromSeconds(2) };
-        using var log = new TimedLog(disk, time);
-        var condition = DiskConditions.Slow(() => log.SyncTime);
-        string? whileHanging = null;
-        disk.WhileSyncing = () => whileHanging = condition.Look(false);
-
-        log.Append([]);
-
-        Assert.Contains("its disk is slow", whileHanging, StringComparison.Ordinal);
-        Assert.Null(condition.Look(true));
-    }
-
     /// <summary>Many members have default implementations, so the compiler would not report a missing one.</summary>
     [Fact]
     public void The_timed_log_forwards_every_call() =>
@@ -144,6 +129,30 @@ public sealed class WarningsTests
         files.Delete("other/file");
         await log.SaysAsync("Information: n1: warning cleared: its disk is full");
         Assert.Empty(node.Warnings);
+    }
+
+    /// <summary>The log has its reserve, but the node cannot save the next view of the cluster.</summary>
+    [Fact]
+    public async Task A_node_whose_disk_has_no_free_byte_warns_and_keeps_running()
+    {
+        var files = new InMemoryFileSystem(160 * MiB);
+        var log = new LogLines();
+        await using var node = new ClusterNode(RunningNode.Alone("n1", "data"), new ClusterNodeSetup { Files = files, Loggers = log });
+        await node.StartAsync();
+        await node.Joined.WaitAsync(TimeSpan.FromSeconds(60));
+        files.CreateDirectory("other");
+        using (var other = files.Open("other/file", FileOpening.Create))
+        {
+            for (var step = 128 * MiB; step > 0; step /= 2)
+                Assert.True(Record.Exception(() => other.Preallocate(other.Length + step)) is null or DiskFullException);
+        }
+
+        var change = MapEdits.Lead(node.Keyspace.Map!, partition: 0, node.Uid).Command!;
+        Assert.Null((await node.MapChanges.AskAsync(change, CancellationToken.None)).Failure);
+
+        await await Task.WhenAny(log.SaysAsync("Warning: n1: its disk is full"), node.Failed);
+        files.Delete("other/file");
+        await await Task.WhenAny(log.SaysAsync("Information: n1: warning cleared: its disk is full"), node.Failed);
     }
 
     [Fact]
@@ -171,7 +180,7 @@ public sealed class WarningsTests
             "join_rejected", "log_long", "memory_full", "native_library_missing", "open_files", "peer_quarantined", "peer_unreachable",
             "restore_unfinished", "seeds_unreadable", "snapshot_failing", "suspect", "time_zone_missing", "udp_unavailable", "unserved_grains",
             "topic_keys_parked", "topic_nearly_full", "grain_crashes", "diskless_majority", "deliveries_held", "restore_abandoned",
-            "application_crashes", "application_impaired", "kinds_contested",
+            "application_crashes", "application_impaired", "kinds_contested", "impaired",
         ];
         string[] expected = [.. inactive.Select(condition => $"{condition}\"}} 0"), "partition_full\"} 1"];
         Assert.Equal(expected.Order(StringComparer.Ordinal), measured.Order(StringComparer.Ordinal));
@@ -193,7 +202,9 @@ public sealed class WarningsTests
 
         public long SizeBytes => 0;
 
-        public void Append(IReadOnlyList<LogWrite> batch) => Sync();
+        public void Append(IReadOnlyList<LogWrite> batch)
+        {
+        }
 
         public void Sync()
         {

@@ -15,7 +15,7 @@ public class ProtobufJsonTests
             """{"clusterId":"c1","view":7,"members":["""
             + """{"uid":"00000000000000ab","name":"n1","address":"","httpAddress":"","state":"Up","incarnation":18446744073709551615,"view":"""
             + """0,"evidence":"","replicas":0,"leads":0,"coordinatorVoter":true,"note":"","version":"","systemId":"","kinds":[],"roles":["""
-            + """],"zone":"","capability":0}],"answeredBy":"n1","waitingFor":[],"formed":true,"capability":"""
+            + """],"zone":"","capability":0,"impaired":""}],"answeredBy":"n1","waitingFor":[],"formed":true,"capability":"""
             + """0,"stopping":"","answeredByUid":"-","lacking":[],"removal":""}""",
             ProtobufJson.ToText(members));
     }

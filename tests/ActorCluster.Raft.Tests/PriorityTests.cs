@@ -37,6 +37,23 @@ public sealed class PriorityTests
         Assert.False(world.Core(world.Leader.Uid).TransferIfCaughtUp(new NodeUid(2)));
     }
 
+    /// <summary>An impaired node lets the calls of a partition finish before it requests the transfer.</summary>
+    [Fact]
+    public void A_leader_that_does_not_yield_keeps_its_leadership_until_a_transfer_is_requested()
+    {
+        var world = World.OfVoters(3);
+        world.Elect(2);
+        world.Tick(2, 3);
+        world.Stabilize();
+        world.Core(2).ChangePriority(0, yields: false);
+        world.Tick(2, 1);
+        world.Stabilize();
+        Assert.Equal(2ul, world.Leader!.Uid);
+        Assert.True(world.Core(2).TransferIfCaughtUp(new NodeUid(3)));
+        world.Stabilize();
+        Assert.Equal(3ul, world.Leader!.Uid);
+    }
+
     /// <summary>An explicit transfer goes to its target regardless of priority, as when a node stops.</summary>
     [Fact]
     public void A_requested_transfer_goes_to_the_specified_replica()

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using System.Net;
+using ActorCluster.Raft;
 
 namespace ActorCluster.Tests;
 
 public class LinkWarningTests
 {
     [Fact]
-    public async Task A_node_that_cannot_connect_to_an_active_member_warns_until_it_can()
+    public async Task A_node_that_cannot_connect_to_an_active_member_warns_until_it_can_and_the_third_node_leads()
     {
         var relays = new ConcurrentDictionary<string, Lazy<TcpRelay>>(StringComparer.Ordinal);
         TcpRelay RelayTo(string address) => relays.GetOrAdd(address, static target => new(() => new TcpRelay(IPEndPoint.Parse(target)))).Value;
@@ -19,6 +20,10 @@ public class LinkWarningTests
             relay.Cut();
             await cluster.Nodes[0].WarnsAsync("it cannot connect to n2");
             Assert.DoesNotContain(cluster.Nodes[2].Warnings, warning => warning.Contains("cannot connect", StringComparison.Ordinal));
+            await cluster.Nodes[0].WarnsAsync("its link to n2 is down");
+            await cluster.Nodes[1].WarnsAsync("its link to n1 is down");
+            await UntilAsync(
+                () => cluster.Nodes[2].Groups.All(group => group.Status.Role == RaftRole.Leader), () => cluster.Nodes[2].Members().ToString());
             relay.Repair();
             await cluster.Nodes[0].StopsWarningAsync("cannot connect");
         }

@@ -125,13 +125,16 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
 
         // A diskless member gets replicas only if there are too few others.
         var hasEnoughDisks = staying.Count(m => !m.Node.IsDiskless) >= map.ReplicationFactor;
-        var standing = staying.ToDictionary(m => m.Uid, m => m.State == MemberState.Up && !(hasEnoughDisks && m.Node.IsDiskless));
+        var standing = staying.ToDictionary(m => m.Uid, m => CanStore(m) && !(hasEnoughDisks && m.Node.IsDiskless));
         var leaving = members.Members.Values.Where(m => m.CommittedState == MemberState.Leaving).Select(m => m.Uid).ToHashSet();
         var zones = members.Members.Values.ToDictionary(m => m.Uid, m => m.Node.Zone);
         var plan = _earlier.Confirm(_loads.Loads, loads => _policy.Plan(map, standing, leaving, zones, isMeasured ? loads : null, mayEvenOut));
         if (plan is null) _leftAlone = (members, version, mayEvenOut);
         return plan;
     }
+
+    static bool CanStore(Member member) =>
+        member is { State: MemberState.Up, Impairment: not (Impairment.DiskFull or Impairment.LogStalled) };
 
     void Settle(IContext context, ReplicasSettled settled)
     {

@@ -88,8 +88,8 @@ sealed partial class HandoverGate
     }
 
     /// <summary>Transfers the leadership of one partition to a node, after the calls in progress.</summary>
-    public Task TransferAsync(PartitionReplica replica, NodeUid to, TimeProvider time) =>
-        RunAsync(replica.Partition.Id, time, () => replica.Group.TransferLeadershipAsync(to));
+    public Task TransferAsync(PartitionReplica replica, NodeUid to, TimeProvider time, bool isUrgent = false) =>
+        RunAsync(replica.Partition.Id, time, () => replica.Group.TransferLeadershipAsync(to), isUrgent);
 
     /// <summary>Transfers all leaderships of a node, each as soon as the calls of its own partition have ended.</summary>
     /// <param name="raft">The node's groups.</param>

@@ -27,10 +27,8 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
 
     /// <summary>The transfers with which this node has tried to leave a group that the map moves away from it.</summary>
     readonly Dictionary<GroupId, (ulong ReplicasVersion, Task Transfer)> _leaving = [];
-    readonly Dictionary<GroupId, Task> _balancing = [];
 
-    readonly LeaderBalance _balance = new(services.Options.LeaderBalance);
-    readonly long _startedAt = services.Time.GetTimestamp();
+    readonly LeaderTransfers _transfers = new(services.State, services.Options.LeaderBalance, services.Time);
 
     /// <summary>The groups that this node leads.</summary>
     public IEnumerable<GroupId> Led => _led.Keys;
@@ -70,20 +68,8 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         foreach (var group in _led.Keys.ToArray()) End(context, group);
     }
 
-    /// <summary>Transfers leadership of partitions to the preferred leaders in the map.</summary>
-    public void Balance()
-    {
-        if (services.State.Map is not { } map) return;
-        var now = (long)services.Time.GetElapsedTime(_startedAt).TotalMilliseconds;
-        var led = _led.Keys.Select(map.ByGroup).OfType<PartitionView>();
-        foreach (var (partition, to) in _balance.Decide(now, services.State.Self, led, IsUp))
-        {
-            // A transfer can wait for slow calls for longer than the balancer's interval.
-            if (_balancing.GetValueOrDefault(partition.Group) is { IsCompleted: false }) continue;
-            if (services.State.Replica(partition.Group) is { } replica)
-                _balancing[partition.Group] = services.State.Handovers.TransferAsync(replica, to, services.Time);
-        }
-    }
+    /// <summary>Transfers leadership of partitions to the nodes that should lead them.</summary>
+    public void Balance() => _transfers.Start(_led.Keys);
 
     /// <summary>
     /// Reconciles the members of each group that this node leads with the map, whatever they currently are: leaders change, and a group that was
@@ -122,13 +108,11 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         if (_leaving.TryGetValue(partition.Group, out var tried) && tried.ReplicasVersion == partition.ReplicasVersion)
             return !tried.Transfer.IsCompleted;
 
-        var heir = partition.Replicas.Intersect(replica.Group.Status.Voters).FirstOrDefault(IsUp);
-        if (heir.IsNone) return false;
-        _leaving[partition.Group] = (partition.ReplicasVersion, services.State.Handovers.TransferAsync(replica, heir, services.Time));
+        var heirs = partition.Replicas.Intersect(replica.Group.Status.Voters).Select(services.State.Members.Find);
+        if (heirs.Where(member => member is { State: MemberState.Up }).MinBy(member => member!.IsImpaired) is not { } heir) return false;
+        _leaving[partition.Group] = (partition.ReplicasVersion, services.State.Handovers.TransferAsync(replica, heir.Uid, services.Time));
         return true;
     }
-
-    bool IsUp(NodeUid node) => services.State.Members.Find(node) is { State: MemberState.Up };
 
     /// <summary>
     /// Returns whether the voters match the planned replicas. Called several times per second for every partition that this node leads.
@@ -178,7 +162,7 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         {
             _led.Remove(group);
             _leaving.Remove(group);
-            _balancing.Remove(group);
+            _transfers.End(group);
             context.System.Root.Stop(led.Grain);
             Publish(context, group, led.Term, leads: false);
         }

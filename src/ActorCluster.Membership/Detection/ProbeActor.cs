@@ -16,7 +16,6 @@ sealed class ProbeActor(
     PID membership,
     MonotonicClock clock,
     Func<uint> membershipIdleMs,
-    Func<uint> logStalledMs,
     UdpProbes? udp,
     MembershipLinks links) : IActor
 {
@@ -90,7 +89,6 @@ sealed class ProbeActor(
                         Incarnation = _incarnation,
                         Sequence = probe.Sequence,
                         ActorsIdleMs = membershipIdleMs(),
-                        LogStalledMs = logStalledMs(),
                     });
                 break;
             case IndirectProbe probe when _members?.Find(new NodeUid(probe.Target)) is { State: not MemberState.Removed } target:

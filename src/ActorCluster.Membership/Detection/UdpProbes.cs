@@ -44,7 +44,6 @@ public sealed class UdpProbes : IDisposable
     readonly NodeUid _self;
     readonly Socket _socket;
     readonly Func<long> _nowMs;
-    readonly Func<uint> _logStalledMs;
     readonly Action<IMessage> _deliver;
     readonly ProbeRelay<(ulong Uid, IPEndPoint At)> _relay;
     readonly Thread _thread;
@@ -57,12 +56,11 @@ public sealed class UdpProbes : IDisposable
     long _failedSends;
     int _undelivered;
 
-    UdpProbes(NodeUid self, Socket socket, Func<long> nowMs, Func<uint> logStalledMs, Action<IMessage> deliver)
+    UdpProbes(NodeUid self, Socket socket, Func<long> nowMs, Action<IMessage> deliver)
     {
         _self = self;
         _socket = socket;
         _nowMs = nowMs;
-        _logStalledMs = logStalledMs;
         _deliver = deliver;
         _relay = new ProbeRelay<(ulong, IPEndPoint)>(self);
         _actorsAtMs = nowMs();
@@ -74,22 +72,19 @@ public sealed class UdpProbes : IDisposable
     /// <param name="self">This node's uid.</param>
     /// <param name="at">The endpoint to listen on, which is the node's cluster address.</param>
     /// <param name="nowMs">A thread-safe monotonic clock in milliseconds, used to time the actors' progress and the nacks.</param>
-    /// <param name="logStalledMs">
-    /// Returns how long writes have been waiting for the node's log. It runs on the probe thread, so it must not block.
-    /// </param>
     /// <param name="deliver">
     /// Receives each <see cref="ProbeAck"/> and <see cref="ProbeNack"/> on the probe thread, and must only post it. Every delivery must be followed
     /// by a call to <see cref="Delivered"/>.
     /// </param>
     /// <exception cref="SocketException">The port cannot be bound.</exception>
-    public static UdpProbes Open(NodeUid self, IPEndPoint at, Func<long> nowMs, Func<uint> logStalledMs, Action<IMessage> deliver)
+    internal static UdpProbes Open(NodeUid self, IPEndPoint at, Func<long> nowMs, Action<IMessage> deliver)
     {
         var socket = new Socket(at.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { ReceiveTimeout = WakeMs };
         try
         {
             if (at.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true; // as the cluster port's TCP listener is
             socket.Bind(at);
-            return new UdpProbes(self, socket, nowMs, logStalledMs, deliver);
+            return new UdpProbes(self, socket, nowMs, deliver);
         }
         catch
         {
@@ -97,6 +92,11 @@ public sealed class UdpProbes : IDisposable
             throw;
         }
     }
+
+    /// <summary>Opens the socket. Probes no longer report a stalled log, so <paramref name="logStalledMs"/> is ignored.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static UdpProbes Open(NodeUid self, IPEndPoint at, Func<long> nowMs, Func<uint> logStalledMs, Action<IMessage> deliver) =>
+        Open(self, at, nowMs, deliver);
 
     public IPEndPoint LocalEndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 
@@ -238,7 +238,6 @@ public sealed class UdpProbes : IDisposable
                         Incarnation = peers.Incarnation,
                         Sequence = datagram.Probe.Sequence,
                         ActorsIdleMs = IdleMs(),
-                        LogStalledMs = _logStalledMs(),
                     },
                 });
             case ProbeDatagram.BodyOneofCase.Indirect when peers.Members.TryGetValue(datagram.Indirect.Target, out var target):

@@ -1,4 +1,5 @@
 using ActorCluster.Protocol.Membership;
+using ActorCluster.Raft.Storage;
 using Google.Protobuf;
 using Proto;
 
@@ -45,6 +46,10 @@ sealed partial class MembershipActor
         context.ReenterAfter(Task.Run(() => _store.SaveView(view.ToByteArray())), saving =>
         {
             _keepingView = false;
+
+            // The previous view is intact, and only a restart needs the new one, so the next tick can retry.
+            _service.LacksSpaceForView = saving.Exception?.GetBaseException() is DiskFullException;
+            if (_service.LacksSpaceForView) return;
             _keptView = view.View;
             if (saving.Exception is { } failure) _service.Fail(failure.GetBaseException()); // the disk failed a write
         });

@@ -40,6 +40,7 @@ sealed partial class MembershipActor : IActor
     PID? _probe;
     MembershipSnapshot? _published;
     NodeLoad? _load;
+    NodeFitness? _fitness;
     long _nextLoad;
     long? _gossipedAt;
     long _nextStrangers;
@@ -87,9 +88,10 @@ sealed partial class MembershipActor : IActor
             case GetTopology: OnGetTopology(context); break;
             case Answered answered: OnAnswered(answered); break;
             case Observed observed: _table.Observe(observed.Subject, observed.Incarnation, observed.Reachability, observed.Evidence); break;
+            case FitnessChanged changed: OnFitnessChanged(changed.Report); break;
             case ViewApplied applied: OnViewApplied(context, applied.View); break;
             case AnnounceStop: OnStop(context); break;
-            case LiftQuarantine lift: context.Respond(new QuarantineLifted(_quarantine.Lift(lift.Address, "lifted manually"))); break;
+            case QuarantineLift lift: context.Respond(new QuarantineLiftResult(_quarantine.Lift(lift.Address, "lifted manually"))); break;
             default: return;
         }
 
@@ -107,7 +109,6 @@ sealed partial class MembershipActor : IActor
                     context.Self,
                     _clock,
                     _service.MembershipIdleMs,
-                    _service.LogStalledMs,
                     _service.Udp,
                     _links)),
             ProbeActor.Name);
@@ -144,6 +145,7 @@ sealed partial class MembershipActor : IActor
         _gossip.SetSelf(_self);
         var words = _self.Clone();
         words.Load = _load;
+        words.Fitness = _fitness;
         _table.SetSelf(words);
     }
 
@@ -157,14 +159,16 @@ sealed partial class MembershipActor : IActor
         SpeakOfSelf();
     }
 
-    /// <summary>
-    /// Reports a stalled log. A node whose disk hangs can still communicate but can do nothing else. It reports the stall itself, because it would
-    /// otherwise have to refute what other members' probes found.
-    /// </summary>
-    void CheckLog()
+    void OnFitnessChanged(NodeFitness? report)
     {
-        var stalledMs = _service.LogStalledMs();
-        _table.SetLogStall(stalledMs > _options.Detector.MaxStallMs ? stalledMs : 0);
+        // A node that has announced its stop must not report that it is reachable again.
+        if (_stop is not null) return;
+        if (IsStalled(report) != IsStalled(_fitness))
+            _service.Publish(IsStalled(report) ? new LogStandsStill(ImpairmentText.Of(report, _table.Snapshot)) : new LogGoesOn());
+        _fitness = report;
+        SpeakOfSelf();
+
+        static bool IsStalled(NodeFitness? fitness) => fitness is { Impairment: Impairment.LogStalled, IsRecovering: false };
     }
 
     void OnTick(IContext context)
@@ -185,7 +189,6 @@ sealed partial class MembershipActor : IActor
         if (_coordinator.IsLeader) _isRecalled = false;
         if (!_isRecalled) RejoinIfRemoved();
         CheckLoad(now);
-        CheckLog();
         RequestJoin(context, now);
         if (_table.ClusterId.Length == 0) return;
         if (_gossipedAt is not { } last || now - last >= _quiet.GossipIntervalMs(_options.Gossip.IntervalMs))

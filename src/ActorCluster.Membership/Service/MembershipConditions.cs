@@ -1,4 +1,3 @@
-using ActorCluster.Links;
 using ActorCluster.Raft.Actors;
 
 namespace ActorCluster.Membership.Actors;
@@ -6,22 +5,17 @@ namespace ActorCluster.Membership.Actors;
 /// <summary>The warnings about a node's contact with the other members.</summary>
 static class MembershipConditions
 {
-    public static NodeCondition[] Of(MembershipService membership, NodeLinks links, TimeProvider time)
-    {
-        var broken = new BrokenLinks(() => membership.Current, links, time);
-        return
-        [
-            new("peer_unreachable", _ => broken.Check()),
-            new("join_rejected", _ => membership.JoinProblem is { } problem ? $"the cluster rejects its request to join: {problem}" : null),
-            new("peer_quarantined", _ => membership.Quarantined is [var first, ..]
-                ? $"the process at {first.Address} is in quarantine: {first.Reason}"
-                : null),
-            new("seeds_unreadable", _ => CheckSeeds(membership.Seeds)),
-            new("udp_unavailable", _ => membership.UdpProblem is { } problem
-                ? $"it cannot open its UDP port ({problem}), so other members may mistake a busy thread pool for a crash"
-                : null),
-        ];
-    }
+    public static NodeCondition[] Of(MembershipService membership) =>
+    [
+        new("join_rejected", _ => membership.JoinProblem is { } problem ? $"the cluster rejects its request to join: {problem}" : null),
+        new("peer_quarantined", _ => membership.Quarantined is [var first, ..]
+            ? $"the process at {first.Address} is in quarantine: {first.Reason}"
+            : null),
+        new("seeds_unreadable", _ => CheckSeeds(membership.Seeds)),
+        new("udp_unavailable", _ => membership.UdpProblem is { } problem
+            ? $"it cannot open its UDP port ({problem}), so other members may mistake a busy thread pool for a crash"
+            : null),
+    ];
 
     /// <summary>A member does not read its seeds again while it is in contact with others, so the warning would never clear without this.</summary>
     static string? CheckSeeds(SeedList seeds)

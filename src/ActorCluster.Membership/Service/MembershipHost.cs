@@ -133,6 +133,7 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
     public void MakeMembership(ActorSystem system, MembershipOptions options, IEnumerable<ICoordinatorPart> parts)
     {
         Links.IntroduceAs(system.Address, system.Id);
+        options = options with { IsDiskFull = () => _writer!.IsShortOfSpace };
         Membership = new MembershipService(
             system, Links, Identity, options, StartCoordinator, parts, time, Chance(), loggers, _nodes, () => Raft!.ForgetAsync(GroupId.Coordinator));
         Watch(Membership.Failed);
@@ -147,13 +148,14 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
             system, Links, Identity.Uid, Identity.Incarnation, _writer!, _storage.Snapshots, _snapshots!, _nodes,
             options with { Snapshots = snapshots }, time, Chance(), loggers);
         Watch(Raft.Failed);
+        Membership.Changed += members => Raft.SetImpaired(members.Find(members.Self) is { IsImpaired: true });
         Warnings = new NodeWarnings(name, time, _logger);
+        Warnings.Watch(FitnessConditions.Of(Membership, Links));
         Warnings.Watch(
-            DiskConditions.Full(() => Raft.IsDiskFull),
             DiskConditions.Slow(() => _log!.SyncTime),
             DiskConditions.LongLog(() => _log!.SizeBytes, _logLimit));
         Warnings.Watch(ReplicaConditions.Of(Raft));
-        Warnings.Watch(MembershipConditions.Of(Membership, Links, time));
+        Warnings.Watch(MembershipConditions.Of(Membership));
     }
 
     /// <summary>Transfers leadership of the groups that this node leads, then stops its groups.</summary>

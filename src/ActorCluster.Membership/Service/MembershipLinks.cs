@@ -59,6 +59,10 @@ sealed class MembershipLinks(NodeLinks links, IRootContext root)
             // A node cannot join on behalf of another, because a newer incarnation in such a request would terminate the running one.
             case JoinRequest join when join.Node?.Address != from.Address: return Refuse($"the join request from {from} is for a different node");
             case JoinRequest or LeaveRequest or RemoveRequest or HistoryRequest: break;
+            case Ping:
+                // A call also waits in the queue of the thread pool.
+                await Task.Yield();
+                return Wrap(new Ping());
             default: return Refuse($"{question.Membership.BodyCase} is not a valid request");
         }
 

@@ -15,6 +15,7 @@ sealed class MembershipMetrics : IDisposable
 
     static readonly ActivitySource Source = new(MeterName);
     static readonly MemberState[] States = [MemberState.Joining, MemberState.Up, MemberState.Leaving, MemberState.Unreachable, MemberState.Removed];
+    static readonly Impairment[] Impairments = [Impairment.DiskFull, Impairment.LogStalled, Impairment.LinkDown, Impairment.Slow];
 
     static readonly string[] EventKinds =
         [.. typeof(MembershipEvent).Assembly.GetTypes().Where(t => t.IsSubclassOf(typeof(MembershipEvent))).Select(t => t.Name)];
@@ -48,6 +49,8 @@ sealed class MembershipMetrics : IDisposable
         ShowAll();
         _meter.CreateObservableGauge(
             "actorcluster.membership.members", () => Members(current()), "{member}", "Members by `state`, as this node sees them");
+        _meter.CreateObservableGauge(
+            "actorcluster.membership.impaired", () => Impaired(current()), "{member}", "Impaired members by `reason`, as this node sees them");
         _meter.CreateObservableGauge(
             "actorcluster.membership.view", () => (long)current().View, "{view}", "Number of the last committed decision that this node knows");
         _meter.CreateObservableGauge("actorcluster.membership.quarantined", () => quarantined(), "{node}", "Nodes that this node has quarantined");
@@ -90,6 +93,12 @@ sealed class MembershipMetrics : IDisposable
             new Measurement<long>(
                 snapshot.Members.Values.Count(m => m.State == state),
                 new KeyValuePair<string, object?>("state", state.ToString())));
+
+    static IEnumerable<Measurement<long>> Impaired(MembershipSnapshot snapshot) =>
+        Impairments.Select(reason =>
+            new Measurement<long>(
+                snapshot.Members.Values.Count(m => m.Impairment == reason),
+                new KeyValuePair<string, object?>("reason", reason.ToString())));
 
     /// <summary>Records a transition as its own activity, tagged with the member, its location and the kind of transition.</summary>
     void Trace(MemberStateChanged change)

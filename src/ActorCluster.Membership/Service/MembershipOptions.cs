@@ -42,10 +42,12 @@ public sealed record MembershipOptions
 
     /// <summary>
     /// Gets the callback that returns how long writes have been waiting for the node's log without progress. It is called frequently and from any
-    /// thread, so it must not block. Beyond <see cref="DetectorOptions.MaxStallMs"/>, other members treat the node as unavailable. Null if the node's
-    /// workload needs no disk.
+    /// thread, so it must not block. A node whose log stalls for five seconds is impaired. Null if the node's workload needs no disk.
     /// </summary>
     public Func<TimeSpan>? LogStalledFor { get; init; }
+
+    /// <summary>Gets the callback that returns whether the node's disk is full.</summary>
+    internal Func<bool>? IsDiskFull { get; init; }
 
     /// <summary>Gets whether the node keeps its data only in memory, so that other nodes are preferred for replicas and votes.</summary>
     public bool IsDiskless { get; init; }

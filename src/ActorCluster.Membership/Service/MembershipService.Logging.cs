@@ -39,10 +39,10 @@ public sealed partial class MembershipService
     [LoggerMessage(Level = LogLevel.Information, Message = "Refuted an observation of this node by {Observer}: {Evidence}")]
     partial void LogRefuted(string observer, string evidence);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Reporting this node as unavailable to the other members: {Evidence}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Reporting this node as impaired to the other members: {Evidence}")]
     partial void LogStalled(string evidence);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "This node's log is making progress again; reporting the node as available")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "This node's log is making progress again")]
     partial void LogResumed();
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Rejected: {Event}")]

@@ -101,6 +101,7 @@ public sealed partial class MembershipService : IAsyncDisposable
         _incarnation = store.Incarnation;
         _current = MembershipSnapshot.Empty(store.Uid);
         Links = new MembershipLinks(links, system.Root);
+        Fitness = new FitnessMonitor(links, () => _current, CheckLog, report => system.Root.Send(_pid!, new FitnessChanged(report)), time);
         var refusal = links.Refusal;
         links.Refusal = caller => system.Remote().BlockList.ReasonOf(caller.SystemId) ?? refusal(caller);
         _reviewCallers = links.ReviewCallers;
@@ -118,8 +119,13 @@ public sealed partial class MembershipService : IAsyncDisposable
 
     internal StopLeave StopLeave { get; }
 
+    internal FitnessMonitor Fitness { get; }
+
     /// <summary>Gets or sets why the last request to join was rejected. It is null once the node has joined.</summary>
     internal string? JoinProblem { get; set; }
+
+    /// <summary>Gets or sets whether the last attempt to save the view found the disk full.</summary>
+    internal bool LacksSpaceForView { get; set; }
 
     /// <summary>Gets why the node has no socket for probes although it should, or null.</summary>
     internal string? UdpProblem { get; private set; }
@@ -228,6 +234,7 @@ public sealed partial class MembershipService : IAsyncDisposable
                     new OneForOneStrategy(Supervise, 0, null)),
                 MembershipActor.Name);
             StopLeave.Start();
+            Fitness.Start();
         }
     }
 
@@ -240,8 +247,9 @@ public sealed partial class MembershipService : IAsyncDisposable
         return SupervisorDirective.Stop;
     }
 
-    /// <summary>Returns how long writes have been waiting for the node's log, or 0 if none are waiting.</summary>
-    internal uint LogStalledMs() => (uint)Math.Min(Options.LogStalledFor?.Invoke().TotalMilliseconds ?? 0, uint.MaxValue);
+    LogHealth CheckLog() => new(
+        StalledMs: (long)(Options.LogStalledFor?.Invoke().TotalMilliseconds ?? 0),
+        IsDiskFull: LacksSpaceForView || Options.IsDiskFull?.Invoke() == true);
 
     /// <summary>Returns the time since the membership actor's last tick.</summary>
     internal uint MembershipIdleMs() => (uint)Math.Clamp(_clock.NowMs - Volatile.Read(ref _membershipAtMs), 0, uint.MaxValue);
@@ -268,8 +276,7 @@ public sealed partial class MembershipService : IAsyncDisposable
 
         try
         {
-            return UdpProbes.Open(
-                Uid, new IPEndPoint(at, port), () => clock.NowMs, LogStalledMs, message => _system.Root.Send(probe, new UdpAnswer(message)));
+            return UdpProbes.Open(Uid, new IPEndPoint(at, port), () => clock.NowMs, message => _system.Root.Send(probe, new UdpAnswer(message)));
         }
         catch (SocketException e)
         {
@@ -348,7 +355,7 @@ public sealed partial class MembershipService : IAsyncDisposable
     public async Task<bool> LiftQuarantineAsync(string address, CancellationToken ct)
     {
         if (_pid is null) throw new InvalidOperationException("membership was not started");
-        return (await _system.Root.RequestAsync<QuarantineLifted>(_pid, new LiftQuarantine(address), ct).ConfigureAwait(false)).WasThere;
+        return (await _system.Root.RequestAsync<QuarantineLiftResult>(_pid, new QuarantineLift(address), ct).ConfigureAwait(false)).WasThere;
     }
 
     /// <summary>
@@ -381,6 +388,7 @@ public sealed partial class MembershipService : IAsyncDisposable
         }
 
         StopLeave.Dispose();
+        Fitness.Dispose();
         if (pid is not null)
         {
             if (announce) await AnnounceAsync(pid).ConfigureAwait(false);

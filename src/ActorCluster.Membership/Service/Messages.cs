@@ -22,15 +22,18 @@ sealed record SuspectedByOther(NodeUid Subject, ulong Incarnation, NodeUid Obser
 /// <summary>An ack or nack that arrived over UDP.</summary>
 sealed record UdpAnswer(IMessage Message);
 
-/// <summary>An operator's request to lift a quarantine. The response is <see cref="QuarantineLifted"/>.</summary>
-sealed record LiftQuarantine(string Address);
+/// <summary>An operator's request to lift a quarantine. The response is <see cref="QuarantineLiftResult"/>.</summary>
+sealed record QuarantineLift(string Address);
 
-/// <summary>The response to <c>LiftQuarantine</c>.</summary>
+/// <summary>The response to <c>QuarantineLift</c>.</summary>
 /// <param name="WasThere">Whether the address was quarantined.</param>
-sealed record QuarantineLifted(bool WasThere);
+sealed record QuarantineLiftResult(bool WasThere);
 
 /// <summary>A request to announce that the process is about to stop, and to respond once the announcement has been received.</summary>
 sealed record AnnounceStop;
 
 /// <summary>The response to <see cref="AnnounceStop"/>.</summary>
 sealed record StopAnnounced;
+
+/// <summary>Carries the node's new <see cref="Fitness.Report"/>.</summary>
+sealed record FitnessChanged(NodeFitness? Report);

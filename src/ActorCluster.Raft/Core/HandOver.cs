@@ -28,6 +28,7 @@ sealed class HandOver(
     const int NextForPriority = 8;
 
     long _mayYieldAtTick;
+    bool _yields = true;
 
     /// <summary>Resets the transfer state when this replica is elected.</summary>
     public void BeginTerm()
@@ -38,9 +39,10 @@ sealed class HandOver(
     }
 
     /// <summary>Changes this replica's priority and allows an immediate transfer, because another voter may now have a higher one.</summary>
-    public void ChangePriority(int priority)
+    public void ChangePriority(int priority, bool yields)
     {
-        if (priority == priorities.Own) return;
+        if (priority == priorities.Own && yields == _yields) return;
+        _yields = yields;
         priorities.ChangeOwn(priority);
         _mayYieldAtTick = clock.Now;
         sleep.StayAwake(); // a sleeping leader does not transfer leadership
@@ -81,7 +83,7 @@ sealed class HandOver(
     /// </summary>
     public void YieldToHigherPriority()
     {
-        if (clock.Now < _mayYieldAtTick || transfer.IsInProgress || membership.Target is not null) return;
+        if (!_yields || clock.Now < _mayYieldAtTick || transfer.IsInProgress || membership.Target is not null) return;
         if (!membership.ConfigIsCommitted || membership.Config.IsJoint() || !log.IsCommittedIn(roleState.Term)) return;
         Progress? best = null;
         var members = membership.Members;

@@ -333,7 +333,10 @@ public sealed class RaftNode
     public bool TransferIfCaughtUp(NodeUid to) => _leading.HandOver.ToCaughtUp(to);
 
     /// <summary>Changes this replica's leader priority. A node that is about to leave uses the lowest priority.</summary>
-    public void ChangePriority(int priority) => _leading.HandOver.ChangePriority(priority);
+    public void ChangePriority(int priority) => ChangePriority(priority, yields: true);
+
+    /// <summary>Changes this replica's leader priority, and whether it transfers leadership to a higher priority without a request.</summary>
+    internal void ChangePriority(int priority, bool yields) => _leading.HandOver.ChangePriority(priority, yields);
 
     /// <summary>Prevents this replica from campaigning. A leader steps down immediately.</summary>
     public void BarFromLeading()

@@ -15,13 +15,10 @@ public static class DiskConditions
     /// </summary>
     public static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>
-    /// Creates a condition that is active from the time the disk stays full until it has had free space for a while (see
-    /// <see cref="RaftHost.IsDiskFull"/>).
-    /// </summary>
+    /// <summary>Creates a condition that is active while the disk is full.</summary>
     public static NodeCondition Full(Func<bool> isFull) => new(
         "disk_full",
-        _ => isFull() ? "its disk is full: until space is freed, it accepts no writes and leads only groups that no other node can lead" : null);
+        _ => isFull() ? "its disk is full: until space is freed, it may reject writes and leads only groups that no fit node can lead" : null);
 
     /// <summary>Creates a condition that warns of slow syncs. The warning clears below half of <see cref="SlowSync"/>.</summary>
     /// <param name="syncTime">Returns the current sync duration (<see cref="TimedLog.SyncTime"/>).</param>

@@ -51,8 +51,8 @@ public sealed partial class RaftHost : IAsyncDisposable
     Task _checking = Task.CompletedTask;
     int _ticking;
     int _snapshotsBeingWritten;
-    readonly FullDisk _disk;
     int _priority;
+    bool _isImpaired;
     bool _stopping;
 
     /// <param name="system">The node's actor system, with its address set.</param>
@@ -95,7 +95,6 @@ public sealed partial class RaftHost : IAsyncDisposable
         _loggers = loggers;
         _logger = loggers.CreateLogger<RaftHost>();
         _priority = options.LeaderPriority;
-        _disk = new FullDisk(options.ElectionTicks, 10 * options.ElectionTicks);
         _ = log.Failed.ContinueWith(
             failed => Fail(failed.Exception!.GetBaseException(), "the node's log"),
             CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
@@ -122,11 +121,8 @@ public sealed partial class RaftHost : IAsyncDisposable
     /// <summary>Gets the groups that have a replica on this node, ordered by id.</summary>
     public IReadOnlyList<IReplicaGroup> Groups => _groups;
 
-    /// <summary>
-    /// Gets a value that indicates whether the disk has been persistently full and has not had free space for long enough since. While this is true,
-    /// the node leads only the groups that no other node can lead.
-    /// </summary>
-    public bool IsDiskFull => _disk.IsFull;
+    /// <summary>Gets a value that indicates whether the disk is full, so that the node accepts no proposals.</summary>
+    public bool IsDiskFull => Log.IsShortOfSpace;
 
     /// <summary>
     /// Returns how long another node has been silent, accurate to one tick, or null if nothing was ever received from it or it shares no group with
@@ -272,6 +268,7 @@ public sealed partial class RaftHost : IAsyncDisposable
                 .WithMailbox(() => new DefaultMailbox(new UnboundedMailboxQueue(), mailbox));
             group.Pid = _system.Root.SpawnNamed(props, ActorName(recovered.Group));
             _groups = [.. _groups.Append(group).OrderBy(g => g.Id)];
+            if (_isImpaired) NotifyPriority([group]);
             return group;
         }
     }
@@ -319,7 +316,21 @@ public sealed partial class RaftHost : IAsyncDisposable
         }
     }
 
-    int Priority => _disk.IsFull ? 0 : _priority;
+    /// <summary>
+    /// Gives an impaired node the lowest priority, or restores its priority. The owner of a partition then transfers its leadership, because only the
+    /// owner can let its calls finish first.
+    /// </summary>
+    internal void SetImpaired(bool isImpaired)
+    {
+        lock (_gate)
+        {
+            if (_stopping || _isImpaired == isImpaired) return;
+            _isImpaired = isImpaired;
+            NotifyPriority(_groups);
+        }
+    }
+
+    int Priority => _isImpaired ? 0 : _priority;
 
     ReplicaGroup[] GroupsWith(GroupId id) => Array.FindAll(_groups, group => group.Id == id);
 
@@ -327,16 +338,9 @@ public sealed partial class RaftHost : IAsyncDisposable
     {
         foreach (var group in groups)
         {
-            var isExempt = _exempt.Contains(group.Id) && !_disk.IsFull;
-            _system.Root.Send(group.Pid!, new ChangePriority(isExempt ? Options.LeaderPriority : Priority));
-        }
-    }
-
-    void CheckDisk()
-    {
-        lock (_gate)
-        {
-            if (_disk.Tick(Log.IsShortOfSpace)) NotifyPriority(_groups);
+            var priority = _exempt.Contains(group.Id) ? Options.LeaderPriority : _priority;
+            var waitsForOwner = _isImpaired && priority > 0 && group.Id != GroupId.Coordinator;
+            _system.Root.Send(group.Pid!, new ChangePriority(_isImpaired ? 0 : priority, Yields: !waitsForOwner));
         }
     }
 
@@ -508,7 +512,6 @@ public sealed partial class RaftHost : IAsyncDisposable
         if (Interlocked.Exchange(ref _ticking, 1) != 0) return;
         try
         {
-            CheckDisk();
             var groups = _groups;
             if (Options.SleepAfterTicks > 0 && !HasFailed) Watch.Tick(groups);
             Support.Tick();

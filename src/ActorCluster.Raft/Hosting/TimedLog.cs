@@ -19,8 +19,8 @@ public sealed class TimedLog(INodeLog log, TimeProvider time) : INodeLog
     long? _beganAt;
 
     /// <summary>
-    /// Gets the moving average of recent sync durations. A write or a sync in progress contributes its elapsed time, so a hung disk is also
-    /// detected. This property is thread-safe.
+    /// Gets the moving average of recent sync durations. A sync in progress contributes its elapsed time, so a hung disk is also detected. This
+    /// property is thread-safe.
     /// </summary>
     public TimeSpan SyncTime
     {
@@ -50,19 +50,7 @@ public sealed class TimedLog(INodeLog log, TimeProvider time) : INodeLog
 
     public long SizeBytes => log.SizeBytes;
 
-    public void Append(IReadOnlyList<LogWrite> batch)
-    {
-        // A disk can also hang in a write, so that its sync never begins.
-        lock (_gate) (_mean, _beganAt) = (Recent(), time.GetTimestamp());
-        try
-        {
-            log.Append(batch);
-        }
-        finally
-        {
-            lock (_gate) _beganAt = null;
-        }
-    }
+    public void Append(IReadOnlyList<LogWrite> batch) => log.Append(batch);
 
     public void Seal() => log.Seal();
 

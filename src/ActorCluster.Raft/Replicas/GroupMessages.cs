@@ -112,7 +112,7 @@ sealed record WorkFailed(Exception Error);
 sealed record HandOver(NodeUid To, TaskCompletionSource Done);
 
 /// <summary>Reports that the node's leader priority has changed.</summary>
-sealed record ChangePriority(int Priority);
+sealed record ChangePriority(int Priority, bool Yields);
 
 /// <summary>Reports that the host failed. The replica must stop without acknowledging anything further.</summary>
 sealed record HostFailed(string Reason);

@@ -174,7 +174,7 @@ sealed class RaftGroupActor : IActor
             // Leadership and membership.
             case HandOver request: _handingOver.Begin(request); break;
             case StandFirst: _core.StandFirst(); break;
-            case ChangePriority change: _core.ChangePriority(change.Priority); break;
+            case ChangePriority change: _core.ChangePriority(change.Priority, change.Yields); break;
             case ChangeMembers change: Change(change); break;
             case NoteLeftOut leftOut: _core.NoteLeftOut(leftOut.Index); _status.Update(); break;
 

@@ -255,6 +255,9 @@ sealed class GrainNode : IDisposable
         if (Replica(group) is { } replica) _ = _state.Handovers.TransferAsync(replica, to, _time);
     }
 
+    /// <summary>Creates the component that decides on this node's planned transfers.</summary>
+    public LeaderTransfers NewLeaderTransfers() => new(_state, _options.LeaderBalance, _time);
+
     /// <summary>Gives the work on this node some time, as a graceful stop does before it transfers the leaderships.</summary>
     public void BeginStop(TimeSpan patience) => _state.Handovers.BeginStop(patience, _time);
 

@@ -322,6 +322,7 @@ sealed partial class GrainRun : GroupSimulation
             if (running.Map!.ByGroup(replica.Group) is { } partition && partition.MayHaveReplica(node.Uid))
                 running.Add(partition, GroupOf(node, replica), StateOf(replica));
         _partitions.Started(node);
+        if (_options.HasFitness) StartFitness(node, time, Within);
 
         // Code of a process that has ended never continues, even if it has awaited a task of the scenario.
         void Soon(Action action)

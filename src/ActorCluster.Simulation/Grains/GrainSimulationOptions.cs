@@ -38,6 +38,9 @@ public sealed record GrainSimulationOptions
     /// <summary>Whether the network neither loses nor holds back messages. Otherwise the seed decides that, even without faults.</summary>
     internal bool IsNetworkReliable { get; init; }
 
+    /// <summary>Gets whether the members measure their fitness, and transfer leaderships as real members do.</summary>
+    internal bool HasFitness { get; init; }
+
     /// <summary>Gets the faults that may be injected. Each run uses a random subset. An empty list injects no faults.</summary>
     public IReadOnlyList<NemesisMove> Faults { get; init; } =
     [

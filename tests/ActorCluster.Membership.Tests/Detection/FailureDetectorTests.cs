@@ -99,10 +99,9 @@ public class FailureDetectorTests
         Assert.Contains("last response 2000 ms ago, phi 50 or more;", seen[^1].Evidence, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(10_001, 0, "its socket responds, but its actors have been stalled for 10001 ms")]
-    [InlineData(9_000, 10_002, "it responds, but its log has been stalled for 10002 ms")]
-    public void StalledNode_IsNotHealthy_EvenIfItResponds(uint actorsMs, uint logMs, string evidence)
+    /// <summary>An older node also reports a stalled log, which is now a matter of fitness.</summary>
+    [Fact]
+    public void NodeWithStalledActors_IsNotHealthy_EvenIfItResponds()
     {
         var seen = new List<Observed>();
         for (long now = 0; now <= 2500; now += 50)
@@ -117,9 +116,9 @@ public class FailureDetectorTests
                         Incarnation = 1,
                         Sequence = probe.Probe.Sequence,
                         ActorsIdleMs = 9_000,
-                        LogStalledMs = 10_000,
+                        LogStalledMs = 20_000,
                     };
-                    if (probe.Probe.To == 2) (answer.ActorsIdleMs, answer.LogStalledMs) = (actorsMs, logMs);
+                    if (probe.Probe.To == 2) answer.ActorsIdleMs = 10_001;
                     _detector.Receive(answer, now);
                 }
 
@@ -130,7 +129,7 @@ public class FailureDetectorTests
 
         Assert.All(seen, o => Assert.Equal(Uid(2), o.Subject));
         Assert.Equal(Reachability.ObservedUnreachable, seen[^1].Reachability);
-        Assert.Contains(evidence, seen[^1].Evidence, StringComparison.Ordinal);
+        Assert.Contains("its socket responds, but its actors have been stalled for 10001 ms", seen[^1].Evidence, StringComparison.Ordinal);
     }
 
     [Fact]

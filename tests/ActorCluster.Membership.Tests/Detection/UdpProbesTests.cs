@@ -17,7 +17,6 @@ public sealed class UdpProbesTests : IDisposable
     readonly UdpProbes _two;
     readonly UdpProbes _three;
     long _now = 1000;
-    uint _logStalledMs;
 
     public UdpProbesTests()
     {
@@ -36,21 +35,19 @@ public sealed class UdpProbesTests : IDisposable
     }
 
     [Fact]
-    public void ProbeResponse_ReportsHowLongActorsAndLogAreStalled()
+    public void ProbeResponse_ReportsHowLongActorsAreStalled()
     {
         Volatile.Write(ref _now, 5000);
         Assert.Equal(new ProbeAck { Subject = 2, Incarnation = 7, Sequence = 4, ActorsIdleMs = 4000 }, Ask(_two, 4));
         _two.ActorsProgress();
-        Volatile.Write(ref _logStalledMs, 300);
-        Assert.Equal(new ProbeAck { Subject = 2, Incarnation = 7, Sequence = 5, LogStalledMs = 300 }, Ask(_two, 5));
+        Assert.Equal(new ProbeAck { Subject = 2, Incarnation = 7, Sequence = 5 }, Ask(_two, 5));
     }
 
     [Fact]
     public void IndirectProbe_AndItsResponse_AreForwarded()
     {
-        Volatile.Write(ref _logStalledMs, 300);
         Send(_two, new ProbeDatagram { Indirect = new IndirectProbe { From = 1, Target = 3, Sequence = 8, NackAfterMs = 1 } });
-        Assert.Equal(new ProbeAck { Subject = 3, Incarnation = 7, Sequence = 8, LogStalledMs = 300 }, Receive().Ack);
+        Assert.Equal(new ProbeAck { Subject = 3, Incarnation = 7, Sequence = 8 }, Receive().Ack);
     }
 
     [Fact]
@@ -158,12 +155,11 @@ public sealed class UdpProbesTests : IDisposable
     [Fact]
     public void PortInUse_IsReported()
     {
-        Assert.Throws<SocketException>(() => UdpProbes.Open(Uid(4), _two.LocalEndPoint, () => 0, () => 0, _ => { }));
+        Assert.Throws<SocketException>(() => UdpProbes.Open(Uid(4), _two.LocalEndPoint, () => 0, _ => { }));
     }
 
     UdpProbes Open(ulong uid) =>
-        UdpProbes.Open(Uid(uid), new IPEndPoint(IPAddress.Loopback, 0), () => Volatile.Read(ref _now), () => Volatile.Read(ref _logStalledMs), m =>
-            _delivered.Writer.TryWrite(m));
+        UdpProbes.Open(Uid(uid), new IPEndPoint(IPAddress.Loopback, 0), () => Volatile.Read(ref _now), m => _delivered.Writer.TryWrite(m));
 
     UdpPeers Peers(ulong incarnation) => new(Cluster, incarnation, new Dictionary<ulong, UdpPeer>
     {

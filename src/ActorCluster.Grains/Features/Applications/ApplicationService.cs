@@ -185,7 +185,7 @@ sealed partial class ApplicationService(
         };
     }
 
-    static bool IsUnfit(Member member) => member.State != MemberState.Removed && (!member.IsActive || member.Suspected);
+    static bool IsUnfit(Member member) => member.State != MemberState.Removed && (!member.IsActive || member.Suspected || member.IsImpaired);
 
     ApplicationReply Relay(string address, RelayedNotifications relayed)
     {

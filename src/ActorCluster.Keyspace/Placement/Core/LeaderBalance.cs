@@ -21,7 +21,7 @@ public sealed class LeaderBalance(LeaderBalanceOptions? options = null)
     /// <param name="nowMs">The current time.</param>
     /// <param name="self">This node.</param>
     /// <param name="led">The partitions that this node leads.</param>
-    /// <param name="isWell">Returns whether a node is Up and reachable.</param>
+    /// <param name="isWell">Returns whether a node is Up, reachable and fit.</param>
     public IReadOnlyList<(PartitionView Partition, NodeUid To)> Decide(
         long nowMs, NodeUid self, IEnumerable<PartitionView> led, Func<NodeUid, bool> isWell)
     {

@@ -413,6 +413,7 @@ public sealed class CoordinatorPolicy(CoordinatorPolicyOptions? options = null)
     {
         var update = node.Clone();
         update.Load = null; // Load changes constantly and is not part of the decision.
+        update.Fitness = null;
         return new CoordinatorCommand { Update = update };
     }
 

@@ -21,13 +21,7 @@ static class DetectorEvidence
             ? string.Create(CultureInfo.InvariantCulture, $"last response {nowMs - target.LastAnswer} ms ago, {Phi(target, nowMs)}")
             : "never responded";
         if (target.Stalled is { } stalled)
-        {
-            last += stalled.ActorsIdleMs >= stalled.LogStalledMs
-                ? string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"; its socket responds, but its actors have been stalled for {stalled.ActorsIdleMs} ms")
-                : string.Create(CultureInfo.InvariantCulture, $"; it responds, but its log has been stalled for {stalled.LogStalledMs} ms");
-        }
+            last += FormattableString.Invariant($"; its socket responds, but its actors have been stalled for {stalled.ActorsIdleMs} ms");
 
         var text = string.Create(CultureInfo.InvariantCulture,
             $"{selfName} probed {target.Member.Name} at {target.Member.Address}: {suspicion.Misses} periods in a row missed ({suspicion.MissedMs} "

@@ -13,7 +13,7 @@ namespace ActorCluster.Membership;
 /// The number of independent confirmations that reduce the suspicion timeout to one period, if the cluster has that many other members.
 /// </param>
 /// <param name="MaxSuspicionPeriods">The suspicion timeout, in periods, when no other member confirms the suspicion.</param>
-/// <param name="MaxStallMs">A node whose actors or log have been stalled for longer than this is unhealthy, even if it acknowledges probes.</param>
+/// <param name="MaxStallMs">A node whose actors have been stalled for longer than this is unhealthy, even if it acknowledges probes.</param>
 public sealed record DetectorOptions(
     int ProbeMs = 500,
     int Misses = 3,

@@ -123,7 +123,7 @@ public sealed class FailureDetector(NodeUid self, string selfName, IRandomSource
     {
         if (Find(ack.Subject) is not { } target || ack.Incarnation < target.Member.Incarnation) return [];
         if (ack.Sequence < target.PreviousSequence) return []; // The ack predates the last evaluated period.
-        if (ack.ActorsIdleMs > _options.MaxStallMs || ack.LogStalledMs > _options.MaxStallMs)
+        if (ack.ActorsIdleMs > _options.MaxStallMs)
         {
             target.Stalled = ack;
             return [];

@@ -31,8 +31,8 @@ sealed class ProbeTarget(Member member)
     public long LastAnswer { get; set; } = long.MinValue;
 
     /// <summary>
-    /// Gets or sets the member's latest ack if it reported stalled actors or a stalled log, which does not count as a sign of health. Null if the
-    /// member is healthy or has never responded.
+    /// Gets or sets the member's latest ack if it reported stalled actors, which does not count as a sign of health. Null if the member is healthy
+    /// or has never responded.
     /// </summary>
     public ProbeAck? Stalled { get; set; }
     public MemberSuspicion Suspicion { get; } = new();

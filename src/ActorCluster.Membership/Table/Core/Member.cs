@@ -45,4 +45,9 @@ public sealed record Member(
 
     /// <summary>Gets a value that indicates whether the member can receive requests: it is Up or Leaving, and not Unreachable.</summary>
     public bool IsActive => State is MemberState.Up or MemberState.Leaving;
+
+    /// <summary>Gets the impairment that an active member reports. The last report of any other member may be outdated.</summary>
+    internal Impairment Impairment => IsActive && Node.Fitness is { } fitness ? fitness.Impairment : Impairment.Fit;
+
+    internal bool IsImpaired => Impairment != Impairment.Fit;
 }

@@ -14,7 +14,7 @@ public static class MemberRules
     /// <summary>The maximum size of a node's information, which every member stores and forwards. A node that sends more is ignored.</summary>
     public const int MaxNodeBytes = 16 * 1024;
 
-    /// <summary>The maximum size of a node's information at startup. It leaves space for the load, the probe key and a growing incarnation.</summary>
+    /// <summary>The maximum size of a node's information at startup. It leaves space for the probe key and for what changes later.</summary>
     public const int MaxNodeBytesAtStart = MaxNodeBytes - 192;
 
     /// <summary>The maximum incarnation or counter. Both increase by one, so a larger value is invalid, and it could never be superseded.</summary>

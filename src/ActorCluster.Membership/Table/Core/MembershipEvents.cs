@@ -53,7 +53,7 @@ public sealed record ClusterMismatch(string LocalClusterId, string RemoteCluster
 /// <summary>Raised when this node refutes another member's observation about it.</summary>
 public sealed record SelfRefuted(ulong Incarnation, ulong Counter, NodeUid Observer, string Evidence) : MembershipEvent;
 
-/// <summary>Raised when this node's log stalls, as when the disk hangs. The other members are notified to treat the node as Unreachable.</summary>
+/// <summary>Raised when this node's log stalls, as when the disk hangs. The other members are notified that the node is impaired.</summary>
 public sealed record LogStandsStill(string Evidence) : MembershipEvent;
 
 /// <summary>Raised when this node's log resumes making progress. The other members are notified.</summary>
