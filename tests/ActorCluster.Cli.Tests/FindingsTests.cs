@@ -39,6 +39,22 @@ public class FindingsTests
         Assert.Single(found); // two of three voters are a majority
     }
 
+    [Theory]
+    [InlineData(false, "check its CPU, its thread pool and its network")]
+    [InlineData(true, null)]
+    public void An_impaired_node_is_reported_once_and_is_a_problem_until_it_recovers(bool isRecovering, string? remedy)
+    {
+        var members = MembersOf();
+        var slow = members.Members_[1];
+        (slow.Fitness, slow.Impaired) = (new NodeFitness { Impairment = Impairment.Slow, IsRecovering = isRecovering }, "it is slow");
+        var vitals = new NodeVitals();
+        if (!isRecovering) vitals.Warnings.Add(new NodeWarning { Condition = "impaired", Text = "it is impaired: it is slow" });
+
+        var found = ClusterFindings.Of(members, PartitionsOf(1, 1), [new NodeReport(slow) { Vitals = vitals }]);
+
+        Assert.Equal(new Finding("n2", "impaired: it is slow", remedy), Assert.Single(found));
+    }
+
     [Fact]
     public void Without_a_majority_it_lists_the_nodes_to_restart()
     {

@@ -7,6 +7,7 @@ using System.Text.RegularExpressions;
 using ActorCluster.Web;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Protocol.Membership;
 using ActorCluster.Remoting.Tests.Tls;
 using Proto.Remote.GrpcNet;
 
@@ -313,6 +314,25 @@ public sealed class HttpApiTests : IAsyncLifetime
         _cluster.Map.Partitions_[0].Leader = 0;
         await JsonOf(await _http.GetAsync("/health"), HttpStatusCode.ServiceUnavailable);
         await JsonOf(await _http.GetAsync("/health/live"), HttpStatusCode.OK);
+    }
+
+    [Theory]
+    [InlineData(Impairment.Slow, false, HttpStatusCode.OK)]
+    [InlineData(Impairment.LinkDown, false, HttpStatusCode.OK)]
+    [InlineData(Impairment.LogStalled, false, HttpStatusCode.ServiceUnavailable)]
+    [InlineData(Impairment.LogStalled, true, HttpStatusCode.OK)]
+    public async Task Health_names_an_impaired_member_and_only_a_stalled_log_breaks_the_cluster(
+        Impairment impairment, bool isRecovering, HttpStatusCode ofCluster)
+    {
+        var other = _cluster.Known.Members_.First(member => member.Uid != _cluster.Known.AnsweredByUid);
+        other.Fitness = new NodeFitness { Impairment = impairment, IsRecovering = isRecovering };
+        other.Impaired = "a reason";
+
+        var health = await JsonOf(await _http.GetAsync("/health"), HttpStatusCode.OK);
+
+        Assert.Equal("Degraded", health.GetProperty("status").GetString());
+        Assert.Equal($"{other.Name} is impaired: a reason", Assert.Single(health.GetProperty("warnings").EnumerateArray()).GetString());
+        await JsonOf(await _http.GetAsync("/health/cluster"), ofCluster);
     }
 
     // The node keeps serving and stays in rotation, but needs an operator's attention.

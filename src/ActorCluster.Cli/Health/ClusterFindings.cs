@@ -45,8 +45,17 @@ static class ClusterFindings
                 yield return new(m.Name, $"Unreachable: {why}", $"restart it; if it is permanently lost: actorctl remove {m.Name} --reason TEXT");
             else if (m.State is MemberState.Joining or MemberState.Leaving)
                 yield return new(m.Name, $"{m.State}: {(why.Length > 0 ? why : $"see actorctl why {m.Name}")}");
+            if (m.Fitness is { } fitness) yield return new(m.Name, $"impaired: {m.Impaired}", fitness.IsRecovering ? null : RemedyOf(fitness));
         }
     }
+
+    static string RemedyOf(NodeFitness fitness) => fitness.Impairment switch
+    {
+        Impairment.DiskFull => RemedyOf("disk_full", ""),
+        Impairment.LogStalled => "check its disk; if the disk does not respond, stop the node",
+        Impairment.LinkDown => RemedyOf("peer_unreachable", ""),
+        _ => "check its CPU, its thread pool and its network",
+    };
 
     static IEnumerable<Finding> OfCoordinator(Members members)
     {
@@ -82,6 +91,7 @@ static class ClusterFindings
     static IEnumerable<Finding> OfWarnings(IReadOnlyList<NodeReport> nodes) =>
         from node in nodes
         from warning in node.Vitals?.Warnings ?? []
+        where !(warning.Condition is "impaired" or "disk_full" && node.Member.Fitness is { IsRecovering: false }) // The member has this finding.
         select new Finding(node.Member.Name, warning.Text, RemedyOf(warning.Condition, node.Member.Address));
 
     /// <summary>Finds problems in a delivery summary. Deliveries that are being retried after a recent failure are not a problem yet.</summary>

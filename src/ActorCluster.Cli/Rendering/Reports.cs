@@ -17,7 +17,8 @@ public static class Reports
         foreach (var m in members.Members_.OrderBy(m => m.Name, StringComparer.Ordinal))
         {
             var name = m.CoordinatorVoter ? m.Name + " *" : m.Name;
-            var why = string.Join("; ", new[] { m.Evidence, m.Note }.Where(t => t.Length > 0));
+            var impaired = m.Impaired.Length > 0 ? $"impaired: {m.Impaired}" : "";
+            var why = string.Join("; ", new[] { impaired, m.Evidence, m.Note }.Where(t => t.Length > 0));
             table.AddRow(Text(name), State(m.State), Text(m.Address), Text(m.HttpAddress), Text(new NodeUid(m.Uid).ToString()), Number(m.Incarnation),
                 Text(m.Zone), Text(string.Join(", ", m.Roles)), Number(m.Replicas), Number(m.Leads), Text(LoadOf(m.Load)), Text(why));
         }
@@ -32,7 +33,7 @@ public static class Reports
         const int most = 16;
         var table = New("Name", "State", "Address", "HTTP", "Leads", "CPU", "Memory");
         table.LeavesOut = ["Memory", "CPU", "Leads", "HTTP"];
-        var there = members.Members_.Where(m => m.State != MemberState.Removed).OrderBy(m => m.State == MemberState.Up)
+        var there = members.Members_.Where(m => m.State != MemberState.Removed).OrderBy(m => m is { State: MemberState.Up, Fitness: null })
             .ThenBy(m => m.Name, StringComparer.Ordinal).ToArray();
         foreach (var m in there.Take(most))
             table.AddRow(Text(m.Name), State(m.State), Text(m.Address), Text(m.HttpAddress), Number(m.Leads), Text(Percent(m.Load?.CpuPercent)), Text(

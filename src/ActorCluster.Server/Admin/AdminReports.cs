@@ -69,6 +69,8 @@ public static class AdminReports
                 Zone = member.Node.Zone,
                 Capability = member.Node.Capability,
                 Load = member.Node.Load,
+                Fitness = member.IsImpaired ? member.Node.Fitness : null,
+                Impaired = member.IsImpaired ? ImpairmentText.Of(member.Node.Fitness, picture.Membership) : "",
             });
         }
 

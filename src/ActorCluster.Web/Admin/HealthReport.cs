@@ -55,13 +55,23 @@ public sealed record HealthReport(
             broken.AddRange(
                 leaderless.Select(p => $"partition {p.Partition?.Id ?? 0} has no leader (replicas: {string.Join(", ", p.ReplicaNames)})"));
             broken.AddRange(members.Members_.Where(m => m.State == MemberState.Unreachable).Select(m => $"{m.Name} is Unreachable: {m.Evidence}"));
+            broken.AddRange(members.Members_.Where(IsStalled).Select(ImpairmentOf));
             broken.AddRange(partitions.Partitions_.Where(p => p.Partition?.Holders.Count > 0).Select(
                 p => $"partition {p.Partition.Id} is moving to {string.Join(", ", p.ReplicaNames)}"));
         }
 
         var warnings = groups.Groups_.Where(g => g.Divergence.Length > 0).Select(g => $"replicas of {g.Name} have diverged: {g.Divergence}");
+
+        // While the cause of its own impairment lasts, the node has a warning that names it.
+        var impaired = members.Members_.Where(m => m.Fitness is { } fitness && (m.Uid != members.AnsweredByUid || fitness.IsRecovering));
+        warnings = warnings.Concat(impaired.Select(ImpairmentOf).Except(broken));
         return new HealthReport(self, state.ToString(), members.Formed, [.. members.WaitingFor], Short(reasons), Short(broken), Short([.. warnings]));
     }
+
+    /// <summary>A member that cannot write counts toward no majority, so the cluster tolerates one failure fewer.</summary>
+    static bool IsStalled(Member member) => member.Fitness is { Impairment: Impairment.LogStalled, IsRecovering: false };
+
+    static string ImpairmentOf(Member member) => $"{member.Name} is impaired: {member.Impaired}";
 
     static string? NotAMember(string self, Members members, Member? me)
     {

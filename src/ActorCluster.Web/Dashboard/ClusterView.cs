@@ -111,6 +111,7 @@ sealed class ClusterView
         json.WriteString("state"u8, member.State.ToString());
         json.WriteString("evidence"u8, member.Evidence);
         json.WriteString("note"u8, member.Note);
+        if (member.Impaired.Length > 0) json.WriteString("impaired"u8, member.Impaired);
         json.WriteString("version"u8, member.Version);
         json.WriteString("zone"u8, member.Zone);
         json.WriteNumber("replicas"u8, member.Replicas);

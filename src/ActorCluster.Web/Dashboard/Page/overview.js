@@ -17,7 +17,7 @@ export class Overview {
   #time = new Plot($('#time'), ([, , , reads, , , writes, , , calls]) => [reads, writes, calls], figure, true);
   #members = new LiveTable($('#members'), m => m.id, [
     { name: 'Member', cell: m => [m.name, m.address, m.http], make: ([name, address, http]) => [linkTo(http, name), h('small', {}, address)] },
-    { name: 'State', cell: m => [m.state, m.evidence, m.note], make: ([state, ...why]) => [h('span', { class: `state ${state}` }, state), ...why.filter(Boolean).map(text => h('small', {}, text))] },
+    { name: 'State', cell: m => m.impaired ? ['Impaired', m.impaired, m.note] : [m.state, m.evidence, m.note], make: ([state, ...why]) => [h('span', { class: `state ${state}` }, state), ...why.filter(Boolean).map(text => h('small', {}, text))] },
     { name: 'Leads', class: 'number', cell: m => count(m.leads) },
     { name: 'Replicas', class: 'number', cell: m => count(m.replicas) },
     { name: 'CPU', class: 'number spare', cell: m => m.answers ? `${m.cpu} %` : '–' },
@@ -64,13 +64,15 @@ export class Overview {
     $('#sum-backup').className = backup?.error || backup?.isDamaged ? 'bad' : '';
     this.#live = cluster.load;
     this.#plot();
-    this.#members.show(members.toSorted((a, b) => (a.state === 'Up') - (b.state === 'Up')));
+    this.#members.show(members.toSorted((a, b) => isFit(a) - isFit(b)));
     this.#map.show(cluster);
     const events = [...cluster.events.values()].sort((a, b) => b.time - a.time).slice(0, 100);
     $('#events .empty').hidden = events.length > 0;
     fill($('#events ol'), events, events => events.map(e => h('li', { class: e.level }, e.detail ? h('details', {}, h('summary', {}, e.text), e.detail) : h('span', {}, e.text), h('time', { datetime: new Date(e.time).toISOString() }, day(e.time)))));
   }
 }
+
+const isFit = member => member.state === 'Up' && !member.impaired;
 
 function sum(element, some, all) {
   fill(element, [some, all], () => [count(some), h('small', {}, ` of ${count(all)}`)]);

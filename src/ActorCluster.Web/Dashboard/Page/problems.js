@@ -16,6 +16,8 @@ export function problemsOf(cluster) {
   if (about.formed && partitions.length === 0) add('warn', 'This node does not know the partitions yet.');
   // This node's warnings also arrive in its member row, measured at a different time, so that row is skipped.
   for (const m of members.filter(m => m.id !== about.self)) for (const warning of m.warnings ?? []) add('warn', `${m.name}: ${warning}.`);
+  // A member at the other end of a cut link cannot send its warnings, but its fitness arrives by gossip.
+  for (const m of members.filter(m => m.impaired && !m.answers)) add('warn', `${m.name} is impaired: ${m.impaired}.`);
   for (const warning of cluster.warnings) add('warn', `${about.node}: ${warning}.`);
   return problems;
 }
