@@ -42,8 +42,13 @@ sealed class BackupPoint
 
         var archive = await Archive.FindAsync(place, ct) ?? throw new BackupException(
             $"{place} does not contain a complete backup: {BackupClient.ManifestName} is missing, and so is {Archive.OwnerName}");
-        var manifest = await archive.ReadOwnerAsync(ct);
-        var point = await archive.PointAtAsync(at, ct);
+        return Of(archive, await archive.ReadOwnerAsync(ct), await archive.PointAtAsync(at, ct));
+    }
+
+    /// <summary>Opens a point that has been read from an archive.</summary>
+    public static BackupPoint Of(Archive archive, BackupManifest owner, ArchivePoint point)
+    {
+        var manifest = owner.Clone();
         (manifest.TakenMs, manifest.Capability) = (point.TakenMs, point.Capability);
         manifest.Parts.Add(point.Chains.Select(chain => new BackupPart
         {
@@ -52,7 +57,7 @@ sealed class BackupPoint
             LastHash = chain.LastHash,
             Bytes = (ulong)chain.Layers.Sum(layer => layer.Length),
         }));
-        return new BackupPoint(place, manifest, point);
+        return new BackupPoint(archive.Place, manifest, point);
     }
 
     /// <summary>Returns until when the point is known to hold all writes. An idle cluster adds no points, so that can be much later.</summary>

@@ -77,7 +77,8 @@ sealed class GrainReader(BackupPoint point)
     static ArchivedGrain GrainOf(ChainReader chain, GrainState state) => new(state, ct =>
         chain.ReadAsync(RowsPrefixOf(state.Kind, state.Identity), ct).SelectMany(record => Parse(record).Collections[0].Rows));
 
-    async Task<bool> IsCommittedAsync(TransactionId transaction, CancellationToken ct)
+    /// <summary>Returns whether the transaction of a lock has committed, so that its turn belongs to the point.</summary>
+    public async Task<bool> IsCommittedAsync(TransactionId transaction, CancellationToken ct)
     {
         var home = PartOf(TransactionRows.RouteOf(transaction.Home));
         if (!_committed.TryGetValue(home.Partition, out var committed))
@@ -133,9 +134,9 @@ sealed class GrainReader(BackupPoint point)
 
     static GrainStates Parse(ArchiveRecord record) => GrainStates.Parser.ParseFrom(record.Value);
 
-    static byte[] KeyOf(string kind, string identity) => [(byte)ArchiveSection.Grains, GrainRow, .. NameOf(kind, identity)];
+    public static byte[] KeyOf(string kind, string identity) => [(byte)ArchiveSection.Grains, GrainRow, .. NameOf(kind, identity)];
 
-    static byte[] RowsPrefixOf(string kind, string identity)
+    public static byte[] RowsPrefixOf(string kind, string identity)
     {
         var name = NameOf(kind, identity);
         return [(byte)ArchiveSection.Collections, CollectionsRow, (byte)(name.Length >> 8), (byte)name.Length, .. name];

@@ -17,7 +17,10 @@ sealed class ChainReader(IArchivePlace place, IEnumerable<ArchiveLayer> layers)
         MergeAsync(key, isWholeKey: true, ct).Where(record => record.Value is not null);
 
     /// <summary>Returns the records, including deletions, of a single layer that has the same effect as all layers.</summary>
-    public IAsyncEnumerable<ArchiveRecord> MergeAsync(CancellationToken ct) => MergeAsync([], isWholeKey: false, ct);
+    public IAsyncEnumerable<ArchiveRecord> MergeAsync(CancellationToken ct) => MergeAsync([], ct);
+
+    /// <summary>Returns those of these records whose keys begin with a prefix, which must not be longer than a dropped one.</summary>
+    public IAsyncEnumerable<ArchiveRecord> MergeAsync(byte[] prefix, CancellationToken ct) => MergeAsync(prefix, isWholeKey: false, ct);
 
     async IAsyncEnumerable<ArchiveRecord> MergeAsync(byte[] prefix, bool isWholeKey, [EnumeratorCancellation] CancellationToken ct)
     {
