@@ -7,6 +7,7 @@ using ActorCluster.Cli.Completion;
 using ActorCluster.Cli.Dev;
 using ActorCluster.Cli.Grains;
 using ActorCluster.Cli.Health;
+using ActorCluster.Cli.Mirrors;
 using ActorCluster.Cli.Profiles;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Cli.Scaling;
@@ -136,6 +137,7 @@ public sealed class ActorCtl
             tokens.Root,
             tokens.Audit,
             new BackupCommands(this, Command).Root,
+            new MirrorCommand(this, TimeProvider.System).Root,
             new RaftCommands(output, errors, console, _json, TimeProvider.System).Root,
             new DevCommand(this, environment).Root,
             new TopCommand(this, TimeProvider.System).Root,

@@ -15,7 +15,7 @@ public class PackageContentsTests(Installation installed)
     [
         "ActorCluster.Abstractions", "ActorCluster.Aspire", "ActorCluster.AzureBlobs", "ActorCluster.Client", "ActorCluster.DynamoDb",
         "ActorCluster.RocksDb", "ActorCluster.S3", "ActorCluster.Server", "ActorCluster.SignalR", "ActorCluster.Simulation",
-        "ActorCluster.Workflows",
+        "ActorCluster.Sql", "ActorCluster.Workflows",
     ];
 
     static readonly string[] Tools = ["actorctl", "actorcluster-node"];

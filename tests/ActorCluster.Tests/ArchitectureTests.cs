@@ -38,6 +38,7 @@ public partial class ArchitectureTests
         ["ActorCluster.Workflows"] = ["ActorCluster.Server"],
         ["ActorCluster.S3"] = ["ActorCluster.Client"],
         ["ActorCluster.AzureBlobs"] = ["ActorCluster.Client"],
+        ["ActorCluster.Sql"] = ["ActorCluster.Client"],
         ["ActorCluster"] = ["ActorCluster.Server", "ActorCluster.DynamoDb", "ActorCluster.RocksDb"],
         ["ActorCluster.Analyzers"] = [],
         ["ActorCluster.Aspire"] = [],
@@ -47,7 +48,10 @@ public partial class ArchitectureTests
         ["ActorCluster.Simulation"] = ["ActorCluster", "ActorCluster.TestProvider"],
         // Membership, and Raft through it, for the commands on a data directory only (actorctl raft).
         ["ActorCluster.Cli"] =
-            ["ActorCluster.Client", "ActorCluster.Membership", "ActorCluster.Protocol", "ActorCluster.S3", "ActorCluster.AzureBlobs"],
+        [
+            "ActorCluster.Client", "ActorCluster.Membership", "ActorCluster.Protocol", "ActorCluster.S3", "ActorCluster.AzureBlobs",
+            "ActorCluster.Sql",
+        ],
     };
 
     [Fact]

@@ -1,0 +1,113 @@
+using System.Data.Common;
+using System.Text.Json;
+using ActorCluster.Sql.Schema;
+
+namespace ActorCluster.Sql.Databases;
+
+/// <summary>The names of the column types in which the databases differ.</summary>
+sealed record SqlTypes(string Time, string Json, string Bytes, bool HasDecimals);
+
+/// <summary>One connection, with what differs between the databases. It has one caller at a time. Parameters are named $1, $2 and so on.</summary>
+abstract class Database(DbConnection connection) : IAsyncDisposable
+{
+    /// <summary>The name of a constraint that marks the mirror's tables. Unlike an ID, it survives a dump and a restore.</summary>
+    protected const string Mark = "actorcluster_mirror";
+
+    public abstract SqlTypes Types { get; }
+
+    /// <summary>Gets the columns point_time, current_at and lag_seconds of the status view.</summary>
+    public abstract string StatusColumns { get; }
+
+    /// <summary>Gets the statement that begins a transaction which writes.</summary>
+    public abstract string Begin { get; }
+
+    /// <summary>Gets a query for the strings of the JSON array in $2.</summary>
+    protected abstract string ElementsOfJsonArray { get; }
+
+    /// <summary>Connects, and takes the lock that the only writer holds until it is disposed or its process ends.</summary>
+    /// <returns>False if another follower has the lock.</returns>
+    public abstract Task<bool> TryOpenAsync(CancellationToken ct);
+
+    /// <summary>Returns whether a table, a view or an index has a name.</summary>
+    public abstract Task<bool> ExistsAsync(string name, CancellationToken ct);
+
+    public abstract Task ReplaceViewAsync(string name, string query, CancellationToken ct);
+
+    /// <summary>Returns an expression over the column state, which never fails.</summary>
+    public abstract string ExpressionOf(ViewColumn column);
+
+    /// <summary>Inserts rows of one type whose keys the table does not have.</summary>
+    public abstract Task InsertAsync(string table, ArraySegment<Row> rows, CancellationToken ct);
+
+    /// <param name="table">The table.</param>
+    /// <param name="ranges">The rows to delete.</param>
+    /// <param name="hasEntryIds">Whether the table has the column entry_id.</param>
+    /// <param name="kind">The value of the table's column kind, or null if it has none.</param>
+    /// <param name="ct">Cancels the statement.</param>
+    public abstract Task DeleteAsync(string table, List<RowRange> ranges, bool hasEntryIds, string? kind, CancellationToken ct);
+
+    /// <summary>Returns those of some grains of a kind that have a row in mirror_rejected.</summary>
+    public async Task<HashSet<string>> FindRejectedAsync(string kind, string[] identities, CancellationToken ct)
+    {
+        var sql = $"SELECT DISTINCT identity FROM mirror_rejected WHERE kind = $1 AND identity IN ({ElementsOfJsonArray})";
+        return [.. (await QueryAsync(sql, [kind, JsonSerializer.Serialize(identities)], ct)).Select(row => (string)row[0])];
+    }
+
+    /// <summary>Returns why an insert has failed if a row's values were the cause, and otherwise null.</summary>
+    public abstract string? RejectionOf(DbException error);
+
+    public async Task<int> ExecuteAsync(string sql, object[] values, CancellationToken ct)
+    {
+        await using var command = CommandOf(sql, values);
+        return await command.ExecuteNonQueryAsync(ct);
+    }
+
+    public async Task<List<object[]>> QueryAsync(string sql, object[] values, CancellationToken ct)
+    {
+        await using var command = CommandOf(sql, values);
+        await using var reader = await command.ExecuteReaderAsync(ct);
+        var rows = new List<object[]>();
+        while (await reader.ReadAsync(ct))
+        {
+            rows.Add(new object[reader.FieldCount]);
+            reader.GetValues(rows[^1]);
+        }
+
+        return rows;
+    }
+
+    /// <exception cref="SqlMirrorException">The name is taken.</exception>
+    public async Task CreateTableAsync(string name, string columns, CancellationToken ct)
+    {
+        await RequireFreeAsync(name, ct);
+        await ExecuteAsync($"CREATE TABLE {SqlNames.Quote(name)} ({columns}, CONSTRAINT {Mark} CHECK (1 = 1))", [], ct);
+    }
+
+    /// <exception cref="SqlMirrorException">The name is taken.</exception>
+    public async Task RequireFreeAsync(string name, CancellationToken ct)
+    {
+        if (await ExistsAsync(name, ct))
+            throw new SqlMirrorException($"the database has '{name}', which the mirror did not create; rename it, or use another database or schema");
+    }
+
+    /// <exception cref="SqlMirrorException">The table is missing, or the mirror did not create it.</exception>
+    public async Task RequireOwnTableAsync(string name, CancellationToken ct)
+    {
+        if (!await IsMarkedAsync(name, ct))
+            throw new SqlMirrorException($"table '{name}' is missing, or the mirror did not create it; use an empty database or schema");
+    }
+
+    public virtual ValueTask DisposeAsync() => connection.DisposeAsync();
+
+    protected abstract Task<bool> IsMarkedAsync(string table, CancellationToken ct);
+
+    protected abstract DbParameter ParameterOf(int number, object value);
+
+    protected DbCommand CommandOf(string sql, object[] values)
+    {
+        var command = connection.CreateCommand();
+        command.CommandText = sql;
+        foreach (var (index, value) in values.Index()) command.Parameters.Add(ParameterOf(index + 1, value));
+        return command;
+    }
+}

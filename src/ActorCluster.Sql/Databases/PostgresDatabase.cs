@@ -1,0 +1,127 @@
+using System.Data.Common;
+using ActorCluster.Sql.Schema;
+using Npgsql;
+using NpgsqlTypes;
+
+namespace ActorCluster.Sql.Databases;
+
+/// <summary>The current schema of a PostgreSQL database.</summary>
+sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection)
+{
+    /// <summary>The first key of the advisory lock, "ACmr" in ASCII. The second one is the schema.</summary>
+    const int LockClass = 0x41436d72;
+
+    const string InSchema = "relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())";
+
+    public override SqlTypes Types { get; } = new("timestamptz", "jsonb", "bytea", HasDecimals: true);
+
+    public override string StatusColumns => "to_timestamp(point_ms / 1000.0) AS point_time, to_timestamp(current_ms / 1000.0) AS current_at, "
+        + "round(extract(epoch FROM clock_timestamp())::numeric - current_ms / 1000.0, 3) AS lag_seconds";
+
+    /// <summary>The connection's defaults could make the transaction fail for a conflict with a reader.</summary>
+    public override string Begin => "BEGIN ISOLATION LEVEL READ COMMITTED";
+
+    protected override string ElementsOfJsonArray => "SELECT jsonb_array_elements_text($2::jsonb)";
+
+    public override async Task<bool> TryOpenAsync(CancellationToken ct)
+    {
+        await connection.OpenAsync(ct);
+        var settings = (await QueryAsync("SELECT current_schema()::text, current_setting('server_encoding')", [], ct))[0];
+        if (settings[0] is not string schema) throw new SqlMirrorException("no schema of the connection's search path exists; create one");
+        if (settings[1] is not "UTF8") throw new SqlMirrorException($"the database has the encoding {settings[1]}; expected UTF8");
+
+        // The probes make the server release the lock of a follower whose machine has vanished. A first load can take longer than any timeout.
+        await ExecuteAsync("""
+            SELECT set_config('search_path', quote_ident($1), false), set_config('tcp_keepalives_idle', '20', false),
+              set_config('tcp_keepalives_interval', '5', false), set_config('tcp_keepalives_count', '4', false),
+              set_config('statement_timeout', '0', false), set_config('idle_in_transaction_session_timeout', '0', false),
+              set_config('jit', 'off', false)
+            """, [schema], ct);
+        var locked = await QueryAsync("SELECT pg_try_advisory_lock($1, oid::int) FROM pg_namespace WHERE nspname = $2", [LockClass, schema], ct);
+        return (bool)locked[0][0];
+    }
+
+    public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>
+        (await QueryAsync($"SELECT 1 FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct)).Count > 0;
+
+    public override Task ReplaceViewAsync(string name, string query, CancellationToken ct) =>
+        ExecuteAsync($"CREATE OR REPLACE VIEW {SqlNames.Quote(name)} AS {query}", [], ct);
+
+    public override string ExpressionOf(ViewColumn column)
+    {
+        var name = SqlNames.IsPlain(column.Member)
+            ? $"'{column.Member}'"
+            : $"E'{string.Concat(column.Member.EnumerateRunes().Select(rune => $"\\U{rune.Value:X8}"))}'";
+        var (type, text) = ($"jsonb_typeof(state -> {name})", $"(state ->> {name})");
+        return column.Type switch
+        {
+            ColumnType.Number => $"CASE WHEN {type} = 'number' OR {text} IN ('NaN', 'Infinity', '-Infinity') THEN {text}::numeric END",
+            ColumnType.Text => $"CASE WHEN {type} = 'string' THEN {text} END",
+            ColumnType.Time => $"CASE WHEN {text} ~ '{ViewColumns.TimePattern}' THEN {text}::timestamptz END",
+            ColumnType.Boolean => $"CASE WHEN {type} = 'boolean' THEN {text}::boolean END",
+            _ => $"CASE WHEN {type} IN ('object', 'array') THEN state -> {name} END",
+        };
+    }
+
+    public override async Task InsertAsync(string table, ArraySegment<Row> rows, CancellationToken ct)
+    {
+        var columns = rows[0] is GrainRow ? GrainRow.Columns : EntryRow.Columns;
+        await using var copy = await connection.BeginBinaryImportAsync($"COPY {SqlNames.Quote(table)} ({columns}) FROM STDIN (FORMAT BINARY)", ct);
+        foreach (var row in rows)
+        {
+            await copy.StartRowAsync(ct);
+            await copy.WriteAsync(row.Identity, NpgsqlDbType.Text, ct);
+            if (row is GrainRow grain)
+            {
+                await (grain.ChangedAt is { } time ? copy.WriteAsync(time.UtcDateTime, NpgsqlDbType.TimestampTz, ct) : copy.WriteNullAsync(ct));
+                await copy.WriteAsync(grain.Version, NpgsqlDbType.Bigint, ct);
+                await copy.WriteAsync(grain.StateVersion, NpgsqlDbType.Bigint, ct);
+            }
+            else if (row is EntryRow entry)
+            {
+                await copy.WriteAsync(entry.Collection, NpgsqlDbType.Text, ct);
+                await (entry.Key is { } key ? copy.WriteAsync(key, NpgsqlDbType.Text, ct) : copy.WriteNullAsync(ct));
+                await (entry.Position is { } position ? copy.WriteAsync(position, NpgsqlDbType.Bigint, ct) : copy.WriteNullAsync(ct));
+            }
+
+            await (row.Json.IsEmpty ? copy.WriteNullAsync(ct) : copy.WriteAsync(row.Json, NpgsqlDbType.Jsonb, ct));
+            if (row is EntryRow) await copy.WriteAsync(row.EntryId, NpgsqlDbType.Bytea, ct);
+        }
+
+        await copy.CompleteAsync(ct);
+    }
+
+    public override async Task DeleteAsync(string table, List<RowRange> ranges, bool hasEntryIds, string? kind, CancellationToken ct)
+    {
+        var identities = ranges.Select(range => range.Identity).ToArray();
+        if (!hasEntryIds)
+        {
+            await ExecuteAsync($"DELETE FROM {SqlNames.Quote(table)} WHERE identity = ANY($1)", [identities], ct);
+            return;
+        }
+
+        // With a statement for each range, the planner cannot choose a join that compares every range with every entry of its grain.
+        await using var batch = connection.CreateBatch();
+        var sql = $"DELETE FROM {SqlNames.Quote(table)} WHERE identity = $1 AND entry_id >= $2 AND entry_id < $3";
+        if (kind is not null) sql += " AND kind = $4";
+        foreach (var range in ranges)
+        {
+            var command = new NpgsqlBatchCommand(sql);
+            object[] values = kind is null ? [range.Identity, range.From, range.To] : [range.Identity, range.From, range.To, kind];
+            foreach (var value in values) command.Parameters.Add(new NpgsqlParameter { Value = value });
+            batch.BatchCommands.Add(command);
+        }
+
+        await batch.ExecuteNonQueryAsync(ct);
+    }
+
+    /// <summary>The classes are data exceptions, constraint violations and program limits. The error's detail would quote the row.</summary>
+    public override string? RejectionOf(DbException error) =>
+        error is PostgresException { SqlState: ['2', '2' or '3', ..] or ['5', '4', ..] } rejected ? rejected.MessageText : null;
+
+    protected override async Task<bool> IsMarkedAsync(string table, CancellationToken ct) => (await QueryAsync(
+        $"SELECT 1 FROM pg_constraint JOIN pg_class ON pg_class.oid = conrelid WHERE conname = $1 AND relname = $2 AND {InSchema}",
+        [Mark, table], ct)).Count > 0;
+
+    protected override DbParameter ParameterOf(int number, object value) => new NpgsqlParameter { Value = value };
+}

@@ -1,0 +1,144 @@
+using System.Data.Common;
+using ActorCluster.Client.Backups;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Backup;
+using ActorCluster.Sql.Archives;
+using ActorCluster.Sql.Databases;
+using ActorCluster.Sql.Schema;
+using ActorCluster.Sql.Values;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Sql.Following;
+
+/// <summary>
+/// The only writer of a database, for as long as its connection lasts. After a failure, only <see cref="TryRecordAsync"/> may be called.
+/// Invariant: outside a transaction, the tables hold exactly the point that mirror_state names.
+/// </summary>
+sealed class MirrorSession(Database database, Archive archive, ValueFormats formats, TimeProvider time, ILogger logger)
+{
+    readonly PointFinder _points = new(archive, time);
+    readonly HashSet<(string Kind, string Note)> _loggedNotes = [];
+    Catalog _catalog = new(database);
+
+    /// <summary>The point that the tables hold, if this session has written it.</summary>
+    MirrorPoint? _written;
+    bool _isInTransaction;
+
+    public MirrorState State { get; private set; } = null!;
+
+    public async Task OpenAsync(CancellationToken ct)
+    {
+        State = await MirrorState.OpenAsync(database, ct);
+        await _catalog.LoadAsync(ct);
+    }
+
+    /// <summary>Brings the tables to the last point at or before a time, or to the newest point.</summary>
+    /// <param name="at">The time, or null.</param>
+    /// <param name="progress">Receives the progress if all rows are written, or null.</param>
+    /// <param name="ct">Cancels the transaction.</param>
+    public async Task SynchronizeAsync(DateTimeOffset? at, IProgress<BackupProgress>? progress, CancellationToken ct)
+    {
+        var beganMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var clusterId = await _points.ClusterIdAsync(ct);
+        if (State.ClusterId.Length > 0 && State.ClusterId != clusterId)
+        {
+            throw new SqlMirrorException($"the database mirrors cluster {State.ClusterId}, but {archive.Place} belongs to cluster {clusterId}; "
+                + "use an empty database or schema");
+        }
+
+        var applied = await _points.FindAsync((ulong)State.Point, State.PointHash, ct);
+        var target = at is { } past ? await _points.AtAsync(past, ct) : await _points.NewestAsync(applied, ct);
+        var next = State with
+        {
+            ClusterId = clusterId,
+            Point = (long)target.Number,
+            PointHash = MirrorPoint.HashOf(target),
+            Settings = formats.Fingerprint,
+            PointMs = (long)target.TakenMs,
+            CurrentMs = at is null ? beganMs : (long)target.TakenMs,
+        };
+        if (next.PointHash == State.PointHash && next.Settings == State.Settings)
+        {
+            await next.SaveAsync(database, State, ct);
+            State = next;
+        }
+        else await MoveAsync(applied, target, next, progress, ct);
+        LogNewNotes();
+    }
+
+    /// <summary>Rolls back, and stores an error for those who can see only the database.</summary>
+    public async Task TryRecordAsync(string error, CancellationToken ct)
+    {
+        try
+        {
+            await RollBackAsync(ct);
+            await database.ExecuteAsync("UPDATE mirror_state SET error = $1", [StorableText.Of(error)], ct);
+        }
+        catch (Exception e) when (e is DbException or InvalidOperationException)
+        {
+            MirrorLog.ErrorNotStored(logger, e.Message);
+        }
+    }
+
+    async Task MoveAsync(ArchivePoint? applied, ArchivePoint target, MirrorState next, IProgress<BackupProgress>? progress, CancellationToken ct)
+    {
+        var to = await MirrorPoint.ReadAsync(archive, target, _written, ct);
+        var whyAll = State.Point == 0 ? "the database is empty"
+            : State.Settings != next.Settings ? "the settings have changed"
+            : applied is null ? $"the archive no longer has point {State.Point}"
+            : applied.Number > target.Number ? "the database has a later point"
+            : null;
+        if (whyAll is null)
+        {
+            try
+            {
+                await WriteAsync(_written ?? await MirrorPoint.ReadAsync(archive, applied!, to, ct), to, next, progress: null, ct);
+                return;
+            }
+            catch (BackupException e) when (LayerReader.IsDamage(e))
+            {
+                // The cluster replaces a damaged file with a new base. Loading that helps only if the file was one of the earlier point alone.
+                if (await LayerGroup.FindDamageAsync(archive.Place.ReadAsync, target.Layers(), ct) is [var damage, ..])
+                    throw new BackupException(damage.Problem, e);
+                whyAll = e.Message;
+                await RollBackAsync(ct);
+                _catalog = new Catalog(database);
+                await _catalog.LoadAsync(ct);
+            }
+        }
+
+        MirrorLog.Loading(logger, next.Point, whyAll);
+        var rows = await WriteAsync(from: null, to, next, progress, ct);
+        MirrorLog.Loaded(logger, next.Point, BackupPoint.Format(target.TakenMs), rows);
+    }
+
+    async Task<long> WriteAsync(MirrorPoint? from, MirrorPoint to, MirrorState next, IProgress<BackupProgress>? progress, CancellationToken ct)
+    {
+        await database.ExecuteAsync(database.Begin, [], ct);
+        _isInTransaction = true;
+        var writer = new PointWriter(database, _catalog, formats);
+        await writer.WriteAsync(from, to, progress, ct);
+        next = next with { RejectedRows = (long)(await database.QueryAsync("SELECT count(*) FROM mirror_rejected", [], ct))[0][0] };
+        await next.SaveAsync(database, State, ct);
+        await database.ExecuteAsync("COMMIT", [], ct);
+        _isInTransaction = false;
+        if (next.RejectedRows > State.RejectedRows) MirrorLog.Rejected(logger, next.RejectedRows);
+        MirrorLog.Applied(logger, next.Point, writer.Changes);
+        (State, _written) = (next, to);
+        return writer.Changes;
+    }
+
+    async Task RollBackAsync(CancellationToken ct)
+    {
+        if (_isInTransaction) await database.ExecuteAsync("ROLLBACK", [], ct);
+        _isInTransaction = false;
+    }
+
+    void LogNewNotes()
+    {
+        foreach (var kind in _catalog.Kinds)
+        {
+            foreach (var note in kind.Notes.Where(note => _loggedNotes.Add((kind.Kind, note)))) MirrorLog.Note(logger, Printable.Of(kind.Kind), note);
+        }
+    }
+}
