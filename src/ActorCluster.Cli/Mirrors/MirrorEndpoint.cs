@@ -18,7 +18,12 @@ static class MirrorEndpoint
         if (!IPEndPoint.TryParse(address, out var endpoint) || endpoint.Port == 0)
             throw new FormatException($"--http '{address}' is not a valid address; expected IP:PORT, such as 127.0.0.1:8080");
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(endpoint));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        {
+            // This falls back to IPv4 on a machine without IPv6.
+            if (endpoint.Address.Equals(IPAddress.IPv6Any)) kestrel.ListenAnyIP(endpoint.Port);
+            else kestrel.Listen(endpoint);
+        });
         builder.Services.AddSingleton<IHostLifetime, CommandLifetime>();
         var server = builder.Build();
         server.Run(context => RespondAsync(context, mirror.Status));

@@ -26,7 +26,11 @@ sealed class PostgresServer : IDisposable, IAsyncDisposable
             : [])
         .FirstOrDefault(d => File.Exists(Path.Combine(d, "initdb")) && File.Exists(Path.Combine(d, "postgres")));
 
-    public static async Task<PostgresServer> StartAsync(string directory, int connections, CancellationToken ct)
+    public static Task<PostgresServer> StartAsync(string directory, int connections, CancellationToken ct) =>
+        StartAsync(directory, connections, address: null, ct);
+
+    /// <summary>Starts a server on an address, or on a free one. A server that will be restarted needs an address that stays reserved.</summary>
+    public static async Task<PostgresServer> StartAsync(string directory, int connections, IPEndPoint? address, CancellationToken ct)
     {
         var programs = Programs
             ?? throw new InvalidOperationException("PostgreSQL is not installed: neither PATH nor /usr/lib/postgresql has initdb and postgres");
@@ -36,7 +40,7 @@ sealed class PostgresServer : IDisposable, IAsyncDisposable
         var initialize = As(User, Path.Combine(programs, "initdb"), "-D", data, "-U", "benchmark", "-A", "trust", "--no-sync");
         await RunAsync(initialize[0], initialize[1..], ct);
 
-        var endpoint = ServerProcess.FreeEndpoints(1)[0];
+        var endpoint = address ?? ServerProcess.FreeEndpoints(1)[0];
         var serve = As(
             User, Path.Combine(programs, "postgres"), "-D",
             data, "-c", "unix_socket_directories=", "-h", endpoint.Address.ToString(), "-p", endpoint.Port.ToString(CultureInfo.InvariantCulture),
@@ -63,10 +67,23 @@ sealed class PostgresServer : IDisposable, IAsyncDisposable
     /// <summary>Shuts the server down and waits until none of its processes uses the data directory.</summary>
     public async ValueTask DisposeAsync()
     {
+        await CrashAsync();
+        Dispose();
+    }
+
+    /// <summary>Starts the server again after <see cref="CrashAsync"/>, and waits until it has recovered.</summary>
+    public Task RestartAsync(CancellationToken ct)
+    {
+        _process.Start();
+        return AnswersAsync(ct);
+    }
+
+    /// <summary>Ends all the server's processes without a checkpoint.</summary>
+    public async Task CrashAsync()
+    {
         const int immediateShutdown = 3; // SIGQUIT
         if (_process.IsRunning) _process.Signal(immediateShutdown);
         while (_process.IsRunning) await Task.Delay(TimeSpan.FromMilliseconds(20));
-        Dispose();
     }
 
     static string ConnectionTo(IPEndPoint endpoint) => new NpgsqlConnectionStringBuilder

@@ -1,0 +1,131 @@
+using System.Net;
+using ActorCluster.Cli;
+using ActorCluster.Sql.Tests.Fixture;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Npgsql;
+using static ActorCluster.Sql.Tests.Fixture.ScriptedArchive;
+
+namespace ActorCluster.Sql.Tests;
+
+[Collection(TestServers.Name)]
+public class CommandTests(TestServers servers)
+{
+    readonly ScriptedArchive _archive = new(servers.NewFolder());
+
+    public static TheoryData<string> Engines => TestServers.Engines;
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task At_writes_the_last_point_before_a_time_and_ends(string engine)
+    {
+        var database = await servers.CreateAsync(engine);
+        await _archive.AddAsync(State("invoice", "17", """{"Status":"Open"}"""));
+        await _archive.AddAsync(State("invoice", "17", """{"Status":"Paid"}"""), State("invoice", "18", "{}"));
+
+        await Commands.SucceedsAsync("mirror", _archive.Folder, "--to", database.To, "--at", "0s ago");
+        await database.ExpectAsync("SELECT identity, status FROM invoice ORDER BY 1", "17|Paid", "18|NULL");
+        var output = await Commands.SucceedsAsync("mirror", _archive.Folder, "--to", database.To, "--at", "2026-03-01T12:00:19Z");
+        var (code, early) = await Commands.RunAsync(["mirror", _archive.Folder, "--to", database.To, "--at", "2026-03-01T12:00:09Z"]);
+
+        Assert.EndsWith("The database has point 1, of 2026-03-01T12:00:10.000Z.\n", output);
+        Assert.Equal(ActorCtl.Failed, code);
+        Assert.Contains("has no point at or before", early);
+        await database.ExpectAsync("SELECT identity, status FROM invoice", "17|Open");
+        await database.ExpectAsync("SELECT cluster_id, point, point_time FROM mirror_status", "shop|1|2026-03-01T12:00:10.000Z");
+    }
+
+    [Fact]
+    public async Task At_fails_for_a_time_that_the_backup_lacks_and_for_a_copy_that_lacks_rows()
+    {
+        var database = await servers.CreateAsync(TestServers.Sqlite);
+        await _archive.AddAsync(State("invoice", "17", "{broken"));
+        await _archive.AddPointAsync(delay: TimeSpan.FromHours(1));
+
+        var lacking = await Commands.RunAsync(["mirror", _archive.Folder, "--to", database.To, "--at", "2026-03-01T12:10:10Z"]);
+        var rejected = await Commands.RunAsync(["mirror", _archive.Folder, "--to", database.To, "--at", "2026-03-01T12:00:10Z"]);
+
+        Assert.Equal((ActorCtl.Failed, ActorCtl.Failed), (lacking.Code, rejected.Code));
+        Assert.Contains("may lack the last 600 s", lacking.Output);
+        Assert.Contains("The copy lacks 1 row(s)", rejected.Output);
+    }
+
+    [Fact]
+    public async Task It_follows_until_it_is_interrupted_and_serves_its_health_and_metrics()
+    {
+        var database = await servers.CreateAsync(TestServers.Sqlite);
+        var address = Ports.TakeAddress();
+        using var stop = new CancellationTokenSource();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        (http.BaseAddress, http.Timeout) = (new Uri($"http://{address}"), WaitTimeout);
+        var variables = new Dictionary<string, string> { ["ACTORCLUSTER_MIRROR_TO"] = database.To };
+        var running = Commands.RunAsync(["mirror", _archive.Folder, "--http", address], variables, stop.Token);
+
+        await UntilAsync(() => File.Exists(database.To));
+        await UntilAsync(HealthAsync, health => health.Code == HttpStatusCode.ServiceUnavailable && health.Text.Contains("no continuous backup"));
+        await _archive.AddAsync(State("invoice", "17", "{}"), State("invoice", "18", "{broken"));
+        await UntilAsync(HealthAsync, health => health.Code == HttpStatusCode.OK && health.Text.Contains("\"point\":1"));
+        var metrics = await http.GetStringAsync("/metrics");
+        await stop.CancelAsync();
+
+        Assert.Matches(@"\nactorcluster_mirror_lag_seconds \d+\.\d+\n(.*\n)*actorcluster_mirror_rejected 1\n$", metrics);
+        Assert.Equal(ActorCtl.Done, (await running).Code);
+        await database.ExpectAsync("SELECT identity FROM invoice", "17");
+
+        async Task<(HttpStatusCode Code, string Text)> HealthAsync()
+        {
+            using var response = await http.GetAsync("/health");
+            return (response.StatusCode, await response.Content.ReadAsStringAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_descriptor_set_makes_protobuf_readable()
+    {
+        var database = await servers.CreateAsync(TestServers.Sqlite);
+        await _archive.AddAsync(
+            State("visit", "a", new Visit { Doctor = "Wu", Notes = "secret" }.ToByteString()), State("visit", "b", ByteString.CopyFrom(8, 1)));
+        var files = PatientsReflection.Descriptor.Dependencies.Append(PatientsReflection.Descriptor).Select(file => file.ToProto());
+        var path = Path.Combine(servers.NewFolder(), "clinic.pb");
+        await File.WriteAllBytesAsync(path, new FileDescriptorSet { File = { files } }.ToByteArray());
+        string[] command = ["mirror", _archive.Folder, "--to", database.To, "--at", "0s ago", "--descriptors", path, "--type"];
+
+        Assert.Contains("no message 'Visit' for 'visit'", (await Commands.RunAsync([.. command, "visit=Visit"])).Output);
+        await Commands.RunAsync([.. command, "visit=clinic.Visit"]);
+
+        await database.ExpectAsync("SELECT identity, state FROM visit_grains", """a|{"doctor":"Wu"}""");
+        await database.ExpectAsync(
+            "SELECT identity, reason FROM mirror_rejected", "b|the stored value is not a clinic.Visit: field doctor has another type");
+    }
+
+    [PostgresFact]
+    public async Task A_URL_selects_PostgreSQL()
+    {
+        var database = await servers.CreateAsync(TestServers.Postgres);
+        await _archive.AddAsync(State("invoice", "17", "{}"));
+        var server = new NpgsqlConnectionStringBuilder(database.To);
+        var url = $"postgresql://{server.Username}:hunter%402@{server.Host}:{server.Port}/{server.Database}"
+            + $"?sslmode=disable&connect_timeout=120&options=-c%20search_path%3D{server.SearchPath}";
+
+        Assert.DoesNotContain("hunter", await Commands.SucceedsAsync("mirror", _archive.Folder, "--to", url, "--at", "0s ago"));
+
+        await database.ExpectAsync("SELECT identity FROM invoice", "17");
+    }
+
+    [Theory]
+    [InlineData("postgresql://ann:hunter/2@127.0.0.1/shop")]
+    [InlineData("postgresql://127.0.0.1:1/hunter@127.0.0.1/shop")]
+    [InlineData("postgresql://ann@127.0.0.1/shop?hunter=2")]
+    [InlineData("postgresql://ann@127.0.0.1/shop?port=hunter")]
+    [InlineData("mysql://ann:hunter@127.0.0.1/shop")]
+    [InlineData("ann:hunter@127.0.0.1/shop")]
+    [InlineData("Host=127.0.0.1;Password=a;hunter=2")]
+    [InlineData("Host=127.0.0.1;Port=hunter")]
+    [InlineData("Password=hunter")]
+    public void An_invalid_database_is_rejected_without_quoting_it(string to)
+    {
+        var error = Assert.Throws<SqlMirrorException>(() => new SqlMirror(new SqlMirrorOptions { From = _archive.Folder, To = to }));
+
+        Assert.DoesNotContain("hunter", error.ToString());
+    }
+}
