@@ -56,6 +56,22 @@ serviceAccount:
   name: ""          # an existing account; by default, the chart creates one
   annotations: {}   # for a workload identity, such as eks.amazonaws.com/role-arn
 
+# A Deployment that follows the backup into PostgreSQL (docs/guides/sql.md). It runs actorctl, as the hook below does.
+mirror:
+  enabled: false
+  databaseSecretName: ""      # a Secret whose key "url" has a PostgreSQL URL or connection string
+  credentialsSecretName: ""   # variables that can read backup.url; by default, backup.credentialsSecretName
+  serviceAccountName: ""      # an existing account that can read backup.url; by default, the nodes'
+  args: []                    # further options of actorctl mirror, such as --kind=order
+  memoryMiB: 512
+  volumes: []                 # for example, for the file of --descriptors
+  volumeMounts: []
+  podAnnotations: {}
+  # A PodMonitor and a PrometheusRule for the lag and rejected rows, which need the Prometheus Operator.
+  alerts:
+    enabled: false
+    labels: {}   # those by which your Prometheus selects them
+
 # The hook that decommissions nodes runs actorctl.
 scaleDown:
   image: ""   # the image of deploy/Dockerfile, with its tag; required if image.repository is another image

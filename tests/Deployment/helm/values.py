@@ -9,6 +9,7 @@ NODES = "applicationNodes.enabled=true,applicationNodes.image.repository=shop,ap
 TOKENS = f"{NODES},tokens.required=true,tokens.secretName=secret,applicationNodes.tokenSecretName=token"
 SCALED = f"{NODES},applicationNodes.autoscaling.enabled=true"
 KEDA = f"{SCALED},applicationNodes.autoscaling.minReplicas=0,applicationNodes.autoscaling.keda.prometheusUrl=http://prometheus:9090"
+MIRROR = "mirror.enabled=true,mirror.databaseSecretName=reports"
 VOLUME = "{0}volumes[0].name=mine,{0}volumes[0].configMap.name=mine,{0}volumeMounts[0].name=mine,{0}volumeMounts[0].mountPath=/mine"
 ACCEPTED = {
     "replicas=3": "image: \"actorcluster:{version}\"",
@@ -34,6 +35,8 @@ ACCEPTED = {
     VOLUME.format(""): '"mountPath":"/mine"',
     f"{NODES},{VOLUME.format('applicationNodes.')}": '"mountPath":"/mine"',
     f"{NODES},{VOLUME.format('applicationNodes.')},tls.secretName=tls,applicationNodes.tlsSecretName=own": 'secretName: "own"',
+    f"{MIRROR},backup.url=s3://bucket/shop,mirror.credentialsSecretName=reader,mirror.args={{--kind=order}}": '- "--kind=order"',
+    f"{MIRROR},backup.claimName=backups,{VOLUME.format('mirror.')}": "mountPath: /backups, readOnly: true",
 }
 REJECTED = {
     "replicas=2": "/replicas",
@@ -76,6 +79,10 @@ REJECTED = {
     "envFrom[0].prefix=ActorCluster__": "Put node settings under settings",
     f"{NODES},applicationNodes.envFrom[0].prefix=ActorCluster__": "Use applicationNodes.settings",
     f"{KEDA},applicationNodes.autoscaling.keda.labels.application=shop,applicationNodes.autoscaling.keda.authModes=bearer": "needs credentials",
+    MIRROR: "Set backup.claimName or backup.url",
+    "mirror.enabled=true,backup.url=s3://bucket": "Set mirror.databaseSecretName",
+    f"{MIRROR},backup.claimName=backups,mirror.credentialsSecretName=reader": "has no use without backup.url",
+    f"{MIRROR},backup.url=s3://bucket,mirror.args={{--to=shop.db}}": "/mirror/args",
 }
 TEMPLATE = ["helm", "template", "actorcluster", CHART, "--kube-version=1.35.0", "--set"]
 

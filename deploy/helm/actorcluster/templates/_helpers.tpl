@@ -10,7 +10,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{/* An upgrade that keeps this checksum restarts no pod. */}}
 {{- define "actorcluster.podChecksum" -}}
-{{ list .Chart.Version .Chart.AppVersion (omit .Values "replicas" "scaleDown" "storage" "applicationNodes") | toJson | sha256sum }}
+{{ list .Chart.Version .Chart.AppVersion (omit .Values "replicas" "scaleDown" "storage" "applicationNodes" "mirror") | toJson | sha256sum }}
 {{- end }}
 
 {{- define "actorcluster.serviceAccount" -}}
