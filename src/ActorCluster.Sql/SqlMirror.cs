@@ -30,7 +30,7 @@ public sealed class SqlMirror : IDisposable
     readonly ILogger _logger;
     readonly TimeProvider _time;
     readonly DateTimeOffset _created;
-    readonly Meter _meter = new("ActorCluster.Sql");
+    readonly Meter _meter;
     volatile Observation _last = new(null, IsWaiting: false, Error: null);
 
     /// <summary>Validates the settings, without any I/O.</summary>
@@ -55,6 +55,7 @@ public sealed class SqlMirror : IDisposable
         _logger = logger ?? NullLogger.Instance;
         _time = time ?? TimeProvider.System;
         _created = _time.GetUtcNow();
+        _meter = new Meter("ActorCluster.Sql");
         KeyValuePair<string, object?>[] tags = [new("database", _address.ToString())];
         _meter.CreateObservableGauge(
             "actorcluster.mirror.lag", () => new Measurement<double>(Status.Lag.TotalSeconds, tags), "s",

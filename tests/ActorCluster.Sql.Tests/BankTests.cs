@@ -7,6 +7,7 @@ using ActorCluster.Client;
 using ActorCluster.Protocol;
 using ActorCluster.Sql.Tests.Fixture;
 using ActorCluster.Testing.Transactions;
+using Npgsql;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Sql.Tests;
@@ -37,7 +38,7 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
         var nodes = seeds.Select((address, i) => Start($"n{i}", "tests/PurseNode", "PurseNode.dll",
         [
             "node", "--name", $"n{i}", "--listen", address, "--seeds", string.Join(',', seeds), "--expect", $"{seeds.Length}", "--partitions", "3",
-            "--data", Path.Combine(_folder, $"n{i}"), "--backup-to", _archive, "--backup-interval", "200ms",
+            "--data", Path.Combine(_folder, $"n{i}"), "--backup-to", _archive, "--backup-interval", "500ms", "--request-timeout", "60s",
         ])).ToArray();
         await using var client = await ActorClusterClient.ConnectAsync(seeds, new() { RequestTimeout = WaitTimeout });
         await Task.WhenAll(Enumerable.Range(0, Purses).Select(i => client.Purse($"p{i}").Add(1)));
@@ -88,7 +89,7 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
                 await UntilAsync(async () =>
                 {
                     foreach (var failed in work.Where(task => task.IsFaulted)) await failed;
-                    await Task.Delay(100);
+                    await Task.Delay(250);
                     return await mirror.OneAsync($"SELECT point >= {point} FROM mirror_status") == "1";
                 }, Logs);
             }
@@ -117,7 +118,10 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
     {
         var path = Path.Combine(Metadata("RepositoryRoot"), project, "bin", Metadata("Configuration"), "net10.0", assembly);
         var log = Path.Combine(_folder, $"{name}.log");
-        var process = new ServerProcess(name, new IPEndPoint(IPAddress.Loopback, 0), log, "dotnet", [path, .. arguments]);
+
+        // These processes are too short-lived to gain from compiling their methods a second time.
+        string[] command = ["DOTNET_TC_CallCountThreshold=FFFF", "DOTNET_TieredPGO=0", "dotnet", path, .. arguments];
+        var process = new ServerProcess(name, new IPEndPoint(IPAddress.Loopback, 0), log, "env", command);
         _processes.Add(process);
         process.Start();
         return process;
@@ -141,7 +145,7 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
                 await Task.Delay(100);
             }
 
-            await Task.Delay(10);
+            await Task.Delay(Rounds > 1 ? 5 : 100);
         }
     }
 
@@ -149,13 +153,13 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
     {
         while (!_stop.IsCancellationRequested)
         {
-            await Task.Delay(200);
+            await Task.Delay(Rounds > 1 ? 100 : 500);
             try
             {
                 await mirror.ExpectAsync("SELECT count(*), sum(balance) FROM purse", $"{Purses}|{Purses * (PurseState.Opening + 1)}");
                 Interlocked.Increment(ref _audits);
             }
-            catch (DbException e) when (!mirror.IsSqlite && e.IsTransient)
+            catch (DbException e) when (e is NpgsqlException and (not PostgresException or { IsTransient: true }))
             {
                 output.WriteLine($"PostgreSQL is down: {e.Message}");
             }

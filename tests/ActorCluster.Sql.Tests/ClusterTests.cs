@@ -75,19 +75,26 @@ public sealed class ClusterTests(TestServers servers) : IAsyncLifetime
     [Fact]
     public async Task An_expired_grain_leaves_the_tables()
     {
-        // Calls keep the grain alive until a point has it, however slow the machine is.
-        var guest = _shop.Client.Basket("ann", "guest");
+        // Calls keep the grain alive until both databases have it, however slow the machine is.
+        var isMirrored = new TaskCompletionSource();
+        var calls = UntilAsync(async () =>
+        {
+            await _shop.Client.Basket("ann", "guest").Add("tea", 1);
+            await Task.Delay(200);
+            return isMirrored.Task.IsCompleted;
+        });
         foreach (var database in _databases)
         {
             await UntilAsync(async () =>
             {
-                await guest.Add("tea", 1);
                 await _shop.BackedUpAsync();
                 await database.CopyAsync(_shop.Archive, options => options.Kinds.Add("guest"));
                 return await database.OneAsync("SELECT count(*) FROM guest") == "1";
             });
         }
 
+        isMirrored.SetResult();
+        await calls;
         foreach (var database in _databases)
         {
             await using var follower = new Follower(database.Options(_shop.Archive, options => options.Kinds.Add("guest")));

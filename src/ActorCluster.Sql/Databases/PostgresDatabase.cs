@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using ActorCluster.Sql.Schema;
 using Npgsql;
@@ -12,6 +13,10 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
     const int LockClass = 0x41436d72;
 
     const string InSchema = "relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())";
+
+    const int ReleaseSeconds = 10;
+
+    bool _hasLock;
 
     public override SqlTypes Types { get; } = new("timestamptz", "jsonb", "bytea", HasDecimals: true);
 
@@ -38,7 +43,7 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
               set_config('jit', 'off', false)
             """, [schema], ct);
         var locked = await QueryAsync("SELECT pg_try_advisory_lock($1, oid::int) FROM pg_namespace WHERE nspname = $2", [LockClass, schema], ct);
-        return (bool)locked[0][0];
+        return _hasLock = (bool)locked[0][0];
     }
 
     public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>
@@ -119,9 +124,23 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
     public override string? RejectionOf(DbException error) =>
         error is PostgresException { SqlState: ['2', '2' or '3', ..] or ['5', '4', ..] } rejected ? rejected.MessageText : null;
 
+    public override async ValueTask DisposeAsync()
+    {
+        // Closing the connection releases the lock too, but only after a moment, in which the next copy would find it taken.
+        if (_hasLock && connection.State == ConnectionState.Open) await ReleaseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await base.DisposeAsync();
+    }
+
     protected override async Task<bool> IsMarkedAsync(string table, CancellationToken ct) => (await QueryAsync(
         $"SELECT 1 FROM pg_constraint JOIN pg_class ON pg_class.oid = conrelid WHERE conname = $1 AND relname = $2 AND {InSchema}",
         [Mark, table], ct)).Count > 0;
 
     protected override DbParameter ParameterOf(int number, object value) => new NpgsqlParameter { Value = value };
+
+    async Task ReleaseAsync()
+    {
+        await using var command = CommandOf("SELECT pg_advisory_unlock_all()", []);
+        command.CommandTimeout = ReleaseSeconds;
+        await command.ExecuteNonQueryAsync();
+    }
 }
