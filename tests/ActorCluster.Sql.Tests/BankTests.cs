@@ -21,6 +21,7 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
 {
     const int Purses = 30;
     const int Payers = 3;
+    const int SignalTerminate = 15;
 
     static readonly int Rounds = int.Parse(Environment.GetEnvironmentVariable("MIRROR_ROUNDS") ?? "1", CultureInfo.InvariantCulture);
 
@@ -71,6 +72,11 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
         await CaughtUpAsync(await Shop.BackedUpAsync(client, _archive));
         foreach (var mirror in mirrors) await Exports.AssertEqualAsync(client, "purse", mirror);
         Assert.All(followers, follower => Assert.DoesNotContain(MirrorLines.FullLoad, File.ReadAllText(follower.LogFile)));
+
+        // SIGTERM closes the database, which leaves SQLite with a single file.
+        followers[0].Signal(SignalTerminate);
+        await UntilAsync(() => !followers[0].IsRunning, Logs);
+        Assert.False(File.Exists($"{mirrors[0].To}-wal"));
         output.WriteLine($"{_payments} payments, {_audits} audits");
 
         // Waits until further payments have reached both databases.

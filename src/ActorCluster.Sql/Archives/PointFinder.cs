@@ -28,7 +28,7 @@ sealed class PointFinder(Archive archive, TimeProvider time)
 
     /// <param name="applied">A point that the archive has, or null.</param>
     /// <param name="ct">Cancels the reads.</param>
-    /// <exception cref="BackupException">There is no point, or the newest one is damaged.</exception>
+    /// <exception cref="BackupException">The archive is empty, or its newest point is damaged.</exception>
     public async Task<ArchivePoint> NewestAsync(ArchivePoint? applied, CancellationToken ct)
     {
         var number = applied?.Number ?? 0;

@@ -69,7 +69,7 @@ sealed class ValueFormats
 
     public bool IsWorkflow(string kind, ByteString state) => MayBeWorkflow(kind) && !IsJson(state);
 
-    /// <summary>Returns a state as JSON, which is empty if there is no state, or null if it is protobuf of an unknown type.</summary>
+    /// <summary>Returns a state as JSON, which is empty for an empty state, or null if it is protobuf of an unknown type.</summary>
     public ReadOnlyMemory<byte>? StateOf(string kind, ByteString state)
     {
         if (IsJson(state)) return Trimmed(state);

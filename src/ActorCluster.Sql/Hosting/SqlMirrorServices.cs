@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 namespace ActorCluster.Sql;
 
 /// <summary>Adds a <see cref="SqlMirror"/> to an application.</summary>
-public static class SqlMirrorServiceCollectionExtensions
+public static class SqlMirrorServices
 {
     const string HealthCheckName = "actorcluster-mirror";
 
