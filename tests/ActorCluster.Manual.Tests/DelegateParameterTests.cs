@@ -12,7 +12,7 @@ public sealed class DelegateParameterTests
     static readonly string[] Synchronous =
     [
         "ActorClusterEndpoints.MapActorCluster", "ActorClusterServices.AddActorCluster", "BackplaneServices.AddActorCluster", "GrainTest.OfKinds",
-        "BackgroundWork.RunTurnAsync", "EventSourcedGrain`1.Apply", "WorkflowContext.OnUpdate",
+        "BackgroundWork.RunTurnAsync", "EventSourcedGrain`1.Apply", "WorkflowContext.OnUpdate", "SqlMirrorServices.AddSqlMirror",
         "GrainRuntime.Start", "PartitionRequest.Of", "TableAdmin.ChangeAsync", "TableAdmin.DeleteAsync", "TableCaller.WriteAllAsync",
         "GroupSimulation.Run", "SimNetwork.Post", "SimNetwork.Send", "SimTrace.set_Listener", "SimWorld.After",
     ];
