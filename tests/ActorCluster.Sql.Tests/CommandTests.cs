@@ -58,7 +58,7 @@ public class CommandTests(TestServers servers)
         using var stop = new CancellationTokenSource();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         (http.BaseAddress, http.Timeout) = (new Uri($"http://{address}"), WaitTimeout);
-        var variables = new Dictionary<string, string> { ["ACTORCLUSTER_MIRROR_TO"] = database.To };
+        var variables = new Dictionary<string, string> { ["ACTORCTL_MIRROR_TO"] = database.To };
         var running = Commands.RunAsync(["mirror", _archive.Folder, "--http", address], variables, stop.Token);
 
         await UntilAsync(() => File.Exists(database.To));

@@ -11,7 +11,7 @@ namespace ActorCluster.Cli.Mirrors;
 /// <summary><c>actorctl mirror</c> follows a continuous backup into a SQL database, or writes one of its points.</summary>
 sealed class MirrorCommand
 {
-    const string ToVariable = "ACTORCLUSTER_MIRROR_TO";
+    const string ToVariable = "ACTORCTL_MIRROR_TO";
 
     static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(100);
 

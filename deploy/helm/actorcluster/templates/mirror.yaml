@@ -42,7 +42,7 @@ spec:
             - --http=[::]:8080
             {{- include "actorcluster.items" $mirror.args | indent 12 }}
           env:
-            - { name: ACTORCLUSTER_MIRROR_TO, valueFrom: { secretKeyRef: { name: {{ quote $mirror.databaseSecretName }}, key: url } } }
+            - { name: ACTORCTL_MIRROR_TO, valueFrom: { secretKeyRef: { name: {{ quote $mirror.databaseSecretName }}, key: url } } }
           envFrom:
             {{- with $mirror.credentialsSecretName | default $backup.credentialsSecretName }}
             - { secretRef: { name: {{ quote . }} } }
