@@ -48,7 +48,7 @@ public sealed class ClientQuestions(AccessGuard guard, Action<AuditEntry> audit)
             : reply;
     }
 
-    /// <summary>Returns why a token may not read all data, or null. An application node has no token table, so a storage node checks for it.</summary>
+    /// <summary>Returns why a token may not read all data, or null. A storage node checks this for its application nodes.</summary>
     internal async ValueTask<Failure?> CheckReaderAsync(string token)
     {
         var credential = Credential.Of(token);

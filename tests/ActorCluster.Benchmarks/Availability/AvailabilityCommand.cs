@@ -25,7 +25,7 @@ static class AvailabilityCommand
         var shared = new SharedOptions();
         string[] all = [.. Faults, .. Spikes];
         var rows = new Option<string>("--rows") { Description = "rows to measure", DefaultValueFactory = _ => string.Join(',', all) };
-        var command = new Command("availability", "Counts the calls that fail while a node is impaired or the load is too high.") { rows.ListOf(all) };
+        var command = new Command("availability", "Counts the calls that fail with an impaired node or too much load.") { rows.ListOf(all) };
         shared.AddTo(command);
         command.SetAction((parsed, ct) => shared.RunAsync(parsed, place, async (directory, progress) =>
         {
