@@ -156,6 +156,33 @@ public class MembershipScenarios
     }
 
     [Fact]
+    public void NodeWithStalledLog_ReportsItAndRefutesNothing_UntilItResumes()
+    {
+        var coordinator = Coordinator(1, 2, 3);
+        var table = Table(1, coordinator.View);
+        var stalled = Table(2, coordinator.View);
+        stalled.SetLogStall(10_020);
+        stalled.SetLogStall(10_070);
+        Assert.Single(stalled.DrainEvents().OfType<LogStandsStill>());
+        Assert.True(table.Merge(stalled.ObservationOf(Uid(2))!));
+        Assert.Equal(MemberState.Unreachable, table.Find(Uid(2))!.State);
+        Assert.Equal("its log is stalled (for 10020 ms when reported): the disk is unresponsive or full", table.Find(Uid(2))!.Evidence);
+        Assert.Equal((MemberState.Up, table.Find(Uid(2))!.Evidence), (stalled.Find(Uid(2))!.State, stalled.Find(Uid(2))!.Evidence));
+        table.DrainEvents();
+
+        stalled.Merge(Unreachable(2, 3, counter: 5));
+        Assert.Equal((MemberState.Up, Reachability.ObservedUnreachable), (stalled.Find(Uid(2))!.State, stalled.ObservationOf(Uid(2))!.Reachability));
+        Assert.Empty(stalled.DrainEvents().OfType<SelfRefuted>());
+        table.Merge(stalled.ObservationOf(Uid(2))!);
+
+        stalled.SetLogStall(0);
+        Assert.Single(stalled.DrainEvents().OfType<LogGoesOn>());
+        Assert.True(table.Merge(stalled.ObservationOf(Uid(2))!));
+        var back = Assert.Single(table.DrainEvents().OfType<MemberStateChanged>());
+        Assert.Equal((MemberState.Up, "its log is making progress again"), (back.Current, back.Evidence));
+    }
+
+    [Fact]
     public void RemovedMember_IsNeitherObservedNorRevivedByGossip()
     {
         var coordinator = Coordinator(1, 2, 3);

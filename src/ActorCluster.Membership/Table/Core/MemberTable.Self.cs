@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 
@@ -8,11 +9,30 @@ public sealed partial class MemberTable
 {
     NodeInfo? _selfInfo;
 
+    /// <summary>The reason that this node can communicate but not work, or an empty string while it can work.</summary>
+    string _standstill = "";
+
     /// <summary>Sets the node's own information for its current incarnation.</summary>
     public void SetSelf(NodeInfo node)
     {
         _selfInfo = node;
         _snapshot = null;
+        AddSelfObservation();
+    }
+
+    /// <summary>
+    /// Records that this node's log has stalled or resumed. While the log is stalled, the node refutes nothing and reports itself as Unreachable,
+    /// because it can respond but cannot vote or store anything. Its state in its own table does not change.
+    /// </summary>
+    /// <remarks>This method remains for programs that call it. A node reports its own stalled log as an impairment instead.</remarks>
+    /// <param name="stalledMs">How long the log has been stalled, or 0 if it is making progress.</param>
+    public void SetLogStall(long stalledMs)
+    {
+        if (stalledMs > 0 == _standstill.Length > 0) return;
+        _standstill = stalledMs > 0
+            ? string.Create(CultureInfo.InvariantCulture, $"its log is stalled (for {stalledMs} ms when reported): the disk is unresponsive or full")
+            : "";
+        _events.Add(stalledMs > 0 ? new LogStandsStill(_standstill) : new LogGoesOn());
         AddSelfObservation();
     }
 
@@ -64,14 +84,20 @@ public sealed partial class MemberTable
             return;
         }
 
+        var reachability = _standstill.Length > 0 ? Reachability.ObservedUnreachable : Reachability.Reachable;
         var known = _observations.Find(self.Value);
-        if (known is { Reachability: Reachability.Reachable } && known.Incarnation == node.Incarnation && node.Equals(known.Node)) return;
-        var why = record.Node.Incarnation < node.Incarnation ? $"restarted: incarnation {node.Incarnation}" : "";
+        if (known is not null && known.Incarnation == node.Incarnation && known.Reachability == reachability && node.Equals(known.Node)) return;
+        var why = _standstill.Length > 0 ? _standstill
+            : record.Node.Incarnation < node.Incarnation ? $"restarted: incarnation {node.Incarnation}"
+            : known is { Reachability: Reachability.ObservedUnreachable } && known.Incarnation == node.Incarnation
+                ? "its log is making progress again"
+            : "";
         Merge(new Observation
         {
             Subject = self.Value,
             Incarnation = node.Incarnation,
             Counter = known is not null && known.Incarnation == node.Incarnation ? known.Counter + 1 : 0,
+            Reachability = reachability,
             Observer = self.Value,
             Evidence = why,
             Node = node,
@@ -90,7 +116,7 @@ public sealed partial class MemberTable
             return null;
         }
 
-        if (observed.Reachability == Reachability.Reachable) return null;
+        if (observed.Reachability == Reachability.Reachable || _standstill.Length > 0) return null;
         _events.Add(new SelfRefuted(node.Incarnation, observed.Counter + 1, new NodeUid(observed.Observer), observed.Evidence));
         var evidence = $"refuted by the node itself, after: {observed.Evidence}";
         return new Observation

@@ -372,9 +372,10 @@ public sealed partial class MemberTable(NodeUid self)
     {
         _snapshot = null;
         if (!_records.TryGetValue(uid, out var record)) return;
-        var isOwnWord = uid == self.Value && ClaimAboutSelf is not null;
+        var isOwnWord = uid == self.Value && _selfInfo is not null && (ClaimAboutSelf is not null || _standstill.Length > 0);
         var observation = isOwnWord ? OwnWords() : _observations.Find(uid);
         var now = Compute(record, observation);
+        if (isOwnWord && _standstill.Length > 0 && now.IsActive) now = now with { Evidence = _standstill };
         var before = Find(now.Uid);
         _members[uid] = now;
         _unsorted.Add(uid);
