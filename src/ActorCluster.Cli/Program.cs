@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using ActorCluster.Cli;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -19,6 +20,13 @@ Console.CancelKeyPress += (_, e) =>
     e.Cancel = true;
     stop.Cancel();
 };
+
+// A second signal ends a command that cannot be canceled, such as one that waits for input.
+using var termination = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal =>
+{
+    signal.Cancel = !stop.IsCancellationRequested;
+    stop.Cancel();
+});
 
 // actorctl reports failures with its own messages; Proto.Actor's log would only clutter them.
 Proto.Log.SetLoggerFactory(NullLoggerFactory.Instance);

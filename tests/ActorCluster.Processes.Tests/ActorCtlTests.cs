@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using ActorCluster.Processes.Tests.Fixture;
 
 namespace ActorCluster.Processes.Tests;
@@ -31,5 +33,19 @@ public sealed class ActorCtlTests(SharedClusters clusters)
         var cluster = await clusters.GetAsync(16);
         var (code, _, errors) = await ActorCtlProcess.RunAsync("watch", "--timeout", "1", "--seeds", cluster.Nodes[0].Settings.Address);
         Assert.Equal((0, ""), (code, errors));
+    }
+
+    [Fact]
+    public async Task SIGTERM_interrupts_a_command_as_Ctrl_C_does()
+    {
+        using var silentNode = new TcpListener(IPAddress.Loopback, 0);
+        silentNode.Start();
+        using var process = ActorCtlProcess.Start("members", "--timeout", "120", "--seeds", $"{silentNode.LocalEndpoint}");
+        using var connection = await silentNode.AcceptTcpClientAsync().WaitAsync(ProcessCluster.Patience);
+
+        Signals.Send(process.Id, Signals.Terminate);
+
+        await process.WaitForExitAsync().WaitAsync(ProcessCluster.Patience);
+        Assert.Equal(130, process.ExitCode);
     }
 }

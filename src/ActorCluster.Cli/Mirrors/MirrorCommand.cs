@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Runtime.InteropServices;
 using ActorCluster.Cli.Rendering;
 using ActorCluster.Client.Backups;
 using ActorCluster.Sql;
@@ -93,19 +92,12 @@ sealed class MirrorCommand
 
     async Task<int> FollowAsync(SqlMirror mirror, string? http, CancellationToken ct)
     {
-        // The first process of a container ignores SIGTERM unless it has a handler, and its successor would wait for the database meanwhile.
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        using var termination = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal =>
-        {
-            signal.Cancel = true;
-            stop.Cancel();
-        });
         await using var endpoint = http is null ? null : await MirrorEndpoint.StartAsync(http, mirror, ct);
         try
         {
             var following = await ShowProgressAsync(async progress =>
             {
-                var running = mirror.RunAsync(progress, stop.Token);
+                var running = mirror.RunAsync(progress, ct);
                 while (!running.IsCompleted && mirror.Status.Point == 0)
                     await Task.WhenAny(running, Task.Delay(StatusInterval, _time, CancellationToken.None));
                 return running;
@@ -113,7 +105,7 @@ sealed class MirrorCommand
             await following;
             return ActorCtl.Done;
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             return ActorCtl.Done;
         }

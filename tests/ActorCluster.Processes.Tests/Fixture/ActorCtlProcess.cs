@@ -15,11 +15,7 @@ static class ActorCtlProcess
     /// <summary>Runs actorctl as in a shell pipeline, with binary input and output.</summary>
     public static async Task<(int Code, byte[] Output, string Errors)> PipeAsync(byte[] input, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("dotnet", [
-            Programs.Dll("actorctl"),
-            .. arguments,
-        ])
-        { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Start(arguments);
         using var output = new MemoryStream();
         var reading = process.StandardOutput.BaseStream.CopyToAsync(output);
         var errors = process.StandardError.ReadToEndAsync();
@@ -29,4 +25,11 @@ static class ActorCtlProcess
         await reading;
         return (process.ExitCode, output.ToArray(), await errors);
     }
+
+    public static Process Start(params string[] arguments) => Process.Start(new ProcessStartInfo("dotnet", [Programs.Dll("actorctl"), .. arguments])
+    {
+        RedirectStandardInput = true,
+        RedirectStandardOutput = true,
+        RedirectStandardError = true,
+    })!;
 }
