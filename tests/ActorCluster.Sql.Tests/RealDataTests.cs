@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Sql.Tests.Fixture;
 using Google.Protobuf;
+using Npgsql;
 using static ActorCluster.Sql.Tests.Fixture.ScriptedArchive;
 
 namespace ActorCluster.Sql.Tests;
@@ -28,6 +29,7 @@ public class RealDataTests(TestServers servers)
             """a|2026-03-01T12:00:00.000Z|9007199254740993|1|2026-03-01T14:05:00.250Z|["a"]|x""");
         await database.ExpectAsync($"SELECT unit_price{(database.IsSqlite ? "_exact" : "")} FROM sales_order", "1234567890123456789.012345678");
         await database.ExpectAsync("SELECT version, state_version FROM sales_order_grains", "7|0");
+        await database.ExpectAsync("SELECT state_version FROM sales_order", "0");
         await database.ExpectAsync("SELECT member FROM mirror_columns WHERE member LIKE 'Tags%' OR member = 'Note'", "Tags");
     }
 
@@ -67,7 +69,7 @@ public class RealDataTests(TestServers servers)
         await database.QueryAsync("CREATE VIEW mine AS SELECT value FROM probe");
 
         await _archive.AddAsync(State("probe", "d", """{"Value":"high","Seen":"2026-13-29T00:00:00Z"}"""), State("probe", "e", """{"Value":{}}"""));
-        await database.CopyAsync(_archive.Folder);
+        var log = await database.CopyAsync(_archive.Folder);
 
         await database.ExpectAsync(
             "SELECT identity, CAST(value AS double precision), value_text, value_json, seen, seen_text FROM probe ORDER BY 1",
@@ -77,6 +79,41 @@ public class RealDataTests(TestServers servers)
             "d|NULL|high|NULL|NULL|2026-13-29T00:00:00Z",
             "e|NULL|NULL|{}|NULL|NULL");
         await database.ExpectAsync("SELECT count(*) FROM mine WHERE value = 2", "1");
+        Assert.Contains("""the member "Seen" has several types, in the columns seen, seen_text""", log);
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task Unset_and_extreme_times_are_times_and_none_is_rounded_up(string engine)
+    {
+        DateTime[] times = [default, DateTime.MaxValue, DateTime.SpecifyKind(DateTime.MaxValue, DateTimeKind.Utc)];
+        var endOfYear = new DateTimeOffset(2027, 1, 1, 1, 0, 0, TimeSpan.FromHours(1)).AddTicks(-1);
+        var states = times.Select(At => JsonSerializer.Serialize(new { At })).Append(JsonSerializer.Serialize(new { At = endOfYear }));
+        var database = await MirrorAsync(engine, [.. states.Select((state, i) => State("bill", $"{i}", state))]);
+
+        await database.ExpectAsync("SELECT type FROM mirror_columns", "Time");
+        await database.ExpectAsync(
+            "SELECT identity, at FROM bill ORDER BY at, identity",
+            "0|0001-01-01T00:00:00.000Z", "3|2026-12-31T23:59:59.999Z", "1|9999-12-31T23:59:59.999Z", "2|9999-12-31T23:59:59.999Z");
+    }
+
+    [PostgresFact]
+    public async Task A_long_query_that_delays_a_new_column_does_not_block_other_queries()
+    {
+        var database = await MirrorAsync(TestServers.Postgres, State("probe", "a", """{"Old":1}"""));
+        await _archive.AddAsync(State("probe", "a", """{"Old":1,"Added":2}"""));
+        await using var report = new NpgsqlConnection(database.To);
+        await report.OpenAsync(Soon);
+        await using var query = new NpgsqlCommand("BEGIN; SELECT * FROM probe", report);
+        await query.ExecuteNonQueryAsync(Soon);
+
+        var copy = database.CopyAsync(_archive.Folder);
+        await UntilAsync(async () => await database.OneAsync("SELECT count(*) FROM pg_locks WHERE NOT granted") == "1", () => $"{copy.Status}");
+
+        await database.ExpectAsync("SELECT count(*) FROM probe", "1");
+        await report.CloseAsync();
+        await copy;
+        await database.ExpectAsync("SELECT added FROM probe", "2");
     }
 
     [Theory]
@@ -160,8 +197,26 @@ public class RealDataTests(TestServers servers)
         var log = await database.CopyAsync(_archive.Folder, options => Array.ForEach(["cart", "invoice"], options.Kinds.Add));
 
         Assert.Contains("Kind 'stock': it is not mirrored, because it is not selected", log);
-        await database.ExpectAsync("SELECT kind FROM mirror_kinds WHERE notes <> '' ORDER BY 1", "stock", "topic");
+        await database.ExpectAsync("SELECT kind FROM mirror_kinds WHERE notes <> '' ORDER BY 1", "invoice", "stock", "topic");
         await database.ExpectAsync("SELECT (SELECT count(*) FROM cart), (SELECT count(*) FROM stock), (SELECT count(*) FROM invoice)", "1|0|0");
+
+        await _archive.AddAsync(State("invoice", "a", "{}"));
+        await database.CopyAsync(_archive.Folder, options => Array.ForEach(["cart", "invoice"], options.Kinds.Add));
+        await database.ExpectAsync("SELECT kind FROM mirror_kinds WHERE notes <> '' ORDER BY 1", "stock", "topic");
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task A_misspelled_kind_is_rejected_and_does_not_take_the_name_of_the_right_one(string engine)
+    {
+        await _archive.AddAsync(State("sales-order", "a", "{}"));
+        var database = await servers.CreateAsync(engine);
+
+        var error = await Assert.ThrowsAsync<SqlMirrorException>(() => database.CopyAsync(_archive.Folder, o => o.Kinds.Add("SalesOrder")));
+        await database.CopyAsync(_archive.Folder, options => options.Kinds.Add("sales-order"));
+
+        Assert.Equal("the backup has no kind 'SalesOrder', but it has 'sales-order'; correct the selected kinds", error.Message);
+        await database.ExpectAsync("SELECT identity FROM sales_order", "a");
     }
 
     async Task<TestDatabase> MirrorAsync(string engine, params Protocol.Backup.ArchiveRecord[] records)

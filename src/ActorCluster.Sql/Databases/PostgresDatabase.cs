@@ -49,8 +49,25 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
     public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>
         (await QueryAsync($"SELECT 1 FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct)).Count > 0;
 
-    public override Task ReplaceViewAsync(string name, string query, CancellationToken ct) =>
-        ExecuteAsync($"CREATE OR REPLACE VIEW {SqlNames.Quote(name)} AS {query}", [], ct);
+    /// <summary>New queries of a view wait behind a statement that waits to replace it, so each attempt is short.</summary>
+    public override async Task ReplaceViewAsync(string name, string query, CancellationToken ct)
+    {
+        await ExecuteAsync("SAVEPOINT replacing", [], ct);
+        while (true)
+        {
+            try
+            {
+                await ExecuteAsync("SET LOCAL lock_timeout = '500ms'", [], ct);
+                await ExecuteAsync($"CREATE OR REPLACE VIEW {SqlNames.Quote(name)} AS {query}", [], ct);
+                await ExecuteAsync("SET LOCAL lock_timeout = DEFAULT; RELEASE replacing", [], ct);
+                return;
+            }
+            catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
+            {
+                await ExecuteAsync("ROLLBACK TO replacing; SELECT pg_sleep(1)", [], ct);
+            }
+        }
+    }
 
     public override string ExpressionOf(ViewColumn column)
     {
@@ -62,7 +79,11 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
         {
             ColumnType.Number => $"CASE WHEN {type} = 'number' OR {text} IN ('NaN', 'Infinity', '-Infinity') THEN {text}::numeric END",
             ColumnType.Text => $"CASE WHEN {type} = 'string' THEN {text} END",
-            ColumnType.Time => $"CASE WHEN {text} ~ '{ViewColumns.TimePattern}' THEN {text}::timestamptz END",
+
+            // PostgreSQL would round a time to microseconds, which moves the last tick of a day into the next day.
+            ColumnType.Time => $"CASE WHEN {text} IN ('{ViewColumns.FirstTime}', '{ViewColumns.LastTime}') "
+                + $"THEN (left({text}, 26) || 'Z')::timestamptz WHEN {text} ~ '{ViewColumns.TimePattern}' "
+                + $"THEN regexp_replace({text}, '(?<=[.][0-9]{{6}})[0-9]+', '')::timestamptz END",
             ColumnType.Boolean => $"CASE WHEN {type} = 'boolean' THEN {text}::boolean END",
             _ => $"CASE WHEN {type} IN ('object', 'array') THEN state -> {name} END",
         };

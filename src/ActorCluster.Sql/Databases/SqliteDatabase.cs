@@ -102,10 +102,16 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
             $"CASE WHEN {type} IN ('integer', 'real') THEN {value} WHEN {value} = 'Infinity' THEN 9e999 WHEN {value} = '-Infinity' THEN -9e999 END",
         ColumnType.Exact => $"CASE WHEN {type} IN ('integer', 'real') THEN state -> {path} END",
         ColumnType.Text => $"CASE WHEN {type} = 'text' THEN {value} END",
-        ColumnType.Time => $"CASE WHEN {value} GLOB '????-??-??T??:??:??*[Z+-]*' THEN strftime({TimeFormat}, {value}) END",
+        ColumnType.Time => $"CASE WHEN {value} GLOB '????-??-??T??:??:??*[Z+-]*' "
+            + $"OR {value} IN ('{ViewColumns.FirstTime}', '{ViewColumns.LastTime}') "
+            + $"THEN strftime({TimeFormat}, {TruncatedToMilliseconds(value)}) END",
         ColumnType.Boolean => $"CASE WHEN {type} IN ('true', 'false') THEN {value} END",
         _ => $"CASE WHEN {type} IN ('object', 'array') THEN {value} END",
     };
+
+    /// <summary>SQLite would round a time, and has no result beyond the year 9999.</summary>
+    static string TruncatedToMilliseconds(string time) =>
+        $"iif(substr({time}, 20, 4) GLOB '.[0-9][0-9][0-9]', substr({time}, 1, 23) || ltrim(substr({time}, 24), '0123456789'), {time})";
 
     static object?[] ValuesOf(Row row)
     {

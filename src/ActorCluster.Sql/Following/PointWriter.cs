@@ -3,6 +3,7 @@ using System.Text.Unicode;
 using ActorCluster.Calls.Transfer;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
+using ActorCluster.Protocol;
 using ActorCluster.Sql.Archives;
 using ActorCluster.Sql.Databases;
 using ActorCluster.Sql.Schema;
@@ -14,6 +15,8 @@ namespace ActorCluster.Sql.Following;
 /// <summary>Converts the changes of one point to rows, and writes them in the current transaction.</summary>
 sealed class PointWriter(Database database, Catalog catalog, ValueFormats formats)
 {
+    const string NoGrains = "it is selected, but the backup has no grain of this kind";
+
     /// <summary>Gets the number of states and entries that were written or deleted.</summary>
     public long Changes { get; private set; }
 
@@ -27,6 +30,7 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
         var changes = new PointChanges(from, to, IsSelected);
         await WriteAsync(changes.OfRecordsAsync(progress, ct), replaces: from is not null, ct);
         await WriteAsync(changes.OfTransactionsAsync(ct), replaces: true, ct);
+        if (from is null) RejectMisspelledKinds();
         await catalog.SaveAsync(ct);
     }
 
@@ -41,7 +45,23 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
             kind.Notes.Clear();
         }
 
-        foreach (var kind in formats.NamedKinds) await catalog.EnsureTableAsync(KindOf(kind), isEntries: false, ct);
+        foreach (var kind in formats.NamedKinds.Select(KindOf))
+        {
+            await catalog.EnsureTableAsync(kind, isEntries: false, ct);
+            kind.Note(NoGrains);
+        }
+    }
+
+    /// <summary>The empty view of a misspelled kind would keep the name that the right kind needs.</summary>
+    void RejectMisspelledKinds()
+    {
+        foreach (var empty in catalog.Kinds.Where(kind => kind.Notes.Contains(NoGrains)))
+        {
+            var similar = catalog.Kinds.FirstOrDefault(kind => !kind.HasGrains && SqlNames.Of(kind.Kind) == SqlNames.Of(empty.Kind));
+            if (similar is null) continue;
+            throw new SqlMirrorException(
+                $"the backup has no kind '{Printable.Of(empty.Kind)}', but it has '{Printable.Of(similar.Kind)}'; correct the selected kinds");
+        }
     }
 
     /// <summary>The database writes one batch while the next one is read, so at most two are in memory.</summary>
@@ -84,6 +104,7 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
     {
         var kind = KindOf(change.Grain.Kind);
         var identity = StorableText.Of(change.Grain.Identity);
+        kind.Notes.Remove(NoGrains);
         Changes++;
         switch (change)
         {

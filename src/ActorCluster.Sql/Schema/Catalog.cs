@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ActorCluster.Sql.Databases;
 
 namespace ActorCluster.Sql.Schema;
@@ -67,6 +68,8 @@ sealed class Catalog(Database database)
             var added = kind.Columns.Extend(database.Types.HasDecimals);
             if (kind.Columns.IsIncomplete)
                 kind.Note($"some members have no column, because there are more than {ViewColumns.MaxColumns} or their names are too long");
+            foreach (var names in kind.Columns.Mixed)
+                kind.Note($"the member {JsonSerializer.Serialize(names.Key)} has several types, in the columns {string.Join(", ", names)}");
             foreach (var column in added)
             {
                 object[] values = [kind.Kind, (long)kind.Columns.All.IndexOf(column), column.Name, column.Member, column.Type.ToString()];
@@ -88,7 +91,8 @@ sealed class Catalog(Database database)
     {
         if (!kind.HasView) await database.RequireFreeAsync(kind.Name, ct);
         var columns = kind.Columns.All.Select(column => $",\n  {database.ExpressionOf(column)} AS {SqlNames.Quote(column.Name)}");
-        await database.ReplaceViewAsync(kind.Name, $"SELECT identity, changed_at{string.Concat(columns)}\nFROM {SqlNames.Quote(kind.Grains)}", ct);
+        var query = $"SELECT identity, changed_at, state_version{string.Concat(columns)}\nFROM {SqlNames.Quote(kind.Grains)}";
+        await database.ReplaceViewAsync(kind.Name, query, ct);
         kind.HasView = true;
     }
 

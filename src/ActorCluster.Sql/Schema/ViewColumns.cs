@@ -39,6 +39,9 @@ sealed partial class ViewColumns
         + "|([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29)"
         + "T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$";
 
+    /// <summary>The default and the largest <see cref="DateTime"/>. They have no offset, but occur among times that have one.</summary>
+    public const string FirstTime = "0001-01-01T00:00:00", LastTime = "9999-12-31T23:59:59.9999999";
+
     const int MaxDepth = 512;
     const int LongestTimeBytes = 48;
 
@@ -50,6 +53,12 @@ sealed partial class ViewColumns
 
     /// <summary>Gets whether a member has no column because of a limit.</summary>
     public bool IsIncomplete { get; private set; }
+
+    /// <summary>Gets the columns of each member that has several types, so that a query of one column misses some values.</summary>
+    public IEnumerable<IGrouping<string, string>> Mixed => All
+        .Where(column => column.Type != ColumnType.Exact)
+        .GroupBy(column => column.Member, column => column.Name)
+        .Where(names => names.Count() > 1);
 
     /// <exception cref="JsonException">The bytes are not one JSON value.</exception>
     public static void Validate(ReadOnlySpan<byte> json)
@@ -111,6 +120,7 @@ sealed partial class ViewColumns
         Span<char> text = stackalloc char[LongestTimeBytes];
         text = text[..reader.CopyString(text)];
         return text is "NaN" or "Infinity" or "-Infinity" ? ColumnType.NotFinite
+            : text is FirstTime or LastTime ? ColumnType.Time
             : text is [not '\n', .., not '\n'] && Time().IsMatch(text) ? ColumnType.Time
             : ColumnType.Text;
     }
@@ -137,7 +147,7 @@ sealed partial class ViewColumns
         All.Add(new ViewColumn(name, member, type));
     }
 
-    bool IsTaken(string name) => name is "identity" or "changed_at" || All.Exists(column => column.Name == name);
+    bool IsTaken(string name) => name is "identity" or "changed_at" or "state_version" || All.Exists(column => column.Name == name);
 
     [GeneratedRegex(TimePattern, RegexOptions.ExplicitCapture)]
     private static partial Regex Time();
