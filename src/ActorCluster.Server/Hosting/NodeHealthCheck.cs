@@ -7,7 +7,7 @@ namespace ActorCluster.Hosting;
 /// <summary>The health of the application's node, for ASP.NET Core.</summary>
 sealed class NodeHealthCheck(ClusterNode node) : IHealthCheck
 {
-    /// <summary>The factory of every registration of this check, by which it can be told from the application's own.</summary>
+    /// <summary>The factory of every registration of this check, which distinguishes it from the application's own.</summary>
     public static readonly Func<IServiceProvider, IHealthCheck> Factory = static services => services.GetRequiredService<NodeHealthCheck>();
 
     readonly NodeHealth _health = new(node.Name, new NodeOperations(node));

@@ -2,7 +2,6 @@ using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Applications;
 using ActorCluster.Grains.Deployments;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;

@@ -25,7 +25,7 @@ public sealed class PatientGrain(Dependency dependency) : Grain<TallyState>, IPa
     }
 }
 
-/// <summary>Stands for a node's database, which is down while a file exists beside the node's data directory.</summary>
+/// <summary>Stands for a node's database, which is down while a file exists next to the node's data directory.</summary>
 public sealed class Dependency(string dataDirectory)
 {
     public string MarkerFile { get; } = $"{dataDirectory}.down";

@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Actors;
-using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Raft.Actors;
 

@@ -15,6 +15,6 @@ sealed record EffectsScope(Func<string, uint> PartitionOf, Func<string?> Missing
 
     public Func<string> ClusterId { get; init; } = static () => "";
 
-    /// <summary>Gets the function that opens a reservation for the values that a turn holds, or null if there is no limit.</summary>
+    /// <summary>Gets the function that opens a reservation for the values that a turn holds, or null if they are unlimited.</summary>
     public Func<Collections.IRowReservation>? ReserveRows { get; init; }
 }
