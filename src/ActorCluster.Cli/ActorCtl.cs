@@ -283,6 +283,12 @@ public sealed class ActorCtl
                 configuration.ProcessTerminationTimeout = DevCommand.StopTime + BenchCommand.CleanTime;
             return await parsed.InvokeAsync(configuration, ct);
         }
+        catch (Exception e) when (e is OperationCanceledException || (e is RequestFailedException && ct.IsCancellationRequested))
+        {
+            // Commands that run until Ctrl+C handle the cancellation themselves.
+            await _errors.WriteLineAsync("interrupted; the command may have partially completed");
+            return Interrupted;
+        }
         catch (RequestFailedException e)
         {
             var outcome = e.Outcome == OutcomeKind.Unknown ? "it may have been executed" : "it was not executed";
@@ -302,12 +308,6 @@ public sealed class ActorCtl
         {
             await _errors.WriteLineAsync(e.Message);
             return WrongUsage;
-        }
-        catch (OperationCanceledException)
-        {
-            // Commands that run until Ctrl+C handle the cancellation themselves.
-            await _errors.WriteLineAsync("interrupted; the command may have partially completed");
-            return Interrupted;
         }
         catch (Exception e) when (e is BackupException or WriteRefusedException or FormatException or KeyNotFoundException or IOException
             or UnauthorizedAccessException
