@@ -110,11 +110,16 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     }
 
     /// <summary>Sends the bytes of a message that is already serialized. A failure is returned in the reply.</summary>
-    public ValueTask<GrainReply> ExecuteAsync(GrainTarget target, string method, object? message, ByteString bytes, CancellationToken ct) =>
-        filters is null
-            ? SendAsync(target, method, bytes, null, UntypedTiming, ct)
+    /// <remarks><c>awaitedMs</c> is the time until the token is canceled, or 0 if that is not known.</remarks>
+    public ValueTask<GrainReply> ExecuteAsync(
+        GrainTarget target, string method, object? message, ByteString bytes, uint awaitedMs, CancellationToken ct)
+    {
+        var deadline = awaitedMs == 0 ? null : DeadlineSetter(TimeSpan.FromMilliseconds(awaitedMs));
+        return filters is null
+            ? SendAsync(target, method, bytes, deadline, UntypedTiming, ct)
             : new ValueTask<GrainReply>(filters.RunAsync(
-                target.Kind, target.Identity, method, message, add => SendAsync(target, method, bytes, add, UntypedTiming, ct).AsTask()));
+                target.Kind, target.Identity, method, message, add => SendAsync(target, method, bytes, add + deadline, UntypedTiming, ct).AsTask()));
+    }
 
     Task<TReply> FilterAsync<TMessage, TReply>(
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, object? arguments, CancellationToken ct) =>

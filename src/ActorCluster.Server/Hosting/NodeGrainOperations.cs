@@ -9,9 +9,11 @@ using Google.Protobuf;
 namespace ActorCluster.Hosting;
 
 /// <summary>Adapts a node's grain calls to the interface that the HTTP API uses.</summary>
-sealed class NodeGrainOperations(NamedCalls grains, GrainKinds kinds) : IGrainOperations
+sealed class NodeGrainOperations(NamedCalls grains, GrainKinds kinds, uint awaitedMs = 0) : IGrainOperations
 {
     public ReadOnlyMemory<byte> Description => grains.Local.Description;
+
+    IGrainOperations IGrainOperations.AwaitedFor(TimeSpan timeout) => new NodeGrainOperations(grains, kinds, (uint)timeout.TotalMilliseconds);
 
     public ValueTask<Located> LocateAsync(string kind, string identity, CancellationToken ct) => grains.Local.LocateAsync(kind, identity, ct);
 
@@ -20,12 +22,12 @@ sealed class NodeGrainOperations(NamedCalls grains, GrainKinds kinds) : IGrainOp
     {
         var hosted = grains.HostedMethod(kind, method);
         var (reply, failure) = await grains.Local
-            .CallAsync(hosted.Kind, identity, hosted.Method, body, isProtobuf, idempotencyKey, onlyReads, ct).ConfigureAwait(false);
+            .CallAsync(hosted.Kind, identity, hosted.Method, body, isProtobuf, idempotencyKey, onlyReads, awaitedMs, ct).ConfigureAwait(false);
         if (!NamedCalls.IsUntranslated(failure)) return (reply, failure);
         if (failure is { Code: ErrorCode.UnknownKind } && !kinds.Contains(hosted.Kind)) failure.Message += $". {kinds.WhyUnknown(kind)}";
 
         var call = new NamedCall { Kind = kind, Identity = identity, Method = method, Body = body, IsProtobuf = isProtobuf };
-        (call.IdempotencyKey, call.OnlyReads) = (idempotencyKey, onlyReads);
+        (call.IdempotencyKey, call.OnlyReads, call.AwaitedMs) = (idempotencyKey, onlyReads, awaitedMs);
         var forwarded = await grains.ForwardAsync(call, failure!, ct).ConfigureAwait(false);
         return (forwarded.Message, forwarded.Failure);
     }

@@ -45,7 +45,7 @@ sealed class GrainsHandler(IKvOperations node, IAdminQueries admin, Deadlines de
         }
 
         if (node.Grains is not { } grains) await JsonResponse.WriteAsync(http, Failures.NotExecuted(ErrorCode.NotAMember, "this node is starting"));
-        else if (isCall) await CallAsync(http, grains, names, caller, onlyReads, deadlines.After(timeout));
+        else if (isCall) await CallAsync(http, grains.AwaitedFor(timeout), names, caller, onlyReads, deadlines.After(timeout));
         else if (names.Length == 0) await WriteAsync(http, KindFilter.Description(grains.Description, caller));
         else await LocateAsync(http, grains, names, deadlines.After(timeout));
     }

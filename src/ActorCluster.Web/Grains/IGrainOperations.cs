@@ -14,6 +14,9 @@ public interface IGrainOperations
     /// <summary>Returns where a grain is active, or where it would be activated. It does not activate the grain.</summary>
     ValueTask<Located> LocateAsync(string kind, string identity, CancellationToken ct);
 
+    /// <summary>Returns operations whose calls state how long their caller waits, so that an overloaded grain can reject them early.</summary>
+    internal IGrainOperations AwaitedFor(TimeSpan timeout) => this;
+
     /// <summary>Calls a grain.</summary>
     /// <param name="kind">The grain's kind.</param>
     /// <param name="identity">The grain's identity.</param>

@@ -26,7 +26,8 @@ sealed class GrainsService(GrpcApi api) : Service.GrainsBase
         if (TopicRights.Refusal(caller, request.Kind, request.Method, body, isProtobuf) is { } refusal) throw GrpcErrors.Of(refusal);
         var onlyReads = caller is { Role: AccessRole.Reader };
         var key = IdempotencyKey.Of(context, request.IdempotencyKey);
-        var (reply, failure) = await Operations.CallAsync(request.Kind, request.Identity, request.Method, body, isProtobuf, key, onlyReads, ct)
+        var grains = Operations.AwaitedFor(api.TimeoutOf(context));
+        var (reply, failure) = await grains.CallAsync(request.Kind, request.Identity, request.Method, body, isProtobuf, key, onlyReads, ct)
             .ConfigureAwait(false);
         if (TopicRights.AuditEntryOf(request.Kind, request.Identity, request.Method, body, isProtobuf, failure) is { } change)
             api.Admin.Audit(new(change) { By = caller?.Name ?? "", From = context.Peer });

@@ -177,6 +177,9 @@ public sealed partial class GrpcApi
         }
     }
 
+    /// <summary>Returns how long a call may take from now on.</summary>
+    internal TimeSpan TimeoutOf(ServerCallContext context) => TimeoutOf(context, _defaultTimeout);
+
     /// <summary>Reserves the memory for parsing a request's JSON fields until the call ends.</summary>
     internal void ReserveParsed(ServerCallContext context, params ReadOnlySpan<string?> fields)
     {

@@ -99,7 +99,8 @@ sealed class NamedCalls(NodeContext node, ExecutionServices execution, GrainKind
         try
         {
             var (reply, failure) = await local
-                .CallAsync(kind, call.Identity, method, call.Body, call.IsProtobuf, call.IdempotencyKey, call.OnlyReads, ct).ConfigureAwait(false);
+                .CallAsync(kind, call.Identity, method, call.Body, call.IsProtobuf, call.IdempotencyKey, call.OnlyReads, call.AwaitedMs, ct)
+                .ConfigureAwait(false);
             failure?.Exception = null; // These APIs do not reveal it.
             return new GrainReply { Message = reply, Failure = failure };
         }

@@ -31,11 +31,12 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system,
     /// <param name="isProtobuf">Whether the body and the reply are serialized protobuf messages. Otherwise both are JSON.</param>
     /// <param name="idempotencyKey">The caller's idempotency key, or empty if there is none.</param>
     /// <param name="onlyReads">Whether the caller may call only read-only methods.</param>
+    /// <param name="awaitedMs">How long the caller waits, or 0 if that is not known.</param>
     /// <param name="deadline">Cancels the call.</param>
     /// <returns>The method's result, or the failure.</returns>
     public async ValueTask<(ByteString Reply, Failure? Failure)> CallAsync(
-        string kind,
-        string identity, string method, ByteString body, bool isProtobuf, string idempotencyKey, bool onlyReads, CancellationToken deadline)
+        string kind, string identity, string method, ByteString body, bool isProtobuf, string idempotencyKey, bool onlyReads, uint awaitedMs,
+        CancellationToken deadline)
     {
         if (Find(kind, method, out var unknown) is not { } called) return (ByteString.Empty, unknown);
         if (onlyReads && !called.Method.IsReadOnly) return (ByteString.Empty, RequestReader.ReadOnlyViolation(called.Method.Key));
@@ -56,7 +57,7 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system,
 
         try
         {
-            var reply = await grains.Once(idempotencyKey).ExecuteAsync(kind, identity, called.Method.Key, message, bytes, deadline);
+            var reply = await grains.Once(idempotencyKey).ExecuteAsync(kind, identity, called.Method.Key, message, bytes, awaitedMs, deadline);
             if (reply.Failure is { } failure) return (ByteString.Empty, failure);
             return (isProtobuf ? reply.Message : called.Write(reply.MessageType, reply.Message, kinds.ReadMessage), null);
         }
