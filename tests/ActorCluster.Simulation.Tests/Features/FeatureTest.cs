@@ -24,9 +24,9 @@ public abstract class FeatureTest
         FaultEvery = TimeSpan.FromMilliseconds(600),
     };
 
-    /// <summary>Here a node dies about twice per second, so four are soon lost during the creation of one innocent grain.</summary>
+    /// <summary>A node dies about twice per second, often silently, so the crash policy must not blame the grains that are sent to it.</summary>
     static readonly GrainSimulationOptions OnApplicationNodes =
-        Options with { ApplicationNodes = 2, ApplicationFaults = [ApplicationFault.Kill], RecordsCrashes = false };
+        Options with { ApplicationNodes = 2, ApplicationFaults = [ApplicationFault.Kill] };
 
     GrainCluster? _cluster;
 

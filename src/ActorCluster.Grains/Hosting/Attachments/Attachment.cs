@@ -41,5 +41,8 @@ sealed class Attachment(NodeLinks links, NodeUid uid, string name, string addres
     public ValueTask<LinkAnswer> AskAsync(PlacedGrain request, TimeSpan timeout, CancellationToken ct) =>
         links.AskAsync(address, new LinkMessage { PlacedGrain = request }, timeout, ct);
 
+    /// <summary>Returns whether the other process is alive. Every release rejects an empty request without running application code.</summary>
+    public async Task<bool> RespondsAsync(TimeSpan timeout) => (await AskAsync(new PlacedGrain(), timeout).ConfigureAwait(false)).Message is not null;
+
     public void End() => _lost.Cancel();
 }

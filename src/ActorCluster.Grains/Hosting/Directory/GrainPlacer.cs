@@ -101,6 +101,11 @@ sealed class GrainPlacer(NodeContext node, GrainKinds kinds, KindHosts hosts, At
     {
         var host = placed.Host = attachments.Of(chosen);
         hosts.Catalog.Applications.Nodes.GetValueOrDefault(chosen.Uid)?.CountPlaced();
+
+        // A node whose machine has failed stays listed for seconds. A creation that meets several of them must not be blamed for their loss.
+        if (losses.HasInterruptedCreation(placed.Activation) && !await host.RespondsAsync(node.Options.ActivationTimeout))
+            return Failures.NotExecuted(ErrorCode.NotLeader, $"{chosen.Name} does not respond");
+
         var (outcome, answer, why) = await host.AskAsync(request, node.Options.ActivationTimeout);
         if (outcome == LinkOutcome.NotSent) return Failures.NotExecuted(ErrorCode.NotLeader, $"{chosen.Name} cannot be reached: {why}");
         if (answer is null)

@@ -46,6 +46,13 @@ sealed class HostLosses(NodeContext node, KindHosts hosts)
         else WatchUntilRetry(host, work, method);
     }
 
+    /// <summary>Returns whether a loss counts against the creation of a grain.</summary>
+    public bool HasInterruptedCreation(Activation activation)
+    {
+        if (!_hasAny) return false;
+        lock (_records) return _records.ContainsKey(Work.Of(activation.Kind, activation.Identity, call: null));
+    }
+
     /// <summary>Notes that work has ended without ending its node.</summary>
     public void Acquit(Activation activation, GrainCall? call)
     {
