@@ -41,7 +41,7 @@ sealed class ExecutionServices(NodeContext node)
 
     public BatchExclusions BatchExclusions { get; } = new();
 
-    public Saturation Saturation { get; } = new();
+    public StartGate Starts { get; } = new(node);
 
     public PendingDeactivations PendingDeactivations { get; } = new();
 

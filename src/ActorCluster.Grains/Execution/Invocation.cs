@@ -97,6 +97,12 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     /// <summary>Gets whether the turns of other calls wait for it.</summary>
     public bool HasChain => request.Call?.Chain.Count > 0;
 
+    /// <summary>Gets whether it has yet to start, and comes from a caller outside the grains.</summary>
+    public bool IsNewWork => _phase == CallPhase.Queued && IsAwaited && !HasChain && !request.Origin.IsBackground();
+
+    /// <summary>Gets or sets whether the <see cref="StartGate"/> has found that it is too late to start.</summary>
+    public bool IsShed { get; set; }
+
     /// <summary>Gets how long the handler may run from its start, or null if the caller's deadline applies.</summary>
     public TimeSpan? Timeout { get; init; }
 

@@ -16,7 +16,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     /// <summary>Runs the turns of a batch, and then passes it to the commit pipeline.</summary>
     public void Start(Batch batch)
     {
-        if (services.Scheduler.IsBehind()) batch.PostedMs = services.NowMs;
+        if (services.Starts.CloseIfBehind()) batch.PostedMs = services.NowMs;
         Context.Post(new BatchStart(this, batch));
     }
 
@@ -115,7 +115,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         if (call.Phase != CallPhase.Running) return;
         var work = batch.Work = turns.BeginWork(batch.Basis, batch.IsRead);
         if (call.DiscardsChanges) work.Abandon();
-        call.Result = SkippedResultOf(call, work, isFirst) ?? (isFirst ? ShedResultOf(batch, call) : null);
+        call.Result = SkippedResultOf(call, work, isFirst) ?? (call.IsShed ? ShedResult() : null);
         if (call.Result is not null)
         {
             if (isFirst) call.Return(default);
@@ -150,15 +150,8 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         return null;
     }
 
-    /// <summary>Returns the rejection of a call that has waited too long for its thread. A handler's calls run, because it has done work.</summary>
-    TurnResult? ShedResultOf(Batch batch, Invocation call)
-    {
-        if (batch.PostedMs is not { } postedMs || call.HasChain) return null;
-        var nowMs = services.NowMs;
-        if (call.RemainingMs(nowMs) is not { } remainingMs || !services.Saturation.Rejects(nowMs - postedMs, remainingMs, nowMs)) return null;
-        return TurnResult.Of(Failures.NotExecuted(
-            ErrorCode.Overloaded, $"the node of {Grain.Kind}/{Grain.Identity} has no thread to finish the call in time; retry later or add nodes"));
-    }
+    TurnResult ShedResult() => TurnResult.Of(Failures.NotExecuted(
+        ErrorCode.Overloaded, $"the node of {Grain.Kind}/{Grain.Identity} has no thread to finish the call in time; retry later or add nodes"));
 
     /// <summary>A read-only handler within a writing turn gets its own copy of the turn's data.</summary>
     void Bind(Invocation call, UnitOfWork work)
@@ -399,8 +392,25 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         if (batch.Current is { } call && batch.TryDiscard()) services.BatchExclusions.Exclude(Grain.Kind, call.Handler.Key);
     }
 
+    /// <summary>Returns whether a batch has to wait at the node's gate, which then calls <paramref name="resume"/>.</summary>
+    bool WaitsAtGate(Batch batch, Action resume)
+    {
+        if (batch.Calls is not [{ IsNewWork: true } call, ..]) return false;
+        services.Starts.Add(call, batch.PostedMs ?? services.NowMs, resume);
+        return true;
+    }
+
     sealed class BatchStart(TurnRunner runner, Batch batch) : ActivationContext.WorkItem
     {
+        bool _hasPassedGate;
+
+        public override bool TryPostpone(Action resume)
+        {
+            if (_hasPassedGate) return false;
+            _hasPassedGate = true;
+            return runner.WaitsAtGate(batch, resume);
+        }
+
         public override void Run() => runner.Advance(batch);
     }
 }

@@ -49,8 +49,9 @@ sealed partial class GrainRun
             role: new NodeRole.Application($"application-{_applications}", secret, [AddressOf(slot % Options.Nodes), AddressOf(0)])
             {
                 WhyUnready = () => process.WhyUnready,
-                ScheduleCode = code => Within(process.LagMicros, code),
-                IsBehind = () => process.LagMicros >= 500_000,
+                ScheduleCode = code => Within(process.LagMicros, () => process.Thread.Run(code)),
+                IsBehind = () => process.LagMicros + process.Thread.WaitMicros >= 500_000,
+                PausedMs = () => process.PausedMicros / 1000,
             });
         node.Peers = _running.Values;
         node.Reaches = peer => Nodes.First(other => Running(other) == peer) is { IsPaused: false, Index: var index }

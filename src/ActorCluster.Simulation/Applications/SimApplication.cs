@@ -8,7 +8,7 @@ namespace ActorCluster.Simulation.Applications;
 sealed class SimApplication(SimWorld world, int endpoint)
 {
     readonly Queue<Action> _deferred = new();
-    bool _isPaused;
+    long? _pausedAtMicros;
 
     public int Endpoint => endpoint;
 
@@ -23,21 +23,27 @@ sealed class SimApplication(SimWorld world, int endpoint)
     /// <summary>Gets or sets how long its grain code waits for a thread, in microseconds.</summary>
     public long LagMicros { get; set; }
 
+    public SimThread Thread => field ??= new(world, After);
+
+    /// <summary>Gets for how long it has been paused in total, in microseconds.</summary>
+    public long PausedMicros { get; private set; }
+
     public GrainNode Node { get; set; } = null!;
 
     /// <summary>Schedules an action that runs only if the process is still alive. A paused process runs it when it resumes.</summary>
     public void After(long micros, Action action) => world.After(micros, () =>
     {
         if (!IsUp) return;
-        if (_isPaused) _deferred.Enqueue(action);
+        if (_pausedAtMicros is not null) _deferred.Enqueue(action);
         else action();
     });
 
-    public void Pause() => _isPaused = true;
+    public void Pause() => _pausedAtMicros ??= world.NowMicros;
 
     public void Resume()
     {
-        _isPaused = false;
+        PausedMicros += world.NowMicros - _pausedAtMicros ?? 0;
+        _pausedAtMicros = null;
         while (_deferred.TryDequeue(out var action)) After(0, action);
     }
 

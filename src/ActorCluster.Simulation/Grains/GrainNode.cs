@@ -80,7 +80,8 @@ sealed class GrainNode : IDisposable
         _lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random), OutgoingFilters.Of(kinds.OutgoingFilters));
         options = options with { CompleteCopyCheck = options.CompleteCopyCheck ?? true };
-        var scheduler = new CodeScheduler(application?.ScheduleCode ?? soon, waits) { IsBehind = application?.IsBehind ?? (static () => false) };
+        var scheduler = new CodeScheduler(application?.ScheduleCode ?? soon, waits);
+        if (application is not null) scheduler = scheduler with { IsBehind = application.IsBehind, PausedMs = application.PausedMs };
         var node = new NodeContext(_state, _links, options, _time, name) { Scheduler = scheduler };
         var caller = SimCaller.Make(_links, _state, new CallOptions(), time, random);
         var observers = new ObserverRegistry(NullLoggerFactory.Instance, time) { Schedule = soon };

@@ -22,5 +22,8 @@ abstract record NodeRole
 
         /// <inheritdoc cref="ActorCluster.Grains.Actors.CodeScheduler.IsBehind"/>
         public Func<bool> IsBehind { get; init; } = static () => false;
+
+        /// <inheritdoc cref="ActorCluster.Grains.Actors.CodeScheduler.PausedMs"/>
+        public Func<long> PausedMs { get; init; } = static () => 0;
     }
 }

@@ -4,7 +4,7 @@ using ActorCluster.Simulation.Tests.Rules;
 
 namespace ActorCluster.Simulation.Tests.Applications;
 
-public enum HostFault { Unready, ThreadPoolBacklog, Distant, CutLink, LinkCutOneWay }
+public enum HostFault { Unready, ThreadPoolBacklog, Pauses, Distant, CutLink, LinkCutOneWay }
 
 /// <summary>The calls of the other nodes succeed while one application node stays impaired.</summary>
 public sealed class ImpairedHostTests : RuleTest
@@ -13,6 +13,8 @@ public sealed class ImpairedHostTests : RuleTest
 
     /// <summary>A call between healthy nodes takes a few milliseconds, and any of the faults takes it beyond this time.</summary>
     static readonly TimeSpan Prompt = TimeSpan.FromMilliseconds(250);
+
+    bool _pausesEnd;
 
     public ImpairedHostTests() => Options = Options with { Nodes = 3, ApplicationNodes = 3 };
 
@@ -23,6 +25,7 @@ public sealed class ImpairedHostTests : RuleTest
     [Theory]
     [InlineData(HostFault.Unready, "its database is down")]
     [InlineData(HostFault.ThreadPoolBacklog, "much slower than usual")]
+    [InlineData(HostFault.Pauses, "much slower than usual")]
     [InlineData(HostFault.Distant, "much slower than usual")]
     [InlineData(HostFault.CutLink, "it cannot attach to node-1")]
     [InlineData(HostFault.LinkCutOneWay, "it cannot attach to node-1")]
@@ -41,6 +44,7 @@ public sealed class ImpairedHostTests : RuleTest
         Assert.Matches($"application_impaired: the application node application-1 is impaired: .*{reason}", WarningsOf(node: 1));
         Assert.Equal(fault is HostFault.CutLink or HostFault.LinkCutOneWay, First.Node.WhyUnready is not null);
         First.LagMicros = 0;
+        _pausesEnd = true;
     });
 
     [Theory]
@@ -159,6 +163,7 @@ public sealed class ImpairedHostTests : RuleTest
         var network = Cluster.Run.Network;
         if (fault == HostFault.Unready) process.WhyUnready = "its database is down";
         if (fault == HostFault.ThreadPoolBacklog) process.LagMicros = 400_000;
+        if (fault == HostFault.Pauses) _ = PauseRepeatedlyAsync(process);
         if (fault is HostFault.CutLink or HostFault.LinkCutOneWay) network.Cut(0, process.Endpoint);
         if (fault == HostFault.CutLink) network.Cut(process.Endpoint, 0);
         if (fault != HostFault.Distant) return;
@@ -166,6 +171,17 @@ public sealed class ImpairedHostTests : RuleTest
         {
             network.Slow(storage.Index, process.Endpoint, 150_000);
             network.Slow(process.Endpoint, storage.Index, 150_000);
+        }
+    }
+
+    async Task PauseRepeatedlyAsync(SimApplication process)
+    {
+        while (!_pausesEnd)
+        {
+            process.Pause();
+            await Delay(900);
+            process.Resume();
+            await Delay(100);
         }
     }
 

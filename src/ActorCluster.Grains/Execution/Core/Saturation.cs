@@ -1,25 +1,52 @@
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
-/// Decides which calls a node rejects while its threads cannot keep up. Each call would otherwise get its thread just before its deadline, so that
-/// the node would stay busy without replying in time. This class is thread-safe.
+/// Decides which calls a node starts during one period in which its threads cannot keep up. It limits how many run at a time, so that the threads
+/// stay busy and their queue stays short, and rejects those that would start just before their deadline.
 /// </summary>
 sealed class Saturation
 {
-    /// <summary>The node is saturated until it has rejected nothing for this long.</summary>
-    const long LastsMs = 1000;
+    const int InitialLimit = 8, LowestLimit = 2;
 
-    long _untilMs;
+    /// <summary>The threads could do more if work waits for less than this time.</summary>
+    const int ShortWaitMs = 80;
 
-    /// <summary>Returns whether a call that has got its thread must not start.</summary>
-    /// <param name="waitedMs">How long it has waited for the thread.</param>
+    /// <summary>A handler waits for a thread after each await, so a longer wait than this soon adds up to its deadline.</summary>
+    const int LongWaitMs = 250;
+
+    /// <summary>The limit doubles from this many short waits in a row. Fewer also occur while all running handlers happen to await.</summary>
+    const int ShortWaitsUntilDoubling = 3;
+
+    int _limit = InitialLimit;
+    int _running;
+    int _shortWaits;
+    bool _hasRejected;
+
+    /// <summary>Returns whether a call must not start.</summary>
+    /// <param name="waitedMs">How long it has waited for a thread.</param>
     /// <param name="remainingMs">How much longer its caller waits.</param>
-    /// <param name="nowMs">The current time.</param>
-    public bool Rejects(long waitedMs, long remainingMs, long nowMs)
+    public bool Rejects(long waitedMs, long remainingMs)
     {
-        // A burst may take most of the deadline. After a call was too late, the queue must stay short, because each await waits in it again.
-        var isLate = nowMs < Volatile.Read(ref _untilMs) ? 6 * waitedMs > remainingMs : waitedMs > 3 * remainingMs;
-        if (isLate) Volatile.Write(ref _untilMs, nowMs + LastsMs);
+        // A burst may take most of the deadline. After a call was too late, the others must keep enough time to finish.
+        var isLate = _hasRejected ? 6 * waitedMs > remainingMs : waitedMs > 3 * remainingMs;
+        _hasRejected |= isLate;
         return isLate;
+    }
+
+    public bool TryEnter()
+    {
+        if (_running >= _limit) return false;
+        _running++;
+        return true;
+    }
+
+    public void Leave() => _running--;
+
+    /// <summary>Takes the time that a work item has just waited for a thread.</summary>
+    public void Adjust(long waitMs)
+    {
+        _shortWaits = waitMs < ShortWaitMs ? _shortWaits + 1 : 0;
+        if (waitMs > LongWaitMs) _limit = Math.Max(LowestLimit, (int)(_limit * Math.Max(0.5, (double)LongWaitMs / waitMs)));
+        else if (_shortWaits > 0 && _running >= _limit) _limit += _shortWaits < ShortWaitsUntilDoubling ? 1 : _limit;
     }
 }

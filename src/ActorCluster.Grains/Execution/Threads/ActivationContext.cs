@@ -63,6 +63,9 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
 
     void RunNext()
     {
+        // The other items keep their order behind a postponed one.
+        if (services.Starts.CloseIfBehind() && First().TryPostpone(_runNext!)) return;
+
         WorkItem next;
         long item;
         lock (this)
@@ -92,10 +95,18 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
         ContinueWithout(item);
     }
 
+    WorkItem First()
+    {
+        lock (this) return _last!.Next;
+    }
+
     /// <summary>Code that runs once in the context. It is its own node in the queue.</summary>
     public abstract class WorkItem
     {
         public WorkItem Next { get; set; } = null!;
+
+        /// <summary>Returns true if it must not run yet, and then arranges for <paramref name="resume"/> to be scheduled.</summary>
+        public virtual bool TryPostpone(Action resume) => false;
 
         public abstract void Run();
     }

@@ -27,9 +27,13 @@ sealed class GrainScheduler
     /// <summary>The threads are overloaded while work waits for this many milliseconds.</summary>
     const int BehindMs = 500;
 
+    /// <summary>The process has stood still if the monitor wakes up this many milliseconds late.</summary>
+    const int PauseMs = 100;
+
     static readonly TimeSpan BusyCheckInterval = TimeSpan.FromMilliseconds(20);
     static readonly TimeSpan IdleCheckInterval = TimeSpan.FromMilliseconds(100);
     static readonly int Processors = Environment.ProcessorCount;
+    static long _pausedMs;
 
     readonly ConcurrentQueue<Action> _queue = new();
     readonly ConcurrentQueue<Worker> _idle = new();
@@ -51,6 +55,9 @@ sealed class GrainScheduler
 
     /// <summary>The scheduler of background work. It has its own limit, so that work that blocks cannot take the threads of handlers.</summary>
     public static GrainScheduler Background { get; } = new();
+
+    /// <summary>Gets for how long the process has stood still, for example for the garbage collector or its hypervisor.</summary>
+    public static long PausedMs => Volatile.Read(ref _pausedMs);
 
     /// <summary>Gets whether work has to wait long for a thread.</summary>
     public bool IsBehind => _isBehind;
@@ -79,8 +86,15 @@ sealed class GrainScheduler
             Background.StartWorkers();
             Shared.MeasureWait();
             var isBusy = isStrained || Volatile.Read(ref Shared._workers) + Volatile.Read(ref Background._workers) > 0;
-            Thread.Sleep(isBusy ? BusyCheckInterval : IdleCheckInterval);
+            SleepAndNotePause(isBusy ? BusyCheckInterval : IdleCheckInterval);
         }
+    }
+
+    static void SleepAndNotePause(TimeSpan interval)
+    {
+        var dueAt = Environment.TickCount64 + (long)interval.TotalMilliseconds;
+        Thread.Sleep(interval);
+        if (Environment.TickCount64 - dueAt is >= PauseMs and var lateMs) Interlocked.Add(ref _pausedMs, lateMs);
     }
 
     bool TryStartWorker()

@@ -13,6 +13,7 @@ sealed class ApplicationFitness(NodeContext node, Func<string?> whyUnready)
     readonly HostFitness _core = new();
     readonly LatencyProbe _threads = new();
     IReadOnlyCollection<ulong> _unfitMembers = [];
+    (long AtMs, long PausedMs) _sampled = (node.NowMs, node.Scheduler.PausedMs());
     long _avoidedSinceMs;
     long _avoidedUntilMs;
     volatile bool _isDrained;
@@ -68,18 +69,31 @@ sealed class ApplicationFitness(NodeContext node, Func<string?> whyUnready)
         }
     }
 
-    /// <summary>Takes one sample of each link. A call also waits for a thread, so that wait counts toward each round trip.</summary>
+    /// <summary>Takes one sample of each link. A call also waits for a thread and for a pause to end, so both count toward each round trip.</summary>
     public void Sample(IEnumerable<StorageLink> links)
     {
         var lagMs = _threads.DurationMs(node.NowMs) ?? 0;
         if (_threads.TryBegin(node.NowMs)) node.Scheduler.Schedule(() => _threads.End(node.NowMs));
         lock (_gate)
         {
+            lagMs += SampleWaitForPauses();
             var samples =
                 from link in links
                 where (link.IsAttached || link.Problem is not null) && !_unfitMembers.Contains(link.Uid.Value)
                 select new LinkSample(link.Uid, link.Name, link.RoundTripMs + lagMs);
             _core.Check([.. samples], whyUnready(), node.NowMs);
         }
+    }
+
+    /// <summary>Returns the average wait of a call since the last sample. Heartbeats miss pauses, because they are sent between them.</summary>
+    long SampleWaitForPauses()
+    {
+        var before = _sampled;
+        _sampled = (node.NowMs, node.Scheduler.PausedMs());
+        var pausedMs = _sampled.PausedMs - before.PausedMs;
+        var pausedShare = (double)pausedMs / Math.Max(1, _sampled.AtMs - before.AtMs);
+
+        // A call that meets a pause waits for half of it.
+        return (long)(Math.Min(1, pausedShare) * pausedMs / 2);
     }
 }

@@ -45,6 +45,8 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
         var timeout = node.Deadlines.After(limit).UnsafeRegister(_ => TimedOut(), null);
         node.Scheduler.Schedule(() =>
         {
+            // Calls to new grains wait here, and may find the threads idle afterward.
+            execution.Starts.CloseIfBehind();
             if (made.Task.IsCompleted) return;
             Volatile.Write(ref hasStarted, true);
             var running = crashes.Begin(construction);
