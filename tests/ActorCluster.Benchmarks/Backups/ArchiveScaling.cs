@@ -38,7 +38,8 @@ static class ArchiveScaling
             [.. rows]);
     }
 
-    static async Task<ClusterNode> StartAsync(string directory)
+    /// <summary>Starts a node in this process that tracks its changes, so that an archive can be written from it.</summary>
+    public static async Task<ClusterNode> StartNodeAsync(string directory, GrainKinds kinds)
     {
         var address = $"{ServerProcess.FreeEndpoints(1)[0]}";
         var options = new ActorClusterOptions
@@ -52,11 +53,13 @@ static class ArchiveScaling
             Keyspace = new() { TracksChanges = true },
             RequestTimeout = TimeSpan.FromMinutes(1),
         };
-        var node = new ClusterNode(options, new() { Kinds = new GrainKinds().Add<NoteGrain>("note") });
+        var node = new ClusterNode(options, new() { Kinds = kinds });
         await node.StartAsync();
         await node.Joined;
         return node;
     }
+
+    static Task<ClusterNode> StartAsync(string directory) => StartNodeAsync(directory, new GrainKinds().Add<NoteGrain>("note"));
 
     /// <summary>Restores the newest point into a new node, including the verification that precedes it.</summary>
     static async Task<TimeSpan> RestoreAsync(DirectoryInfo folder, CancellationToken ct)

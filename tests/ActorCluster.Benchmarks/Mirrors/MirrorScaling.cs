@@ -45,7 +45,7 @@ sealed class MirrorScaling(BenchmarkPlace place, string directory, MirrorTargets
 
     public async Task<Report> MeasureAsync(IEnumerable<int> sizes, string conditions, CancellationToken ct)
     {
-        await using var node = await StartAsync();
+        await using var node = await ArchiveScaling.StartNodeAsync(Path.Combine(directory, "node"), new GrainKinds().Add<MirroredNoteGrain>(Kind));
         var rows = new List<string[]>();
         var stored = 0;
         foreach (var size in sizes.Order())
@@ -101,26 +101,6 @@ sealed class MirrorScaling(BenchmarkPlace place, string directory, MirrorTargets
 
             await copy.CompleteAsync(ct);
         });
-    }
-
-    async Task<ClusterNode> StartAsync()
-    {
-        var address = $"{ServerProcess.FreeEndpoints(1)[0]}";
-        var options = new ActorClusterOptions
-        {
-            Name = "n1",
-            Listen = address,
-            Seeds = [address],
-            Expect = 1,
-            Partitions = 4,
-            DataDirectory = Path.Combine(directory, "node"),
-            Keyspace = new() { TracksChanges = true },
-            RequestTimeout = TimeSpan.FromMinutes(1),
-        };
-        var node = new ClusterNode(options, new() { Kinds = new GrainKinds().Add<MirroredNoteGrain>(Kind) });
-        await node.StartAsync();
-        await node.Joined;
-        return node;
     }
 
     async Task<string[]> MeasureAsync(ClusterNode node, int size, string engine, CancellationToken ct)
