@@ -73,6 +73,24 @@ public sealed class ClusterTests(TestServers servers) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task What_the_serializer_writes_sorts_by_value()
+    {
+        int[] hours = [-10, -2, 0, 9, 30, 240];
+        foreach (var each in hours) await _shop.Client.Race($"{each}").Finish(each);
+        await _shop.BackedUpAsync();
+
+        foreach (var database in _databases)
+        {
+            await database.CopyAsync(_shop.Archive);
+            foreach (var column in new[] { "took_seconds", "prize_number", "ended", "key", "value" })
+            {
+                var query = $"SELECT identity FROM race JOIN race__laps USING (identity) ORDER BY {column}";
+                await database.ExpectAsync(query, [.. hours.Select(each => $"{each}")]);
+            }
+        }
+    }
+
+    [Fact]
     public async Task An_expired_grain_leaves_the_tables()
     {
         // Calls keep the grain alive until both databases have it, however slow the machine is.
@@ -128,9 +146,10 @@ public sealed class ClusterTests(TestServers servers) : IAsyncLifetime
         foreach (var database in _databases)
         {
             Assert.Contains("Kind 'patient': its states are NULL", await database.CopyAsync(_shop.Archive));
-            await database.ExpectAsync("SELECT state, key, value FROM patient_grains JOIN patient_entries USING (identity)", "NULL|-7|NULL");
+            await database.ExpectAsync("SELECT state, key FROM patient_grains JOIN patient__visits USING (identity) WHERE key < 0", "NULL|-7");
+            await database.ExpectAsync("SELECT value_json FROM patient_entries", "NULL");
             await database.ExpectAsync("SELECT cents FROM ledger", "42");
-            await database.ExpectAsync("SELECT value -> 'event' ->> 'Cents' FROM ledger_entries ORDER BY position", "30", "12");
+            await database.ExpectAsync("SELECT event ->> 'Cents' FROM ledger__journal ORDER BY position", "30", "12");
 
             await database.CopyAsync(_shop.Archive, options =>
             {
@@ -145,7 +164,7 @@ public sealed class ClusterTests(TestServers servers) : IAsyncLifetime
                         + "name:Ann,number:18446744073709551615,readings:[-1,2],room:12,visits:{first:{doctor:Wu}},ward:SURGERY,weight:NaN}",
                 ],
                 await database.JsonAsync("SELECT state FROM patient_grains"));
-            Assert.Equal(["{doctor:Wu}"], await database.JsonAsync("SELECT value FROM patient_entries"));
+            Assert.Equal(["{doctor:Wu}"], await database.JsonAsync("SELECT value_json FROM patient_entries"));
             Assert.Equal(["{doctor:Wu}"], await database.JsonAsync("SELECT events -> 0 -> 'event' FROM chart"));
             await database.ExpectAsync("SELECT balance, ward FROM patient", "-5|SURGERY");
             await database.ExpectAsync("SELECT kind FROM mirror_kinds WHERE notes <> ''");
@@ -174,7 +193,7 @@ public sealed class ClusterTests(TestServers servers) : IAsyncLifetime
 
             await database.CopyAsync(_shop.Archive, options => options.WorkflowPayloads = true);
             var all = string.Concat(
-                await database.QueryAsync("SELECT state FROM workflow_label_grains UNION ALL SELECT value FROM workflow_label_entries"));
+                await database.QueryAsync("SELECT state FROM workflow_label_grains UNION ALL SELECT value_json FROM workflow_label_entries"));
             Assert.Contains("parcel-1", all);
             Assert.Contains("parcel-2", all);
             Assert.DoesNotContain("secret", all);

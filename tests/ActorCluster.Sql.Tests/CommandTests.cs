@@ -32,7 +32,7 @@ public class CommandTests(TestServers servers)
         Assert.Equal(ActorCtl.Failed, code);
         Assert.Contains("has no point at or before", early);
         await database.ExpectAsync("SELECT identity, status FROM invoice", "17|Open");
-        await database.ExpectAsync("SELECT cluster_id, point, point_time FROM mirror_status", "shop|1|2026-03-01T12:00:10.000Z");
+        await database.ExpectAsync("SELECT cluster_id, point, point_time FROM mirror_status", "shop|1|2026-03-01 12:00:10");
     }
 
     [Fact]

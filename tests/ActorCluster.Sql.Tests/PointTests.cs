@@ -10,7 +10,7 @@ namespace ActorCluster.Sql.Tests;
 public class PointTests(TestServers servers)
 {
     const string Balances = "SELECT identity, balance FROM account ORDER BY 1";
-    const string Entries = "SELECT identity, collection, position, value FROM account_entries ORDER BY 1, 2, 3";
+    const string Entries = "SELECT identity, collection, position, value_json FROM account_entries ORDER BY 1, 2, 3";
 
     readonly ScriptedArchive _archive = new(servers.NewFolder());
 

@@ -26,7 +26,7 @@ public class RealDataTests(TestServers servers)
 
         await database.ExpectAsync(
             "SELECT identity, changed_at, count, is_paid, placed_at, tags, identity_text FROM sales_order WHERE unit_price > 1000",
-            """a|2026-03-01T12:00:00.000Z|9007199254740993|1|2026-03-01T14:05:00.250Z|["a"]|x""");
+            """a|2026-03-01 12:00:00|9007199254740993|1|2026-03-01 14:05:00.25|["a"]|x""");
         await database.ExpectAsync($"SELECT unit_price{(database.IsSqlite ? "_exact" : "")} FROM sales_order", "1234567890123456789.012345678");
         await database.ExpectAsync("SELECT version, state_version FROM sales_order_grains", "7|0");
         await database.ExpectAsync("SELECT state_version FROM sales_order", "0");
@@ -73,7 +73,7 @@ public class RealDataTests(TestServers servers)
 
         await database.ExpectAsync(
             "SELECT identity, CAST(value AS double precision), value_text, value_json, seen, seen_text FROM probe ORDER BY 1",
-            $"a|{(database.IsSqlite ? "NULL" : "NaN")}|NaN|NULL|2024-02-29T00:00:00.000Z|2024-02-29T00:00:00Z",
+            $"a|{(database.IsSqlite ? "NULL" : "NaN")}|NaN|NULL|2024-02-29 00:00:00|2024-02-29T00:00:00Z",
             "b|2|NULL|NULL|NULL|NULL",
             "c|-Infinity|-Infinity|NULL|NULL|NULL",
             "d|NULL|high|NULL|NULL|2026-13-29T00:00:00Z",
@@ -92,9 +92,10 @@ public class RealDataTests(TestServers servers)
         var database = await MirrorAsync(engine, [.. states.Select((state, i) => State("bill", $"{i}", state))]);
 
         await database.ExpectAsync("SELECT type FROM mirror_columns", "Time");
+        var last = database.IsSqlite ? "23:59:59.9999999" : "23:59:59.999999";
         await database.ExpectAsync(
             "SELECT identity, at FROM bill ORDER BY at, identity",
-            "0|0001-01-01T00:00:00.000Z", "3|2026-12-31T23:59:59.999Z", "1|9999-12-31T23:59:59.999Z", "2|9999-12-31T23:59:59.999Z");
+            "0|0001-01-01 00:00:00", $"3|2026-12-31 {last}", $"1|9999-12-31 {last}", $"2|9999-12-31 {last}");
     }
 
     [PostgresFact]

@@ -58,7 +58,7 @@ public class ReleaseTests
 
             Assert.DoesNotContain(MirrorLines.FullLoad, await CopyAsync(database, "0s ago"));
             Assert.Equal(["[1,2,3,4]"], await database.JsonAsync("SELECT amounts FROM stored_purchases WHERE identity = '鍵'"));
-            await database.ExpectAsync("SELECT identity, value FROM stored_visitor_entries ORDER BY 1", "early|\"first\"", "late|\"first\"");
+            await database.ExpectAsync("SELECT identity, value_json FROM stored_visitor_entries ORDER BY 1", "early|\"first\"", "late|\"first\"");
             await database.ExpectAsync(
                 "SELECT DISTINCT status FROM workflow_stored_order ORDER BY 1",
                 "Canceled", "Completed", "Failed", "NotStarted", "Paused", "Running", "Terminated");

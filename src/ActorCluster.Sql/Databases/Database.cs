@@ -4,8 +4,8 @@ using ActorCluster.Sql.Schema;
 
 namespace ActorCluster.Sql.Databases;
 
-/// <summary>The names of the column types in which the databases differ.</summary>
-sealed record SqlTypes(string Time, string Json, string Bytes, bool HasDecimals);
+/// <summary>The names of the column types in which the databases differ, and whether a database has decimals and intervals.</summary>
+sealed record SqlTypes(string Time, string Json, string Bytes, bool HasRichTypes);
 
 /// <summary>One connection, with what differs between the databases. It has one caller at a time. Parameters are named $1, $2 and so on.</summary>
 abstract class Database(DbConnection connection) : IAsyncDisposable
@@ -33,8 +33,11 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
 
     public abstract Task ReplaceViewAsync(string name, string query, CancellationToken ct);
 
-    /// <summary>Returns an expression over the column state, which never fails.</summary>
+    /// <summary>Returns an expression over a key or a column of JSON, which never fails.</summary>
     public abstract string ExpressionOf(ViewColumn column);
+
+    /// <summary>Returns an expression for a text, which none of its characters can end. A view cannot have parameters.</summary>
+    public abstract string LiteralOf(string text);
 
     /// <summary>Inserts rows of one type whose keys the table does not have.</summary>
     public abstract Task InsertAsync(string table, ArraySegment<Row> rows, CancellationToken ct);
@@ -56,7 +59,7 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
     /// <summary>Returns why an insert has failed if a row's values were the cause, and otherwise null.</summary>
     public abstract string? RejectionOf(DbException error);
 
-    public async Task<int> ExecuteAsync(string sql, object[] values, CancellationToken ct)
+    public async Task<int> ExecuteAsync(string sql, object?[] values, CancellationToken ct)
     {
         await using var command = CommandOf(sql, values);
         return await command.ExecuteNonQueryAsync(ct);
@@ -103,11 +106,11 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
 
     protected abstract DbParameter ParameterOf(int number, object value);
 
-    protected DbCommand CommandOf(string sql, object[] values)
+    protected DbCommand CommandOf(string sql, object?[] values)
     {
         var command = connection.CreateCommand();
         command.CommandText = sql;
-        foreach (var (index, value) in values.Index()) command.Parameters.Add(ParameterOf(index + 1, value));
+        foreach (var (index, value) in values.Index()) command.Parameters.Add(ParameterOf(index + 1, value ?? DBNull.Value));
         return command;
     }
 }

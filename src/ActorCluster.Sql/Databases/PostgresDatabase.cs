@@ -18,7 +18,7 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
 
     bool _hasLock;
 
-    public override SqlTypes Types { get; } = new("timestamptz", "jsonb", "bytea", HasDecimals: true);
+    public override SqlTypes Types { get; } = new("timestamptz", "jsonb", "bytea", HasRichTypes: true);
 
     public override string StatusColumns => "to_timestamp(point_ms / 1000.0) AS point_time, to_timestamp(current_ms / 1000.0) AS current_at, "
         + "round(extract(epoch FROM clock_timestamp())::numeric - current_ms / 1000.0, 3) AS lag_seconds";
@@ -71,23 +71,41 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
 
     public override string ExpressionOf(ViewColumn column)
     {
-        var name = SqlNames.IsPlain(column.Member)
-            ? $"'{column.Member}'"
-            : $"E'{string.Concat(column.Member.EnumerateRunes().Select(rune => $"\\U{rune.Value:X8}"))}'";
-        var (type, text) = ($"jsonb_typeof(state -> {name})", $"(state ->> {name})");
+        var source = column.Source.Column;
+        var (json, text) = column.Source switch
+        {
+            { Column: ValueSource.Key } => ($"to_jsonb({source})", source),
+            { Member: { } member } => ($"{source} -> {LiteralOf(member)}", $"({source} ->> {LiteralOf(member)})"),
+            _ => (source, $"({source} #>> '{{}}')"),
+        };
+        var type = $"jsonb_typeof({json})";
+
+        // PostgreSQL would round to microseconds, which moves the last tick of a day into the next day.
+        var truncated = $"regexp_replace({text}, '(?<=[.][0-9]{{6}})[0-9]+', '')";
+
+        // The sign of a TimeSpan applies to its days and to its time.
+        var interval = $"CASE WHEN {text} ~ '{ValueTypes.DurationPattern}' "
+            + $@"THEN regexp_replace({truncated}, '^(-?)([0-9]+)[.]', E'\\1\\2 days \\1')::interval END";
         return column.Type switch
         {
             ColumnType.Number => $"CASE WHEN {type} = 'number' OR {text} IN ('NaN', 'Infinity', '-Infinity') THEN {text}::numeric END",
-            ColumnType.Text => $"CASE WHEN {type} = 'string' THEN {text} END",
+            ColumnType.Integer =>
+                $"CASE WHEN {text} ~ '{ValueTypes.IntegerPattern}' AND length({text}) <= {ValueTypes.LongestBytes} THEN {text}::numeric END",
+            ColumnType.Text or ColumnType.Verbatim => $"CASE WHEN {type} = 'string' THEN {text} END",
 
-            // PostgreSQL would round a time to microseconds, which moves the last tick of a day into the next day.
-            ColumnType.Time => $"CASE WHEN {text} IN ('{ViewColumns.FirstTime}', '{ViewColumns.LastTime}') "
-                + $"THEN (left({text}, 26) || 'Z')::timestamptz WHEN {text} ~ '{ViewColumns.TimePattern}' "
-                + $"THEN regexp_replace({text}, '(?<=[.][0-9]{{6}})[0-9]+', '')::timestamptz END",
+            // Without an offset, the time would depend on the time zone of the session.
+            ColumnType.Time => $"CASE WHEN {text} ~ '{ValueTypes.TimePattern}' "
+                + $"THEN ({truncated} || CASE WHEN {text} ~ 'T.*[Z+-]' THEN '' ELSE 'Z' END)::timestamptz END",
+            ColumnType.Date => $"CASE WHEN {text} ~ '{ValueTypes.DatePattern}' THEN {text}::date END",
+            ColumnType.Interval => interval,
+            ColumnType.Seconds => $"extract(epoch FROM {interval})",
             ColumnType.Boolean => $"CASE WHEN {type} = 'boolean' THEN {text}::boolean END",
-            _ => $"CASE WHEN {type} IN ('object', 'array') THEN state -> {name} END",
+            _ => $"CASE WHEN {type} IN ('object', 'array') THEN {json} END",
         };
     }
+
+    public override string LiteralOf(string text) =>
+        SqlNames.IsPlain(text) ? $"'{text}'" : $"E'{string.Concat(text.EnumerateRunes().Select(rune => $"\\U{rune.Value:X8}"))}'";
 
     public override async Task InsertAsync(string table, ArraySegment<Row> rows, CancellationToken ct)
     {

@@ -15,7 +15,7 @@ sealed record GrainRow(string Identity, DateTimeOffset? ChangedAt, long Version,
 sealed record EntryRow(string Identity, byte[] EntryId, string Collection, string? Key, long? Position, ReadOnlyMemory<byte> Json)
     : Row(Identity, EntryId, Json)
 {
-    public const string Columns = "identity, collection, key, position, value, entry_id";
+    public const string Columns = "identity, collection, key_text, position, value_json, entry_id";
 }
 
 /// <summary>The rows of a grain whose entry IDs are at least <paramref name="From"/> and below <paramref name="To"/>.</summary>

@@ -1,6 +1,6 @@
 using System.Data.Common;
+using System.Globalization;
 using System.Text;
-using ActorCluster.Client.Backups;
 using ActorCluster.Sql.Schema;
 using Microsoft.Data.Sqlite;
 
@@ -10,17 +10,18 @@ namespace ActorCluster.Sql.Databases;
 sealed class SqliteDatabase(SqliteConnection connection, string path) : Database(connection)
 {
     const int TooBig = 18, Constraint = 19;
-    const string TimeFormat = "'%Y-%m-%dT%H:%M:%fZ'";
+
+    /// <summary>SQLite compares times as text, so they have the format of datetime(), and a fraction without trailing zeros.</summary>
+    const string TimeFormat = "yyyy-MM-dd HH:mm:ss.FFF";
 
     /// <summary>The errors with which Linux, macOS and Windows report that a file is locked.</summary>
     static readonly int[] SharingViolations = [11, 35, unchecked((int)0x80070020)];
 
     FileStream? _lock;
 
-    public override SqlTypes Types { get; } = new("text", "text", "blob", HasDecimals: false);
+    public override SqlTypes Types { get; } = new("text", "text", "blob", HasRichTypes: false);
 
-    public override string StatusColumns => $"strftime({TimeFormat}, point_ms / 1000.0, 'unixepoch') AS point_time, "
-        + $"strftime({TimeFormat}, current_ms / 1000.0, 'unixepoch') AS current_at, "
+    public override string StatusColumns => $"{TimeOfMs("point_ms")} AS point_time, {TimeOfMs("current_ms")} AS current_at, "
         + "round((julianday('now') - 2440587.5) * 86400 - current_ms / 1000.0, 3) AS lag_seconds";
 
     public override string Begin => "BEGIN IMMEDIATE";
@@ -57,16 +58,21 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
 
     public override string ExpressionOf(ViewColumn column)
     {
-        if (SqlNames.IsPlain(column.Member))
+        var (source, member) = column.Source;
+        if (source == ValueSource.Key) return ExpressionOf(column.Type, "'text'", source, source);
+        if (member is null || SqlNames.IsPlain(member))
         {
-            var member = $"'$.{column.Member}'";
-            return ExpressionOf(column.Type, $"json_type(state, {member})", $"json_extract(state, {member})", member);
+            var path = member is null ? "'$'" : $"'$.{member}'";
+            return ExpressionOf(column.Type, $"json_type({source}, {path})", $"json_extract({source}, {path})", $"{source} -> {path}");
         }
 
         // A JSON path cannot express every name.
-        var name = $"CAST(x'{Convert.ToHexString(Encoding.UTF8.GetBytes(column.Member))}' AS TEXT)";
-        return $"(SELECT {ExpressionOf(column.Type, "type", "value", "fullkey")} FROM json_each(state) WHERE key = {name})";
+        var expression = ExpressionOf(column.Type, "type", "value", $"{source} -> fullkey");
+        return $"(SELECT {expression} FROM json_each({source}) WHERE key = {LiteralOf(member)})";
     }
+
+    public override string LiteralOf(string text) =>
+        SqlNames.IsPlain(text) ? $"'{text}'" : $"CAST(x'{Convert.ToHexString(Encoding.UTF8.GetBytes(text))}' AS TEXT)";
 
     public override async Task InsertAsync(string table, ArraySegment<Row> rows, CancellationToken ct)
     {
@@ -95,30 +101,52 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
 
     protected override DbParameter ParameterOf(int number, object value) => new SqliteParameter($"${number}", value);
 
-    static string ExpressionOf(ColumnType column, string type, string value, string path) => column switch
+    static string ExpressionOf(ColumnType column, string type, string value, string json) => column switch
     {
         // SQLite has no NaN, and reads a number that is too large as an infinity.
         ColumnType.Number =>
             $"CASE WHEN {type} IN ('integer', 'real') THEN {value} WHEN {value} = 'Infinity' THEN 9e999 WHEN {value} = '-Infinity' THEN -9e999 END",
-        ColumnType.Exact => $"CASE WHEN {type} IN ('integer', 'real') THEN state -> {path} END",
-        ColumnType.Text => $"CASE WHEN {type} = 'text' THEN {value} END",
-        ColumnType.Time => $"CASE WHEN {value} GLOB '????-??-??T??:??:??*[Z+-]*' "
-            + $"OR {value} IN ('{ViewColumns.FirstTime}', '{ViewColumns.LastTime}') "
-            + $"THEN strftime({TimeFormat}, {TruncatedToMilliseconds(value)}) END",
+        ColumnType.Exact => $"CASE WHEN {type} IN ('integer', 'real') THEN {json} END",
+        ColumnType.Integer => $"CASE WHEN ({value} GLOB '0' OR {value} GLOB '[1-9]*' OR {value} GLOB '-[1-9]*') "
+            + $"AND substr({value}, 2) NOT GLOB '*[^0-9]*' THEN CAST({value} AS NUMERIC) END",
+
+        // The cast makes zip = 10115 true for the text '10115', as in a column of a table.
+        ColumnType.Text or ColumnType.Verbatim => $"CAST(CASE WHEN {type} = 'text' THEN {value} END AS TEXT)",
+        ColumnType.Time => $"CASE WHEN {value} GLOB '????-??-??T??:??:??*' THEN {UtcOf(value)} END",
+        ColumnType.Date => $"CASE WHEN {value} GLOB '????-??-??' THEN date({value}) END",
+        ColumnType.Seconds => $"CASE WHEN {value} GLOB '*??:??:??*' AND {value} NOT GLOB '*[^0-9:.-]*' THEN {SecondsOf(value)} END",
         ColumnType.Boolean => $"CASE WHEN {type} IN ('true', 'false') THEN {value} END",
         _ => $"CASE WHEN {type} IN ('object', 'array') THEN {value} END",
     };
 
-    /// <summary>SQLite would round a time, and has no result beyond the year 9999.</summary>
-    static string TruncatedToMilliseconds(string time) =>
-        $"iif(substr({time}, 20, 4) GLOB '.[0-9][0-9][0-9]', substr({time}, 1, 23) || ltrim(substr({time}, 24), '0123456789'), {time})";
+    static string TimeOfMs(string unixMs) => Trimmed($"strftime('%Y-%m-%d %H:%M:%f', {unixMs} / 1000.0, 'unixepoch')");
+
+    static string Trimmed(string fraction) => $"rtrim(rtrim({fraction}, '0'), '.')";
+
+    /// <summary>The fraction bypasses datetime(), which would round it.</summary>
+    static string UtcOf(string time)
+    {
+        var offset = $"ltrim(substr({time}, 20), '.0123456789')";
+        var fraction = $"replace(substr({time}, 20), {offset}, '')";
+        return $"datetime(substr({time}, 1, 19) || {offset}) || {Trimmed(fraction)}";
+    }
+
+    /// <summary>Converts [-][d.]hh:mm:ss[.fffffff]. The fraction is appended as text, so that the result equals the same literal.</summary>
+    static string SecondsOf(string span)
+    {
+        var colon = $"instr({span}, ':')";
+        var days = $"abs(CAST(substr({span}, 1, {colon} - 3) AS INTEGER))";
+        var whole = $"{days} * 86400 + substr({span}, {colon} - 2, 2) * 3600 + substr({span}, {colon} + 1, 2) * 60 + substr({span}, {colon} + 4, 2)";
+        return $"iif({span} GLOB '-*', -1, 1) * CAST(({whole}) || substr({span}, {colon} + 6) AS REAL)";
+    }
 
     static object?[] ValuesOf(Row row)
     {
         var json = row.Json.IsEmpty ? null : Encoding.UTF8.GetString(row.Json.Span);
         if (row is EntryRow entry) return [row.Identity, entry.Collection, entry.Key, entry.Position, json, entry.EntryId];
         var grain = (GrainRow)row;
-        return [row.Identity, grain.ChangedAt is { } time ? BackupPoint.Format(time) : null, grain.Version, grain.StateVersion, json];
+        var changedAt = grain.ChangedAt?.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+        return [row.Identity, changedAt, grain.Version, grain.StateVersion, json];
     }
 
     /// <summary>Executes one prepared statement for each set of values.</summary>

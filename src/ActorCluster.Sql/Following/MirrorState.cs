@@ -12,7 +12,7 @@ namespace ActorCluster.Sql.Following;
 /// <param name="RejectedRows">The number of rows in mirror_rejected.</param>
 sealed record MirrorState(string ClusterId, long Point, string PointHash, string Settings, long PointMs, long CurrentMs, long RejectedRows)
 {
-    const long Format = 1;
+    const long Format = 2;
 
     /// <summary>Reads the row. In a new database, it first creates the mirror's own tables.</summary>
     /// <exception cref="SqlMirrorException">Another program or a later release has created them.</exception>
@@ -50,7 +50,8 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
         await database.CreateTableAsync(
             "mirror_kinds", "kind text NOT NULL PRIMARY KEY, name text NOT NULL, grains_table text, entries_table text, notes text NOT NULL", ct);
         await database.CreateTableAsync("mirror_columns", """
-            kind text NOT NULL, ordinal bigint NOT NULL, name text NOT NULL, member text NOT NULL, type text NOT NULL, PRIMARY KEY (kind, ordinal)
+            kind text NOT NULL, collection text, view_name text NOT NULL, ordinal bigint NOT NULL, name text NOT NULL, source text NOT NULL,
+            member text, type text NOT NULL, PRIMARY KEY (view_name, ordinal)
             """, ct);
 
         // It has no index, because a row can be rejected for a key that is too long for one.

@@ -132,7 +132,7 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
         {
             if (!kind.HasWorkflowColumns && !state.State.IsEmpty && formats.IsWorkflow(change.Grain.Kind, state.State))
             {
-                kind.Columns.Observe(WorkflowJson.Sample);
+                kind.States.Observe(WorkflowJson.Sample);
                 kind.HasWorkflowColumns = true;
             }
 
@@ -141,7 +141,7 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
             else if (!json.Value.IsEmpty)
             {
                 row = row with { Json = Storable(json.Value) };
-                kind.Columns.Observe(row.Json.Span);
+                kind.States.Observe(row.Json.Span);
             }
 
             batch.Insert(kind, row, problem: null);
@@ -171,10 +171,13 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
                 "string" => row with { Key = StorableText.Of(OrderedText.Read(key)) },
                 var type => row with { Key = CollectionShapes.ItemOf(type, key, ByteString.Empty).KeyText },
             };
+            var view = catalog.ViewOf(kind, row.Collection);
+            view?.ObserveKey(collection.Shape.KeyType);
             if (formats.EntryOf(change.Grain.Kind, collection, change.Value!) is { } json)
             {
                 row = row with { Json = Storable(json) };
-                ViewColumns.Validate(row.Json.Span);
+                if (view is null) View.Validate(row.Json.Span);
+                else view.Observe(row.Json.Span);
             }
             else kind.Note($"the values of {JsonSerializer.Serialize(collection.Name)} are NULL, because their protobuf type is not specified");
 

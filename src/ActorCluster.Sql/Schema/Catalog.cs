@@ -6,6 +6,9 @@ namespace ActorCluster.Sql.Schema;
 /// <summary>Creates the tables and views of kinds, and keeps their names in the database. It is invalid after a transaction has failed.</summary>
 sealed class Catalog(Database database)
 {
+    /// <summary>A grain can derive the names of its collections from data, so a kind can have any number of them.</summary>
+    const int MaxCollectionViews = 50;
+
     static readonly string[] ReservedPrefixes = ["mirror_", "sqlite_", "pg_"];
 
     readonly Dictionary<string, MirroredKind> _kinds = new(StringComparer.Ordinal);
@@ -22,12 +25,19 @@ sealed class Catalog(Database database)
             kind.Stored = (kind.HasGrains, kind.HasEntries, (string)row[4]);
             if (kind.HasGrains) await database.RequireOwnTableAsync(kind.Grains, ct);
             if (kind.HasEntries) await database.RequireOwnTableAsync(kind.Entries, ct);
-            kind.HasView = kind.HasGrains && await database.ExistsAsync(kind.Name, ct);
+            kind.States.WasCreated = kind.HasGrains;
             _kinds[kind.Kind] = kind;
         }
 
-        foreach (var row in await database.QueryAsync("SELECT kind, name, member, type FROM mirror_columns ORDER BY ordinal", [], ct))
-            _kinds[(string)row[0]].Columns.All.Add(new ViewColumn((string)row[1], (string)row[2], Enum.Parse<ColumnType>((string)row[3])));
+        const string columns = "SELECT kind, collection, view_name, name, source, member, type FROM mirror_columns ORDER BY ordinal";
+        foreach (var row in await database.QueryAsync(columns, [], ct))
+        {
+            var kind = _kinds[(string)row[0]];
+            var view = kind.States;
+            if (row[1] is string collection && !kind.Collections.TryGetValue(collection, out view))
+                kind.Collections[collection] = view = new View((string)row[2], collection) { WasCreated = true };
+            view.Columns.Add(new((string)row[3], new ValueSource((string)row[4], row[5] as string), Enum.Parse<ColumnType>((string)row[6])));
+        }
     }
 
     /// <summary>Returns a kind, and gives it a name if it is new.</summary>
@@ -38,6 +48,20 @@ sealed class Catalog(Database database)
         if (char.IsDigit(stem[0]) || ReservedPrefixes.Any(prefix => $"{stem}_".StartsWith(prefix, StringComparison.Ordinal))) stem = $"kind_{stem}";
         var name = SqlNames.Unique([stem], kind, SqlNames.MaxBytes - MirroredKind.EntriesSuffix.Length, IsTaken);
         return _kinds[kind] = new MirroredKind(kind, name);
+    }
+
+    /// <summary>Returns the view of a collection, or null if the kind has too many. No name of a kind has two underscores between words.</summary>
+    public View? ViewOf(MirroredKind kind, string collection)
+    {
+        if (kind.Collections.TryGetValue(collection, out var known)) return known;
+        if (kind.Collections.Count < MaxCollectionViews)
+        {
+            var name = SqlNames.Unique([$"{kind.Name}__{SqlNames.Of(collection)}"], $"{kind.Kind}/{collection}", SqlNames.MaxBytes, IsTaken);
+            return kind.Collections[collection] = new View(name, collection);
+        }
+
+        kind.Note($"some collections have no view, because there are more than {MaxCollectionViews}; {kind.Entries} has their entries");
+        return null;
     }
 
     public async Task EnsureTableAsync(MirroredKind kind, bool isEntries, CancellationToken ct)
@@ -54,8 +78,8 @@ sealed class Catalog(Database database)
 
         if (!isEntries || kind.HasEntries) return;
         await database.CreateTableAsync(kind.Entries, $"""
-            identity text NOT NULL, collection text NOT NULL, key text, position bigint, value {types.Json}, entry_id {types.Bytes} NOT NULL,
-            PRIMARY KEY (identity, entry_id)
+            identity text NOT NULL, collection text NOT NULL, key_text text, position bigint, value_json {types.Json},
+            entry_id {types.Bytes} NOT NULL, PRIMARY KEY (identity, entry_id)
             """, ct);
         kind.HasEntries = true;
     }
@@ -65,18 +89,8 @@ sealed class Catalog(Database database)
     {
         foreach (var kind in _kinds.Values)
         {
-            var added = kind.Columns.Extend(database.Types.HasDecimals);
-            if (kind.Columns.IsIncomplete)
-                kind.Note($"some members have no column, because there are more than {ViewColumns.MaxColumns} or their names are too long");
-            foreach (var names in kind.Columns.Mixed)
-                kind.Note($"the member {JsonSerializer.Serialize(names.Key)} has several types, in the columns {string.Join(", ", names)}");
-            foreach (var column in added)
-            {
-                object[] values = [kind.Kind, (long)kind.Columns.All.IndexOf(column), column.Name, column.Member, column.Type.ToString()];
-                await database.ExecuteAsync("INSERT INTO mirror_columns VALUES ($1, $2, $3, $4, $5)", values, ct);
-            }
-
-            if (kind.HasGrains && (added.Count > 0 || !kind.HasView)) await WriteViewAsync(kind, ct);
+            if (kind.HasGrains) await SaveViewAsync(kind, kind.States, ct);
+            foreach (var view in kind.Collections.Values) await SaveViewAsync(kind, view, ct);
             var current = (kind.HasGrains, kind.HasEntries, Notes: string.Join('\n', kind.Notes));
             if (kind.Stored == current) continue;
             await database.ExecuteAsync(
@@ -87,18 +101,47 @@ sealed class Catalog(Database database)
         }
     }
 
-    async Task WriteViewAsync(MirroredKind kind, CancellationToken ct)
+    async Task SaveViewAsync(MirroredKind kind, View view, CancellationToken ct)
     {
-        if (!kind.HasView) await database.RequireFreeAsync(kind.Name, ct);
-        var columns = kind.Columns.All.Select(column => $",\n  {database.ExpressionOf(column)} AS {SqlNames.Quote(column.Name)}");
-        var query = $"SELECT identity, changed_at, state_version{string.Concat(columns)}\nFROM {SqlNames.Quote(kind.Grains)}";
-        await database.ReplaceViewAsync(kind.Name, query, ct);
-        kind.HasView = true;
+        var added = view.Extend(database.Types.HasRichTypes);
+        if (view.IsIncomplete)
+            kind.Note($"some members have no column in {view.Name}, because there are more than {View.MaxColumns} or their names are too long");
+        foreach (var mixed in view.Mixed)
+        {
+            var names = string.Join(", ", mixed.Select(column => column.Name));
+            kind.Note($"the member {JsonSerializer.Serialize(mixed.Key.Name)} has several types, in the columns {names} of {view.Name}");
+        }
+
+        foreach (var column in added)
+        {
+            object?[] values =
+            [
+                kind.Kind, view.Collection, view.Name, (long)view.Columns.IndexOf(column), column.Name, column.Source.Column, column.Source.Member,
+                column.Type.ToString(),
+            ];
+            await database.ExecuteAsync("INSERT INTO mirror_columns VALUES ($1, $2, $3, $4, $5, $6, $7, $8)", values, ct);
+        }
+
+        if (!view.WasCreated) await database.RequireFreeAsync(view.Name, ct);
+        if (added.Count > 0 || !view.WasCreated) await database.ReplaceViewAsync(view.Name, QueryOf(kind, view), ct);
+        view.WasCreated = true;
+    }
+
+    string QueryOf(MirroredKind kind, View view)
+    {
+        var columns = view.Columns.Select(column => column.Source.Column == ValueSource.Position
+            ? $",\n  position AS {SqlNames.Quote(column.Name)}"
+            : $",\n  {database.ExpressionOf(column)} AS {SqlNames.Quote(column.Name)}");
+        var rows = view.Collection is null
+            ? SqlNames.Quote(kind.Grains)
+            : $"{SqlNames.Quote(kind.Entries)} WHERE collection = {database.LiteralOf(view.Collection)}";
+        return $"SELECT {string.Join(", ", view.FixedColumns)}{string.Concat(columns)}\nFROM {rows}";
     }
 
     bool IsTaken(string name)
     {
         string[] names = [name, name + MirroredKind.GrainsSuffix, name + MirroredKind.EntriesSuffix];
-        return _kinds.Values.Any(kind => names.Intersect([kind.Name, kind.Grains, kind.Entries], StringComparer.Ordinal).Any());
+        return _kinds.Values.Any(kind => names.Intersect([kind.Name, kind.Grains, kind.Entries], StringComparer.Ordinal).Any()
+            || kind.Collections.Values.Any(view => names.Contains(view.Name, StringComparer.Ordinal)));
     }
 }

@@ -18,13 +18,14 @@ sealed class MirroredKind(string kind, string name)
 
     public string Entries => name + EntriesSuffix;
 
-    public ViewColumns Columns { get; } = new();
+    public View States { get; } = new(name, collection: null);
+
+    /// <summary>Gets the views of the kind's collections, by the name of the collection.</summary>
+    public Dictionary<string, View> Collections { get; } = new(StringComparer.Ordinal);
 
     public bool HasGrains { get; set; }
 
     public bool HasEntries { get; set; }
-
-    public bool HasView { get; set; }
 
     /// <summary>Gets or sets whether the view has been given the columns of a workflow.</summary>
     public bool HasWorkflowColumns { get; set; }

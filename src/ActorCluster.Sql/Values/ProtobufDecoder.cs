@@ -8,7 +8,8 @@ namespace ActorCluster.Sql.Values;
 
 /// <summary>
 /// Converts a serialized message to JSON from its descriptor alone, which Google.Protobuf can do only with the generated class. It follows
-/// protobuf's JSON mapping, except that 64-bit integers are numbers. It omits unknown fields, and those with the option <c>debug_redact</c>.
+/// protobuf's JSON mapping, except that 64-bit integers and durations are numbers, which a database can compare. It omits unknown fields, and those
+/// with the option <c>debug_redact</c>.
 /// </summary>
 /// <param name="types">The messages that an <c>Any</c> may hold.</param>
 sealed class ProtobufDecoder(TypeRegistry types)
@@ -59,7 +60,8 @@ sealed class ProtobufDecoder(TypeRegistry types)
     {
         try
         {
-            return JsonFormatter.Default.Format(message);
+            var json = JsonFormatter.Default.Format(message);
+            return message is Duration ? json.Trim('"', 's') : json;
         }
         catch (InvalidOperationException e)
         {

@@ -28,7 +28,7 @@ static class Exports
         var rows = await database.QueryAsync($"SELECT identity, state FROM {kind}_grains");
         if (await database.OneAsync($"SELECT entries_table FROM mirror_kinds WHERE kind = '{kind}'") is not "NULL" and var entries)
         {
-            var query = $"SELECT identity || '/' || collection || '/' || coalesce(key, ''), value FROM {entries} ORDER BY position";
+            var query = $"SELECT identity || '/' || collection || '/' || coalesce(key_text, ''), value_json FROM {entries} ORDER BY position";
             rows = [.. rows, .. await database.QueryAsync(query)];
         }
 

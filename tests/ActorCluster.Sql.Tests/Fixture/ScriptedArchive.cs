@@ -14,7 +14,7 @@ sealed class ScriptedArchive(string folder, string clusterId = "shop")
     public static readonly DateTimeOffset Start = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
 
     static readonly TransactionId Transaction = new() { UntilMs = 1, Home = 2, Number = 3 };
-    static readonly byte[] ListPrefix = [2, 1, 1, 1, 1];
+    static readonly byte[] EntryPrefix = [2, 1, 1, 1, 1];
 
     readonly Archive _archive = new(new BackupFolder(folder));
 
@@ -37,16 +37,20 @@ sealed class ScriptedArchive(string folder, string clusterId = "shop")
     public static ArchiveRecord Deletion(string kind, string identity) => new(GrainReader.KeyOf(kind, identity), null);
 
     /// <summary>Returns the rows of a durable list, as a turn or an archive has them.</summary>
-    public static CollectionRow[] List(string name, params string[] values)
+    public static CollectionRow[] List(string name, params string[] values) =>
+        CollectionOf(name, "list or queue of JSON values", [.. values.Select((value, i) => (new byte[] { 0x80, 0, 0, 0, 0, 0, 0, (byte)i }, value))]);
+
+    /// <summary>Returns the rows of a collection. All have the same prefix, so a grain can have only one.</summary>
+    public static CollectionRow[] CollectionOf(string name, string shape, (byte[] Key, string Value)[] entries)
     {
-        var info = new CollectionInfo { Prefix = ByteString.CopyFrom(ListPrefix), Shape = "list or queue of JSON values", Count = values.Length };
+        var info = new CollectionInfo { Prefix = ByteString.CopyFrom(EntryPrefix), Shape = shape, Count = entries.Length };
         return
         [
             new() { Key = ByteString.CopyFromUtf8($"\u0001{name}"), Value = info.ToByteString() },
-            .. values.Select((value, i) => new CollectionRow
+            .. entries.Select(entry => new CollectionRow
             {
-                Key = ByteString.CopyFrom([.. ListPrefix, 0x80, 0, 0, 0, 0, 0, 0, (byte)i]),
-                Value = ByteString.CopyFromUtf8(value),
+                Key = ByteString.CopyFrom([.. EntryPrefix, .. entry.Key]),
+                Value = ByteString.CopyFromUtf8(entry.Value),
             }),
         ];
     }

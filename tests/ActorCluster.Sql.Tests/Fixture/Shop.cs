@@ -44,6 +44,7 @@ sealed class Shop(InProcessCluster cluster, ActorClusterClient client, string ar
     static void AddKinds(GrainKinds kinds) => kinds
         .Add<BasketGrain>("basket")
         .Add<BasketGrain>("guest", new GrainKindOptions { TimeToLive = TimeSpan.FromSeconds(2) })
+        .Add<RaceGrain>("race")
         .Add<LedgerGrain>("ledger")
         .Add<PatientFileGrain>("patient")
         .Add<ChartGrain>("chart")

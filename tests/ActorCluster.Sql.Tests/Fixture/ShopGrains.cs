@@ -1,3 +1,4 @@
+using System.Numerics;
 using ActorCluster.Grains;
 using ActorCluster.Workflows;
 
@@ -45,6 +46,30 @@ public sealed class BasketGrain : Grain<BasketState>, IBasket
     public Task Delete()
     {
         DeleteState();
+        return Task.CompletedTask;
+    }
+}
+
+public interface IRace : IGrain
+{
+    Task Finish(int hours);
+}
+
+public sealed class RaceState
+{
+    public TimeSpan Took { get; set; }
+
+    public BigInteger Prize { get; set; }
+
+    public DateTime Ended { get; set; }
+}
+
+public sealed class RaceGrain : Grain<RaceState>, IRace
+{
+    public Task Finish(int hours)
+    {
+        (State.Took, State.Prize, State.Ended) = (TimeSpan.FromHours(hours), hours, new DateTime(2026, 3, 1).AddHours(hours));
+        GetDictionary<int, int>("laps")[hours] = hours;
         return Task.CompletedTask;
     }
 }

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Globalization;
-using ActorCluster.Client.Backups;
 using Microsoft.Data.Sqlite;
 using Npgsql;
 
@@ -55,7 +54,7 @@ sealed class TestDatabase(string engine, string to)
     {
         DBNull => "NULL",
         bool truth => truth ? "1" : "0",
-        DateTime time => BackupPoint.Format(new DateTimeOffset(time)),
+        DateTime time => time.ToString("yyyy-MM-dd HH:mm:ss.FFFFFFF", CultureInfo.InvariantCulture),
         _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
 }
