@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Diagnostics.Metrics;
 using ActorCluster.Client.Backups;
 using ActorCluster.Protocol;
+using ActorCluster.Sql.Archives;
 using ActorCluster.Sql.Databases;
 using ActorCluster.Sql.Following;
 using ActorCluster.Sql.Values;
@@ -90,7 +91,9 @@ public sealed class SqlMirror : IDisposable
     /// </summary>
     /// <param name="progress">Receives the progress whenever all rows are written, or null.</param>
     /// <param name="ct">Stops the mirror.</param>
-    /// <exception cref="SqlMirrorException">The database mirrors another cluster, or has a table that the mirror did not create.</exception>
+    /// <exception cref="SqlMirrorException">
+    /// The database mirrors another cluster, has a table that the mirror did not create, or is in a folder that does not exist.
+    /// </exception>
     public async Task RunAsync(IProgress<BackupProgress>? progress, CancellationToken ct)
     {
         MirrorLog.Following(_logger, $"{_archive.Place}", _address.ToString());
@@ -143,7 +146,7 @@ public sealed class SqlMirror : IDisposable
         {
             if (await Task.Run(() => WriteAsync(CopyPointAsync, ct), ct)) return Status;
         }
-        catch (DbException e)
+        catch (Exception e) when (e is DbException or OutOfMemoryException)
         {
             throw new SqlMirrorException(Describe(e));
         }
@@ -181,6 +184,9 @@ public sealed class SqlMirror : IDisposable
     async Task<bool> WriteAsync(Func<MirrorSession, Task> write, CancellationToken ct)
     {
         await using var database = _address.Create();
+
+        // A mistyped location must leave no files. An existing database is opened first, so that it records the error.
+        if (database.WouldCreateFiles) await new PointFinder(_archive, _time).ClusterIdAsync(ct);
         if (!await database.TryOpenAsync(ct)) return false;
         var session = new MirrorSession(database, _archive, _formats, _time, _logger);
         await session.OpenAsync(ct);
@@ -202,6 +208,8 @@ public sealed class SqlMirror : IDisposable
         SqlMirrorException or BackupException => error.Message,
         DbException { InnerException: { } cause } => $"{_address}: {error.Message}: {cause.Message}",
         DbException => $"{_address}: {error.Message}",
+        OutOfMemoryException => $"the mirror ran out of memory with a heap limit of {GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20} MiB; "
+            + "raise the memory limit of its container or DOTNET_GCHeapHardLimit (256 MiB suffice for a million grains of 1 KB)",
         _ => $"{error.GetType().Name}: {error.Message}",
     });
 

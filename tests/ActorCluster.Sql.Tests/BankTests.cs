@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Net;
-using System.Reflection;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Client;
 using ActorCluster.Protocol;
@@ -115,14 +114,11 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
         process.Start();
     }
 
-    static string Metadata(string key) =>
-        typeof(BankTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == key).Value!;
-
     string Logs() => string.Join('\n', _processes.SelectMany(process => process.LogTail().Select(line => $"{process.Name}: {line}")));
 
     ServerProcess Start(string name, string project, string assembly, string[] arguments)
     {
-        var path = Path.Combine(Metadata("RepositoryRoot"), project, "bin", Metadata("Configuration"), "net10.0", assembly);
+        var path = Programs.PathOf(project, assembly);
         var log = Path.Combine(_folder, $"{name}.log");
 
         // These processes are too short-lived to gain from compiling their methods a second time.

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Net;
+using System.Net.NetworkInformation;
 using ActorCluster.Cli;
 using ActorCluster.Sql.Tests.Fixture;
 using Google.Protobuf;
@@ -61,7 +63,7 @@ public class CommandTests(TestServers servers)
         var variables = new Dictionary<string, string> { ["ACTORCTL_MIRROR_TO"] = database.To };
         var running = Commands.RunAsync(["mirror", _archive.Folder, "--http", address], variables, stop.Token);
 
-        await UntilAsync(() => File.Exists(database.To));
+        await UntilAsync(() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Contains(IPEndPoint.Parse(address)));
         await UntilAsync(HealthAsync, health => health.Code == HttpStatusCode.ServiceUnavailable && health.Text.Contains("no continuous backup"));
         await _archive.AddAsync(State("invoice", "17", "{}"), State("invoice", "18", "{broken"));
         await UntilAsync(HealthAsync, health => health.Code == HttpStatusCode.OK && health.Text.Contains("\"point\":1"));
@@ -77,6 +79,52 @@ public class CommandTests(TestServers servers)
             using var response = await http.GetAsync("/health");
             return (response.StatusCode, await response.Content.ReadAsStringAsync());
         }
+    }
+
+    [Fact]
+    public async Task A_missing_folder_of_the_database_is_named()
+    {
+        await _archive.AddAsync(State("invoice", "17", "{}"));
+        var folder = Path.Combine(servers.NewFolder(), "no", "dir");
+
+        var (code, output) = await Commands.RunAsync(["mirror", _archive.Folder, "--to", Path.Combine(folder, "e.db"), "--at", "0s ago"]);
+
+        Assert.Equal((ActorCtl.Failed, $"the folder {folder} does not exist; create it, or specify another database\n"), (code, output));
+    }
+
+    [Fact]
+    public async Task A_missing_backup_leaves_no_files()
+    {
+        var database = await servers.CreateAsync(TestServers.Sqlite);
+        var missing = Path.Combine(_archive.Folder, "missing");
+
+        var (code, output) = await Commands.RunAsync(["mirror", missing, "--to", database.To, "--at", "0s ago"]);
+        await using var follower = new Follower(database.Options(missing));
+        await follower.UntilAsync(status => status.Problem is not null);
+
+        Assert.Equal(ActorCtl.Failed, code);
+        Assert.Contains("has no continuous backup", output);
+        Assert.Empty(Directory.GetFiles(Path.GetDirectoryName(database.To)!));
+    }
+
+    [Fact]
+    public async Task Running_out_of_memory_is_explained()
+    {
+        var database = await servers.CreateAsync(TestServers.Sqlite);
+        await _archive.AddAsync(State("note", "a", $"[\"{new string('x', 12 << 20)}\"]"));
+        var program = Programs.PathOf("src/ActorCluster.Cli", "actorctl.dll");
+        var start = new ProcessStartInfo("dotnet", [program, "mirror", _archive.Folder, "--to", database.To, "--at", "0s ago"])
+        {
+            Environment = { ["DOTNET_GCHeapHardLimit"] = "0x2000000" },
+            RedirectStandardError = true,
+        };
+
+        using var process = Process.Start(start)!;
+        var errors = await process.StandardError.ReadToEndAsync(Soon);
+        await process.WaitForExitAsync(Soon);
+
+        Assert.Contains("ran out of memory with a heap limit of 32 MiB; raise", errors);
+        Assert.Equal(ActorCtl.Failed, process.ExitCode);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using ActorCluster.Client.Backups;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Sql.Tests.Fixture;
+using Microsoft.Data.Sqlite;
 using static ActorCluster.Sql.Tests.Fixture.ScriptedArchive;
 
 namespace ActorCluster.Sql.Tests;
@@ -218,6 +219,48 @@ public class PointTests(TestServers servers)
 
         await database.ExpectAsync(Balances, "ann|2");
         Assert.DoesNotContain(MirrorLines.FullLoad, second.Log.ToString());
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task Dropped_views_return_at_the_next_start_and_with_the_next_point(string engine)
+    {
+        const string drop = "DROP VIEW account; DROP VIEW mirror_status; DROP VIEW IF EXISTS account__log";
+        const string query = "SELECT point, balance, value FROM mirror_status, account, account__log";
+        var database = await servers.CreateAsync(engine);
+        await _archive.AddAsync([Account("ann", 1), .. Rows("account", "ann", List("log", "7"))]);
+        await database.CopyAsync(_archive.Folder);
+
+        await database.QueryAsync(drop);
+        await using var follower = new Follower(database.Options(_archive.Folder));
+        await follower.UntilPointAsync(1);
+        await database.ExpectAsync(query, "1|1|7");
+
+        await database.QueryAsync(drop);
+        await _archive.AddAsync(State("cart", "a", "{}"));
+        await follower.UntilPointAsync(2);
+        await database.ExpectAsync(query, "2|1|7");
+    }
+
+    [Fact]
+    public async Task A_locked_SQLite_database_is_logged_within_seconds_and_the_follower_resumes()
+    {
+        var database = await servers.CreateAsync(TestServers.Sqlite);
+        await _archive.AddAsync(Account("ann", 1));
+        await using var follower = new Follower(database.Options(_archive.Folder));
+        await follower.UntilPointAsync(1);
+        await using var user = new SqliteConnection($"Data Source={database.To};Pooling=false");
+        await user.OpenAsync(Soon);
+
+        await using (await user.BeginTransactionAsync(Soon))
+        {
+            // The driver's default would wait for 30 s.
+            var logged = UntilAsync(() => follower.Log.ToString().Contains("database is locked", StringComparison.Ordinal));
+            await logged.WaitAsync(TimeSpan.FromSeconds(25));
+        }
+
+        await _archive.AddAsync(Account("ann", 2));
+        await follower.UntilPointAsync(2);
     }
 
     [PostgresFact]

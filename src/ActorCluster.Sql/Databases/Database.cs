@@ -21,6 +21,9 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
     /// <summary>Gets the statement that begins a transaction which writes.</summary>
     public abstract string Begin { get; }
 
+    /// <summary>Gets whether <see cref="TryOpenAsync"/> would create the database's files.</summary>
+    public virtual bool WouldCreateFiles => false;
+
     /// <summary>Gets a query for the strings of the JSON array in $2.</summary>
     protected abstract string ElementsOfJsonArray { get; }
 

@@ -11,6 +11,9 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
 {
     const int TooBig = 18, Constraint = 19;
 
+    /// <summary>How long a statement waits for another writer. A follower then reports the lock, and retries.</summary>
+    const int LockedSeconds = 3;
+
     /// <summary>SQLite compares times as text, so they have the format of datetime(), and a fraction without trailing zeros.</summary>
     const string TimeFormat = "yyyy-MM-dd HH:mm:ss.FFF";
 
@@ -28,8 +31,13 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
 
     protected override string ElementsOfJsonArray => "SELECT value FROM json_each($2)";
 
-    public static SqliteDatabase Of(string path) =>
-        new(new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ConnectionString), path);
+    public override bool WouldCreateFiles => !File.Exists(path);
+
+    public static SqliteDatabase Of(string path)
+    {
+        var settings = new SqliteConnectionStringBuilder { DataSource = path, Pooling = false, DefaultTimeout = LockedSeconds };
+        return new(new SqliteConnection(settings.ConnectionString), path);
+    }
 
     public override async Task<bool> TryOpenAsync(CancellationToken ct)
     {
@@ -40,6 +48,10 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
         catch (IOException e) when (SharingViolations.Contains(e.HResult))
         {
             return false;
+        }
+        catch (DirectoryNotFoundException)
+        {
+            throw new SqlMirrorException($"the folder {Path.GetDirectoryName(path)} does not exist; create it, or specify another database");
         }
 
         await connection.OpenAsync(ct);

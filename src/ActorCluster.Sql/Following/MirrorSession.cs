@@ -30,6 +30,11 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
     {
         State = await MirrorState.OpenAsync(database, ct);
         await _catalog.LoadAsync(ct);
+
+        // An idle cluster writes no point that would bring back a dropped view.
+        await database.ExecuteAsync(database.Begin, [], ct);
+        await _catalog.SaveAsync(ct);
+        await database.ExecuteAsync("COMMIT", [], ct);
     }
 
     /// <summary>Brings the tables to the last point at or before a time, or to the newest point.</summary>

@@ -60,8 +60,6 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
             """, ct);
         await database.ExecuteAsync("INSERT INTO mirror_state VALUES ($1, '', 0, '', '', NULL, NULL, 0, NULL)", [Format], ct);
         await database.RequireFreeAsync("mirror_status", ct);
-        await database.ReplaceViewAsync(
-            "mirror_status", $"SELECT cluster_id, point, {database.StatusColumns}, rejected_rows, error FROM mirror_state", ct);
         await database.ExecuteAsync("COMMIT", [], ct);
     }
 }

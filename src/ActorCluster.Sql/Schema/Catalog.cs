@@ -84,9 +84,14 @@ sealed class Catalog(Database database)
         kind.HasEntries = true;
     }
 
-    /// <summary>Extends the views, and stores what has changed. Replacing a view blocks its readers, so this is the last step of a point.</summary>
+    /// <summary>
+    /// Extends the views, creates those that are missing, and stores what has changed. Replacing a view blocks its readers, so this is the last
+    /// step of a point.
+    /// </summary>
     public async Task SaveAsync(CancellationToken ct)
     {
+        var status = $"SELECT cluster_id, point, {database.StatusColumns}, rejected_rows, error FROM mirror_state";
+        if (!await database.ExistsAsync("mirror_status", ct)) await database.ReplaceViewAsync("mirror_status", status, ct);
         foreach (var kind in _kinds.Values)
         {
             if (kind.HasGrains) await SaveViewAsync(kind, kind.States, ct);
@@ -123,7 +128,7 @@ sealed class Catalog(Database database)
         }
 
         if (!view.WasCreated) await database.RequireFreeAsync(view.Name, ct);
-        if (added.Count > 0 || !view.WasCreated) await database.ReplaceViewAsync(view.Name, QueryOf(kind, view), ct);
+        if (added.Count > 0 || !await database.ExistsAsync(view.Name, ct)) await database.ReplaceViewAsync(view.Name, QueryOf(kind, view), ct);
         view.WasCreated = true;
     }
 
