@@ -10,9 +10,9 @@ static class SettingsPage
 
     public static string Write() =>
         "Set these by name in the configuration section `ActorCluster`, or as environment variables such as `ActorCluster__Name`. "
-            + "The standalone node also accepts the options and variables below. "
+            + "The standalone node also accepts each option below, and its variable, such as `ACTORCLUSTER_TLS_KEY` for `--tls-key`. "
         + "For precedence and guidance, see [operations](../guides/operations.md#settings).\n\n"
-        + Markdown.Table(["name", "option", "variable", "value", "default", "meaning"], ActorClusterSettings.All.Select(Row))
+        + Markdown.Table(["name", "option", "value", "default", "meaning"], ActorClusterSettings.All.Select(Row))
         + "\nOnly the standalone node has these options:\n\n"
         + Markdown.Table(["option", "meaning"], Own().Select(option => new[] { $"`{option.Name} {option.HelpName}`", option.Description ?? "" }));
 
@@ -20,7 +20,6 @@ static class SettingsPage
         [
             Markdown.Code(setting.Field),
             Markdown.Code(setting.Option),
-            Markdown.Code(setting.Variable),
             Allowed(setting),
             setting.Default.Length > 0 ? setting.Default : "required",
             setting.Meaning,
