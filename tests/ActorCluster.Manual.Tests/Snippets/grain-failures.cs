@@ -16,6 +16,40 @@ static class Caller
     }
 }
 
-/*interface ICard*/
+public sealed class CardState
+{
+    public string Pin { get; set; } = "";
 
-/*interface IAuthor*/
+    public int WrongPins { get; set; }
+}
+
+public interface ICard : IGrain
+{
+    Task Unlock(string pin);
+}
+
+public sealed class CardGrain : Grain<CardState>, ICard
+{
+    public async Task Unlock(string pin)
+    {
+        /*KeepChanges*/
+    }
+}
+
+public interface IAuthor : IGrain
+{
+    Task Post(string text);
+
+    Task Receive(string text) => Task.CompletedTask;
+}
+
+public sealed class AuthorState
+{
+    public List<string> Followers { get; set; } = [];
+
+    public List<string> Timeline { get; set; } = [];
+
+    public int Delivered { get; set; }
+}
+
+/*class AuthorGrain*/

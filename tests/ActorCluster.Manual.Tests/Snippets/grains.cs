@@ -3,13 +3,19 @@ using ActorCluster;
 using ActorCluster.Client;
 using Microsoft.Extensions.Hosting;
 
-/*interface IRecentPages*/
+public interface IRecentPages : IGrain
+{
+    Task Visit(string page);
+
+    [ReadOnly]
+    Task<string[]> List();
+}
+
+/*class RecentPagesGrain*/
 
 /*interface ICart*/
 
 /*class OrderGrain*/
-
-/*interface IPaymentGateway*/
 
 /*IIncomingGrainFilter*/
 

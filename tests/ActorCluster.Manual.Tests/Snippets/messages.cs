@@ -6,7 +6,7 @@ using ActorCluster;
 public interface IInvoice : IGrain
 {
     Task Charge(string account, long cents);
-    Task Report();
+    Task Report() => Task.CompletedTask;
 }
 
 public interface IAccount : IGrain

@@ -2,6 +2,22 @@
 using ActorCluster;
 using ActorCluster.Grains;
 
+public interface IRoom : IGrain
+{
+    Task Join(IViewer viewer);
+
+    Task Say(string user, string text);
+}
+
+public interface ISales : IGrain;
+
+public interface ICustomerSales : IGrain;
+
+public sealed class SalesState
+{
+    public decimal Total { get; set; }
+}
+
 /*interface IViewer*/
 /*record OrderPlaced*/
 /*class CustomerSalesGrain*/

@@ -1,7 +1,47 @@
 // The context of the snippets in docs/guides/state.md. Each comment stands for the snippet that contains its text.
+using ActorCluster;
 
-/*interface IWarehouse*/
+public interface IWarehouse : IGrain
+{
+    Task Receive(string sku, int count);
 
-/*interface ICatalog*/
+    [ReadOnly]
+    Task<List<string>> Page(string from);
+}
+
+public sealed class Product
+{
+    public int Stock { get; set; }
+}
+
+public sealed class WarehouseState
+{
+    public long Received { get; set; }
+}
+
+/*class WarehouseGrain*/
+
+public interface ICatalog : IGrain
+{
+    Task MovePrices();
+}
+
+public sealed class CatalogState
+{
+    public Dictionary<string, int> Prices { get; init; } = [];
+}
+
+public sealed class CatalogGrain : Grain<CatalogState>, ICatalog
+{
+    /*MovePrices*/
+}
+
+public interface ILedger : IGrain
+{
+    Task<long> Deposit(long cents);
+
+    [ReadOnly]
+    Task<long> BalanceAt(DateTimeOffset time);
+}
 
 /*class LedgerGrain*/

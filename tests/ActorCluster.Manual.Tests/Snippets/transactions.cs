@@ -2,6 +2,11 @@
 using ActorCluster;
 using ActorCluster.Grains;
 
+public sealed class AccountState
+{
+    public int Cents { get; set; }
+}
+
 /*interface IAccount*/
 
 static class Audits
