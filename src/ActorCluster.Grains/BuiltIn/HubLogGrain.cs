@@ -5,7 +5,8 @@ namespace ActorCluster.Grains;
 
 /// <summary>
 /// The built-in kind <c>signalr</c>: a short log of opaque entries, which all servers of a hub append to and read. It stores nothing about its
-/// readers, so a slow or dead server costs nothing.
+/// readers, so a slow or dead server costs nothing. A position includes the epoch that wrote it, so a reader detects a log that a restore has
+/// rewound.
 /// </summary>
 sealed class HubLogGrain : ReplicatedGrain<HubLogState>
 {

@@ -10,7 +10,7 @@ namespace ActorCluster.Grains.Observers;
 
 /// <summary>
 /// Holds the notifications of this node's grains until their processes poll for them, and detects the processes that have stopped polling. It has
-/// no timer while it has no queue. This class is thread-safe.
+/// no timer while it has no queue. It counts silence in its own timer ticks, so a stalled node declares no process gone. This class is thread-safe.
 /// </summary>
 /// <param name="local">The observers of this node, which need no poll.</param>
 sealed class ObserverHub(ObserverRegistry local)

@@ -8,7 +8,7 @@ namespace ActorCluster.Keyspace;
 /// </summary>
 /// <remarks>
 /// The session admitted each call before it started. A caller that has stopped waiting since then needs no record, and must not fail the other calls
-/// of the command.
+/// of the command. Every record advances the grain's version, so an activation that missed one cannot commit.
 /// </remarks>
 readonly struct ReentrantRecords(SessionTable sessions, IdempotencyTable answered, NestedRecords nested, ulong timeMs)
 {

@@ -13,6 +13,8 @@ namespace ActorCluster.Grains.Effects;
 /// Invariants: of the messages of one grain to one other, only one request is in flight, also when a split gave them two channels. The lowest
 /// pending number comes from the applied state only, so no retry by any leader finds its number forgotten. A message is dead-lettered or renumbered
 /// only after its number was closed at the receiver, and its line waits until that entry is applied.
+/// A channel's window starts at its lowest pending number. A message that waits for a long time is therefore renumbered: it moves to the end of the
+/// channel, together with the later messages between the same two grains.
 /// </remarks>
 /// <param name="partition">The sending partition, as the first map had it.</param>
 /// <param name="limits">The windows and pauses.</param>

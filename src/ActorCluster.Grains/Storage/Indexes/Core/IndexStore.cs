@@ -10,6 +10,7 @@ namespace ActorCluster.Grains.Indexes;
 /// Keeps a partition's indexes in step with its grains, without running application code.
 /// Invariants: the values in a grain's row were computed from the state in that row, and belong to stored indexes. A grain has exactly the row that
 /// <see cref="IndexRows.RowOf"/> gives it in each index that is not being dropped. A value is therefore either right or known to be missing.
+/// A restore keeps the values of the indexes that the target has.
 /// </summary>
 sealed class IndexStore(IRowStore rows)
 {
