@@ -83,6 +83,7 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         if (UsesPlans && unknown is null && !isOutputOnly && catalog.Plans.TryEncode(type, value) is { } planned) return planned;
         var walk = new WalkFindings { IsOutputOnly = isOutputOnly, TracksAllObjects = unknown is not null };
         var json = Pass(catalog, type, value, walk, null);
+        walk.ReleaseIndex();
         walk.Views?.Report(type, walk.Seen);
 
         // Only a complete pass shows which objects occur twice, and which of the objects that were read still exist.

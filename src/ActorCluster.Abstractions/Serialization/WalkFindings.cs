@@ -11,7 +11,8 @@ sealed class WalkFindings
     /// <summary>The first object, which is often the only one. The list holds the later ones.</summary>
     object? _first;
 
-    List<object>? _few;
+    List<object>? _later;
+    ObjectIndex _index;
     HashSet<object>? _seen;
     Unusual? _unusual;
 
@@ -57,29 +58,39 @@ sealed class WalkFindings
     public bool Add(object value)
     {
         if (this == Untracked) return true;
-        if (_seen is not null || _few?.Count == FewObjects) return Seen.Add(value);
+        if (_seen is not null) return _seen.Add(value);
         if (_first is null)
         {
             _first = value;
             return true;
         }
 
-        if (_first == value) return false;
+        if (_first == value || !IsNew(value, _later ??= [])) return false;
 
-        _few ??= [];
-        foreach (var earlier in CollectionsMarshal.AsSpan(_few))
-            if (earlier == value) return false;
         // Most values have very few objects. The others skip two steps of growth.
-        if (_few.Count == 4) _few.Capacity = FewObjects / 2;
-        _few.Add(value);
+        if (_later.Count == 4) _later.Capacity = FewObjects / 2;
+        _later.Add(value);
+        return true;
+    }
+
+    /// <summary>Returns the pooled memory that finds objects that occur twice. A later <see cref="Add"/> rents it again.</summary>
+    public void ReleaseIndex() => _index.Release();
+
+    bool IsNew(object value, List<object> later)
+    {
+        var earlier = CollectionsMarshal.AsSpan(later);
+        if (earlier.Length >= FewObjects) return _index.TryAppend(earlier, value);
+        foreach (var other in earlier)
+            if (other == value) return false;
         return true;
     }
 
     HashSet<object> Collect()
     {
-        var seen = new HashSet<object>(1 + (_few?.Count ?? 0), ReferenceEqualityComparer.Instance);
+        ReleaseIndex();
+        var seen = new HashSet<object>(1 + (_later?.Count ?? 0), ReferenceEqualityComparer.Instance);
         if (_first is not null) seen.Add(_first);
-        foreach (var later in CollectionsMarshal.AsSpan(_few)) seen.Add(later);
+        foreach (var later in CollectionsMarshal.AsSpan(_later)) seen.Add(later);
         return seen;
     }
 

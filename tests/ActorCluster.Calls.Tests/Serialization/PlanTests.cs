@@ -25,12 +25,19 @@ public sealed class PlanTests
         ["array"] = (customer => customer.Ranks = Enumerable.Range(3, 2).ToArray(), true),
         ["shared object"] = (customer => customer.Billing = customer.Home, false),
         ["shared list"] = (customer => customer.Returns = customer.Purchases, false),
-        ["derived class"] = (customer => customer.Home = new Office(), false),
-        ["derived record"] = (customer => customer.Purchases[0] = new Gift(), false),
+        ["derived class"] = (customer => customer.Home = new Office(), true),
+        ["derived record"] = (customer => customer.Purchases[0] = new Gift(), true),
+        ["derived class with a getter"] = (customer => customer.Home = new Depot(), false),
+        ["derived class with an ignored member"] = (customer => customer.Home = new Hideout(), false),
+        ["other subclass"] = (customer => customer.Payment = new Voucher(), true),
+        ["nested subclass"] = (customer => customer.Payment = new Split { Rest = new Split { Rest = new Card() } }, true),
+        ["cycle of subclasses"] = (customer => customer.Payment = Split.Circular(), false),
+        ["listed subclass"] = (customer => customer.Contact = new Phone("1"), true),
+        ["listed base class"] = (customer => customer.Contact = new Contact(), true),
         ["comparer"] = (customer => customer.Settings = new(customer.Settings), false),
         ["collection expression"] = (customer => customer.Ranks = [.. customer.Ranks, 3], true),
         ["immutable list"] = (customer => customer.Ranks = customer.Ranks.ToImmutableList(), false),
-        ["local time"] = (customer => customer.Seen = Noon.LocalDateTime, false),
+        ["local time"] = (customer => customer.Seen = Noon.LocalDateTime, true),
         ["not a number"] = (customer => customer.Score = double.NaN, false),
     };
 
@@ -56,14 +63,60 @@ public sealed class PlanTests
 
     [Theory]
     [InlineData(typeof(Initialized), true)]
-    [InlineData(typeof(Trimmed), false)]
-    [InlineData(typeof(Validated), false)]
-    [InlineData(typeof(SelfChecked), false)]
+    [InlineData(typeof(Trimmed), true)]
+    [InlineData(typeof(Validated), true)]
+    [InlineData(typeof(SelfChecked), true)]
+    [InlineData(typeof(Prefixed), false)]
+    [InlineData(typeof(Flagged), true)]
+    [InlineData(typeof(ShowsIgnored), false)]
+    [InlineData(typeof(Linking), false)]
     [InlineData(typeof(WithIgnored), false)]
     [InlineData(typeof(Counting), false)]
     [InlineData(typeof(Recursive), false)]
     public void A_type_whose_code_affects_its_data_is_read_back(Type type, bool isPlain) =>
         Assert.Equal(isPlain, Trip.States.Encode(type, Activator.CreateInstance(type, "ann")).Copy is not null);
+
+    [Fact]
+    public void A_value_that_its_constructor_rejects_is_neither_stored_nor_read()
+    {
+        var list = new List<Positive> { new(1), new Positive(1) with { Number = 0 } };
+        var rejection = Assert.Throws<NotSupportedException>(() => Trip.States.Write(list.GetType(), list));
+        Assert.Contains("cannot be read back", rejection.Message, StringComparison.Ordinal);
+        Assert.Throws<JsonException>(() => Trip.ReadState<Positive>("""{"Number":0}"""));
+    }
+
+    [Fact]
+    public void A_copy_has_the_ignored_members_of_a_value_that_was_read()
+    {
+        var session = new Session { IsDirty = true, Cache = { "stale" }, Marks = [new("a") { IsSelected = true }], Cursor = new(1) { Hits = 2 } };
+        var encoded = Trip.States.Encode(typeof(Session), session);
+        var plan = encoded.Copy!.Value.Plan!;
+        AssertMatchesCodecs(encoded);
+
+        var copy = (Session)plan.CopyRoot(encoded.Copy.Value.Value)!;
+        Assert.Equal((false, "initial", false, 0), (copy.IsDirty, Assert.Single(copy.Cache), copy.Marks[0].IsSelected, copy.Cursor.Hits));
+        Assert.NotSame(copy.Cache, ((Session)plan.CopyRoot(encoded.Copy.Value.Value)!).Cache);
+    }
+
+    [Fact]
+    public void A_long_chain_of_subclasses_is_rejected_without_overflowing_the_stack()
+    {
+        var customer = new Customer();
+        for (var i = 0; i < 200_000; i++) customer.Payment = new Split { Rest = customer.Payment };
+        Assert.Throws<NotSupportedException>(() => Trip.States.Encode(typeof(Customer), customer));
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(64)]
+    [InlineData(3_000)]
+    public void An_object_that_occurs_twice_is_found_in_a_value_of_any_size(int count)
+    {
+        var addresses = Enumerable.Range(0, count).Select(_ => new Address()).ToList();
+        AssertMatchesCodecs(Trip.States.Encode(addresses.GetType(), addresses));
+        foreach (var repeated in (int[])[0, count / 2, count - 1])
+            Assert.Null(Trip.States.Encode(addresses.GetType(), addresses.Append(addresses[repeated]).ToList()).Copy);
+    }
 
     [Fact]
     public void Damaged_JSON_gives_the_result_or_the_error_of_the_codecs()
@@ -146,6 +199,47 @@ public sealed class PlanTests
         public double Score { get; set; }
 
         public byte[] Photo { get; } = [1];
+
+        public Payment Payment { get; set; } = new Card();
+
+        public Contact Contact { get; set; } = new Mail("a");
+    }
+
+    public abstract class Payment;
+
+    public sealed class Card : Payment;
+
+    public sealed class Voucher : Payment;
+
+    public sealed class Split : Payment
+    {
+        public Payment? Rest { get; set; }
+
+        public static Split Circular()
+        {
+            var split = new Split();
+            split.Rest = split;
+            return split;
+        }
+    }
+
+    [JsonDerivedType(typeof(Mail), "mail")]
+    [JsonDerivedType(typeof(Phone), 2)]
+    public record Contact;
+
+    public sealed record Mail(string To) : Contact;
+
+    public sealed record Phone(string To) : Contact;
+
+    public sealed class Depot : Address
+    {
+        public int Letters => City.Length;
+    }
+
+    public sealed class Hideout : Address
+    {
+        [JsonIgnore]
+        public bool IsKnown { get; set; } = true;
     }
 
     public class Address
@@ -195,6 +289,62 @@ public sealed class PlanTests
     {
         [JsonIgnore]
         public int Transient { get; set; } = 1;
+    }
+
+    public sealed record Prefixed(string Name)
+    {
+        public string Name { get; } = $"the {Name}";
+    }
+
+    public sealed record Positive(int Number)
+    {
+        public int Number { get; init; } = Number > 0 ? Number : throw new ArgumentOutOfRangeException(nameof(Number));
+    }
+
+    public sealed record Flagged(string Name)
+    {
+        [JsonIgnore]
+        public bool IsSelected { get; set; }
+    }
+
+    public sealed record ShowsIgnored(string Name)
+    {
+        public List<Flagged> Marks { get; init; } = [];
+
+        public int Selected => Marks.Count(mark => mark.IsSelected);
+    }
+
+    /// <summary>Its constructor restores an ignored member of another object.</summary>
+    public sealed class Linking
+    {
+        public Linking(string name)
+            : this(new Flagged(name))
+        {
+        }
+
+        [JsonConstructor]
+        public Linking(Flagged mark) => (Mark, mark.IsSelected) = (mark, true);
+
+        public Flagged Mark { get; }
+    }
+
+    public record struct Cursor(int Position)
+    {
+        [JsonIgnore]
+        public int Hits { get; set; }
+    }
+
+    public sealed class Session
+    {
+        [JsonIgnore]
+        public bool IsDirty { get; set; }
+
+        [JsonIgnore]
+        public List<string> Cache { get; } = ["initial"];
+
+        public List<Flagged> Marks { get; set; } = [];
+
+        public Cursor Cursor { get; set; }
     }
 
     public sealed record Counting(string Name)

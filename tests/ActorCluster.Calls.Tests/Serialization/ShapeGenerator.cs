@@ -37,6 +37,7 @@ sealed class ShapeGenerator(Random random)
         new("double", "M.Pick(r, r.NextDouble(), 1e100, double.NaN, double.NegativeInfinity)"), new(
             "byte[]", "M.Many(r, () => (byte)r.Next()).ToArray()"),
         new("DateTime", "new DateTime(r.NextInt64(1L << 58, 1L << 60), M.Pick(r, DateTimeKind.Utc, DateTimeKind.Unspecified))"),
+        new("DateTime", "new DateTime(r.NextInt64(1L << 58, 1L << 60), DateTimeKind.Utc).ToLocalTime()"),
         new("DateTimeOffset", "new DateTimeOffset(r.NextInt64(1L << 58, 1L << 60), TimeSpan.FromMinutes(r.Next(-600, 600)))"),
         new("TimeSpan", "new TimeSpan(r.NextInt64())"), new("BigInteger", "BigInteger.Pow(r.Next(), 7)"),
         new("object", "M.Pick<object>(r, null, 1, 2L, \"3\", 4.5m, new List<object> { true })"),

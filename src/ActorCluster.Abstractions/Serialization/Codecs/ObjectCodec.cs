@@ -71,8 +71,21 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
 
     public override Plan? CreatePlan(object? initial, int levels)
     {
+        if (levels == 0) return null;
         var namesType = Type.IsAbstract || _listed is not null || (initial is not null && initial.GetType() != Type);
-        return namesType || levels == 0 ? null : _plan ??= PlainObjects.CreatePlan(Contract, levels);
+        if (!namesType) return _plan ??= PlainObjects.CreatePlan(Contract, levels, Type.IsSealed ? null : this, label: null);
+        return Type.IsValueType ? null : Plan.Create(typeof(DerivedPlan<>), [Type], this, initial, levels, true);
+    }
+
+    /// <summary>Returns a JSON object with only the property that names the class of a value, which is empty if the value needs none.</summary>
+    public JsonElement LabelOf(Type actual, object? initial)
+    {
+        using var output = JsonOutput.Rent(catalog.WriterOptions);
+        output.Json.WriteStartObject();
+        WriteType(output.Json, actual, initial, origin: null);
+        output.Json.WriteEndObject();
+        output.Json.Flush();
+        return JsonElement.Parse(output.ToArray());
     }
 
     public override Codec? Child(JsonElement json, string? name)

@@ -30,9 +30,20 @@ sealed class ReferenceCodec(Type type, Codec strings) : Codec(type)
     }
 
     public override object? Read(GraphReader reader, JsonElement json, object? initial) =>
-        json.ValueKind == JsonValueKind.String && json.GetString()!.Split('/', 2) is [{ Length: > 0 } kind, { Length: > 0 } identity]
-            ? ReferenceFactory.Of(Type).Create(_replyCaller ?? TurnCaller.Instance, identity, kind)
-            : throw new JsonException($"a reference to {TypeNames.Display(Type)} must be a string of the form kind/identity.");
+        (json.ValueKind == JsonValueKind.String ? TryParse(json.GetString()!) : null)
+        ?? throw new JsonException($"a reference to {TypeNames.Display(Type)} must be a string of the form kind/identity.");
+
+    /// <summary>Returns the reference that a string stands for, or null.</summary>
+    public object? TryParse(string text) => text.Split('/', 2) is [{ Length: > 0 } kind, { Length: > 0 } identity] ? Create(kind, identity) : null;
+
+    public object Create(string kind, string identity) => ReferenceFactory.Of(Type).Create(_replyCaller ?? TurnCaller.Instance, identity, kind);
+
+    public override Plan? CreatePlan(object? initial, int levels)
+    {
+        // A plan does not read a message back, so it must not accept an interface whose references cannot be created.
+        _ = ReferenceFactory.Of(Type);
+        return strings.CreatePlan(null, levels) is { } text ? Plan.Create(typeof(ReferencePlan<>), [Type], this, text) : null;
+    }
 
     public override bool Same(GraphComparer comparer, object original, object copy)
     {

@@ -11,6 +11,8 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
 
     public override bool HasGetters => values.HasGetters;
 
+    public override bool DropsFields => values.DropsFields;
+
     /// <summary>Gets whether the next version of a state can reuse the dictionary and its JSON as a whole.</summary>
     bool IsFlat => values is { IsImmutable: true, HasGetters: false };
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 
 namespace ActorCluster.Serialization;
@@ -10,9 +11,17 @@ abstract class MemberPlan<TOwner>
         ? new Computed(member)
         : (MemberPlan<TOwner>)Activator.CreateInstance(typeof(MemberPlan<>.Stored<>).MakeGenericType(typeof(TOwner), member.Type), member, value)!;
 
-    public abstract bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk);
+    /// <summary>Returns the part for the property that names the class of an object.</summary>
+    public static MemberPlan<TOwner> Create(JsonProperty label) => new Label(label.Name, JsonMarshal.GetRawUtf8Value(label.Value).ToArray());
 
-    public abstract void Copy(ref TOwner from, ref TOwner to, WrittenJsonCopier? earlier);
+    /// <summary>Returns a copy of the member's value, or null if it stores none.</summary>
+    public virtual object? CopyOfValue(ref TOwner owner) => null;
+
+    public virtual bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk) => true;
+
+    public virtual void Copy(ref TOwner from, ref TOwner to, WrittenJsonCopier? earlier)
+    {
+    }
 
     public abstract bool TryWrite(GraphWriter writer, ref TOwner owner);
 
@@ -26,6 +35,8 @@ abstract class MemberPlan<TOwner>
     {
         readonly FieldReference<TOwner, TValue?> _field = Accessors.Reference<TOwner, TValue?>(member.Field!);
         readonly FieldNote? _note = member.FieldNote;
+
+        public override object? CopyOfValue(ref TOwner owner) => value.Copy(_field(ref owner), earlier: null);
 
         public override bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk) => value.Same(_field(ref owner), _field(ref plain), walk);
 
@@ -48,12 +59,6 @@ abstract class MemberPlan<TOwner>
     /// <summary>A property without data of its own, which is written only for readers that do not have the class.</summary>
     sealed class Computed(StoredMember member) : MemberPlan<TOwner>
     {
-        public override bool Same(ref TOwner owner, ref TOwner plain, WalkFindings walk) => true;
-
-        public override void Copy(ref TOwner from, ref TOwner to, WrittenJsonCopier? earlier)
-        {
-        }
-
         public override bool TryWrite(GraphWriter writer, ref TOwner owner)
         {
             writer.WriteComputed(member, owner);
@@ -61,5 +66,19 @@ abstract class MemberPlan<TOwner>
         }
 
         public override bool TryRead(ref Utf8JsonReader json, ref TOwner owner) => !IsAt(ref json, member) || (json.TrySkip() && json.Read());
+    }
+
+    sealed class Label(string name, byte[] raw) : MemberPlan<TOwner>
+    {
+        public override bool TryWrite(GraphWriter writer, ref TOwner owner)
+        {
+            writer.Json.WritePropertyName(name);
+            writer.Json.WriteRawValue(raw, skipInputValidation: true);
+            return true;
+        }
+
+        /// <summary>The value has selected this plan, so only its position is checked.</summary>
+        public override bool TryRead(ref Utf8JsonReader json, ref TOwner owner) =>
+            json.TokenType == JsonTokenType.PropertyName && json.ValueTextEquals(name) && json.TrySkip() && json.Read();
     }
 }

@@ -12,6 +12,7 @@ sealed class NullablePlan<T> : Plan<T?>
         _underlying = underlying;
         IsImmutable = underlying.IsImmutable;
         HasGetters = underlying.HasGetters;
+        DropsFields = underlying.DropsFields;
     }
 
     protected override bool SameValue(T? value, T? plain, WalkFindings walk) =>

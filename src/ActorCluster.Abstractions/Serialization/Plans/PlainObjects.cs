@@ -1,15 +1,16 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 
 namespace ActorCluster.Serialization;
 
-/// <summary>Decides whether reading an object does nothing but assign all its fields. Only such a type has a plan.</summary>
+/// <summary>Decides whether the result of reading an object follows from its stored fields. Only such a type has a plan.</summary>
 static class PlainObjects
 {
-    public static Plan? CreatePlan(ObjectContract contract, int levels)
+    public static Plan? CreatePlan(ObjectContract contract, int levels, ObjectCodec? derived, JsonElement? label)
     {
-        if (HasBehavior(contract) || !StoresAllFields(contract) || !OnlyAssignsArguments(contract)) return null;
+        if (HasBehavior(contract) || !StoresAllDataFields(contract)) return null;
         var values = new Plan?[contract.Members.Length];
         foreach (var (index, member) in contract.Members.Index().Where(entry => entry.Item.IsStored))
         {
@@ -17,19 +18,30 @@ static class PlainObjects
             if (values[index] is null) return null;
         }
 
-        return Plan.Create(typeof(ObjectPlan<>), [contract.Type], contract, values);
+        var hasUnstored = MemberDiscovery.FieldsOf(contract.Type).Count() > MemberDiscovery.DataFields(contract.Type).Length;
+        var dropsFields = hasUnstored || Array.Exists(values, value => value?.DropsFields == true);
+        var checksArguments = !OnlyAssignsArguments(contract);
+
+        // A computed property may read a field that a copy lacks, and a constructor may fill such a field, also in its arguments.
+        if (dropsFields && (checksArguments || contract.Aliases is not null || values.Contains(null))) return null;
+        if (checksArguments && Array.Exists(contract.Factory.Parameters, index => values[index] is null)) return null;
+
+        var initializes = hasUnstored && contract.Factory is { Constructor: not null, Parameters: [] };
+        var construction = checksArguments ? Construction.ChecksArguments : initializes ? Construction.Initializes : Construction.None;
+        var parts = new PlainObject(contract, values, construction, hasUnstored) { Derived = derived, Levels = levels, Label = label };
+        return Plan.Create(typeof(ObjectPlan<>), [contract.Type], parts);
     }
 
     static bool HasBehavior(ObjectContract contract) =>
         contract is not { IsOpaque: false, ExtensionData: null, StaticInstances: [], Subscribed: [], Caches: [], Events: [], Hash: null }
         || contract.Info is not { OnSerializing: null, OnSerialized: null, OnDeserializing: null, OnDeserialized: null };
 
-    static bool StoresAllFields(ObjectContract contract)
+    static bool StoresAllDataFields(ObjectContract contract)
     {
         var type = contract.Type;
         if (type.IsExplicitLayout || type.IsDefined(typeof(InlineArrayAttribute)) || type.IsDefined(typeof(UnsafeValueTypeAttribute))) return false;
         var stored = Array.FindAll(contract.Members, member => member is not { Get: not null, Set: null, Field: null });
-        var fields = MemberDiscovery.FieldsOf(type).ToList();
+        var fields = MemberDiscovery.DataFields(type).ToList();
         return stored.Length == fields.Count
             && fields.TrueForAll(field => Array.Exists(stored, member => member is { IsStored: true, IsUnconditional: true } && Is(member, field)));
     }

@@ -5,8 +5,8 @@ using System.Text.Json;
 namespace ActorCluster.Serialization;
 
 /// <summary>
-/// Copies, compares, writes and reads the plain values of one type without boxing. A value is plain if it is a tree of objects that have their
-/// declared types and need no metadata. It always round-trips, so a copy replaces reading it back. The codecs handle all other values.
+/// Copies, compares, writes and reads the plain values of one type without boxing. A value is plain if it is a tree of objects that need no metadata
+/// but their types. It always round-trips, so a copy replaces reading it back. The codecs handle all other values.
 /// Invariant: a plan writes the bytes that the codecs write, and both its copy and what it reads equal what the codecs read.
 /// </summary>
 abstract class Plan
@@ -17,6 +17,9 @@ abstract class Plan
     /// <summary>Gets whether writing a value runs computed properties, which may change it.</summary>
     public virtual bool HasGetters { get; protected init; }
 
+    /// <summary>Gets whether a value has fields that are not stored, so that a copy can differ from it in those.</summary>
+    public virtual bool DropsFields { get; protected init; }
+
     public static Plan Create(Type definition, Type[] types, params object?[] arguments) =>
         (Plan)Activator.CreateInstance(definition.MakeGenericType(types), arguments)!;
 
@@ -26,6 +29,9 @@ abstract class Plan
 
     /// <inheritdoc cref="Plan{T}.Same"/>
     public abstract bool SameRoot(object? value, object? plain, WalkFindings walk);
+
+    /// <summary>Like <see cref="SameRoot"/>, for a part of a value, after which the walk continues.</summary>
+    public abstract bool SameObject(object? value, object? plain, WalkFindings walk);
 
     /// <inheritdoc cref="Plan{T}.Copy"/>
     public abstract object? CopyRoot(object? plain, WrittenJsonCopier? earlier = null);
@@ -42,7 +48,7 @@ abstract class Plan<T> : Plan
 {
     /// <summary>
     /// Returns whether a value equals a plain one, and adds its mutable objects to the walk. The result is false if one of those objects occurs
-    /// twice or has another class, so comparing a value with itself shows whether it can be copied.
+    /// twice or has a class without a plan, so comparing a value with itself shows whether it can be copied.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Same(T? value, T? plain, WalkFindings walk)
@@ -72,7 +78,14 @@ abstract class Plan<T> : Plan
         return json.TokenType == JsonTokenType.Null ? value is null : TryReadValue(ref json, ref value);
     }
 
-    public sealed override bool SameRoot(object? value, object? plain, WalkFindings walk) => value is T typed && Same(typed, (T?)plain, walk);
+    public sealed override bool SameRoot(object? value, object? plain, WalkFindings walk)
+    {
+        var isSame = SameObject(value, plain, walk);
+        walk.ReleaseIndex();
+        return isSame;
+    }
+
+    public sealed override bool SameObject(object? value, object? plain, WalkFindings walk) => value is T typed && Same(typed, (T?)plain, walk);
 
     public sealed override object? CopyRoot(object? plain, WrittenJsonCopier? earlier = null) => Copy((T?)plain, earlier);
 

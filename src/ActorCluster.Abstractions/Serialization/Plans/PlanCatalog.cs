@@ -9,10 +9,14 @@ namespace ActorCluster.Serialization;
 /// </summary>
 sealed class PlanCatalog(CodecCatalog codecs, JsonSerializerOptions declared)
 {
-    /// <summary>A type that is nested more deeply has no plan. That includes every recursive type, so a plan never meets a cycle.</summary>
+    /// <summary>A type that is nested more deeply has no plan. That includes every type that is declared recursively.</summary>
     const int MaxLevels = 16;
 
     readonly ConcurrentDictionary<Type, Plan?> _plans = new();
+
+    /// <summary>Returns whether a value is plain and has no computed properties, so that writing it cannot change it.</summary>
+    public bool IsPlainWithoutGetters(Type type, object value) =>
+        PlanOf(type) is { HasGetters: false } plan && plan.SameRoot(value, value, new WalkFindings());
 
     /// <summary>Writes a value without copying it. Returns null unless the value is plain and has no computed properties.</summary>
     public byte[]? TryWrite(Type type, object? value)
@@ -43,8 +47,7 @@ sealed class PlanCatalog(CodecCatalog codecs, JsonSerializerOptions declared)
             var walk = new WalkFindings();
             if (!plan.SameRoot(value, value, walk)) return null;
             // No other code can change the copy, so it equals the JSON even if the value changes meanwhile.
-            // A computed property could change an object that the copy shares with the previous one.
-            var copy = plan.CopyRoot(value, plan.HasGetters ? null : NewCopier(records: false));
+            var copy = plan.CopyRoot(value, NewCopier(records: false));
             using var output = JsonOutput.Rent(codecs.WriterOptions);
             var writer = new GraphWriter(codecs, output.Json, walk, null) { Copier = NewCopier(records: codecs.Purpose == Purpose.State) };
             if (!plan.TryWriteRoot(writer, copy)) return null;

@@ -41,7 +41,7 @@ sealed class ScalarPlan<T> : Plan<T>
         (decimal one, decimal other) => Unsafe.BitCast<decimal, UInt128>(one) == Unsafe.BitCast<decimal, UInt128>(other),
         (double one, double other) => one.Equals(other) && double.IsNegative(one) == double.IsNegative(other),
         (float one, float other) => one.Equals(other) && float.IsNegative(one) == float.IsNegative(other),
-        (DateTime one, DateTime other) => one == other && one.Kind == other.Kind,
+        (DateTime one, DateTime other) => HaveSameBits(one, other),
         (DateTimeOffset one, DateTimeOffset other) => one.EqualsExact(other),
         (byte[] one, byte[] other) => (one.Length == 0 || !_keepsIdentity || walk.Add(one)) && one.AsSpan().SequenceEqual(other),
         _ => EqualityComparer<T>.Default.Equals(value, plain),
@@ -63,7 +63,7 @@ sealed class ScalarPlan<T> : Plan<T>
         return IsPlain(value);
     }
 
-    /// <summary>A local time depends on the reader's time zone, and the JSON of a decimal zero has no sign.</summary>
+    /// <summary>The JSON of a decimal zero has no sign, and a local time that the clocks have skipped is read as another one.</summary>
     bool IsPlain(T value) => value switch
     {
         string text => ScalarCodec.IndexOfUnpairedSurrogate(text) < 0,
@@ -71,9 +71,12 @@ sealed class ScalarPlan<T> : Plan<T>
         decimal number => !decimal.IsNegative(number) || number != 0,
         double number => double.IsFinite(number),
         float number => float.IsFinite(number),
-        DateTime time => time.Kind != DateTimeKind.Local,
+        DateTime time => time.Kind != DateTimeKind.Local || HaveSameBits(time, new DateTimeOffset(time).LocalDateTime),
         _ => _named is null || _named.Contains(value),
     };
+
+    /// <summary>The bits include the kind, and the offset of a local time that occurs twice.</summary>
+    static bool HaveSameBits(DateTime one, DateTime other) => Unsafe.BitCast<DateTime, ulong>(one) == Unsafe.BitCast<DateTime, ulong>(other);
 
     bool RoundTrips(T member)
     {

@@ -20,6 +20,7 @@ sealed class SequencePlan<T, TElement> : Plan<T>
         _element = element;
         _isList = collection.Kind.Type == typeof(List<TElement>);
         HasGetters = element.HasGetters;
+        DropsFields = element.DropsFields;
     }
 
     protected override bool SameValue(T value, T plain, WalkFindings walk)
