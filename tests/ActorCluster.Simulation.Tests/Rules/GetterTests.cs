@@ -8,6 +8,8 @@ public interface IPriceList : IGrain
 
     Task<int> PriceOf(int item);
 
+    Task<ListedPrice> Find(int item);
+
     /// <summary>Returns the first price, and then raises it.</summary>
     [Transaction]
     Task<int> Raise();
@@ -56,6 +58,8 @@ public sealed class PriceListGrain : PriceListBase, IPriceList
 
     public Task<int> PriceOf(int item) => Task.FromResult(State.Prices.TryGetValue(item, out var price) ? price.Cents : -1);
 
+    public Task<ListedPrice> Find(int item) => Task.FromResult(State.Prices[item]);
+
     public Task<int> Raise() => Task.FromResult(State.Prices[0].Cents++);
 
     public async Task<int> RaiseAndCallBack()
@@ -85,12 +89,32 @@ public sealed class GetterTests : RuleTest
 {
     IPriceList List => Client.PriceList("a");
 
-    [Fact]
-    public void A_getter_allocates_as_much_for_a_large_state_as_for_a_small_one() => RunWithList(async () =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_getter_allocates_as_much_for_a_large_state_as_for_a_small_one(bool returnsObject)
     {
-        var small = await AllocatedAsync(records: 30);
-        Assert.InRange(await AllocatedAsync(records: 1_000), 0, 1.2 * small);
-    });
+        Options = Options with { Grains = Options.Grains with { CompleteCopyCheck = false } };
+        RunWithList(async () =>
+        {
+            var small = await AllocatedAsync(records: 30, returnsObject);
+            Assert.InRange(await AllocatedAsync(records: 1_000, returnsObject), 0, 1.2 * small);
+        });
+    }
+
+    [Fact]
+    public void The_change_of_a_filter_to_a_returned_part_of_the_state_is_stored()
+    {
+        Options = Options with { Grains = Options.Grains with { CompleteCopyCheck = false } };
+        Run(kinds => kinds.Add<PriceListGrain>("pricelist").AddFilter(new Surcharge()), async () =>
+        {
+            await List.Fill(200);
+            await List.Find(0);
+            Assert.Equal(1, await List.PriceOf(0));
+            await Cluster.FailLeaderAsync("a");
+            Assert.Equal(1, await List.PriceOf(0));
+        });
+    }
 
     [Theory]
     [InlineData(nameof(IPriceList.Raise))]
@@ -124,13 +148,22 @@ public sealed class GetterTests : RuleTest
         await scenario();
     });
 
-    async Task<long> AllocatedAsync(int records)
+    async Task<long> AllocatedAsync(int records, bool returnsObject)
     {
         var list = Client.PriceList($"{records}");
         await list.Fill(records);
         await list.PriceOf(7);
         var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 200; i++) Assert.Equal(7, await list.PriceOf(7));
+        for (var i = 0; i < 200; i++) Assert.Equal(7, returnsObject ? (await list.Find(7)).Cents : await list.PriceOf(7));
         return GC.GetAllocatedBytesForCurrentThread() - before;
+    }
+
+    sealed class Surcharge : IIncomingGrainFilter
+    {
+        public async Task InvokeAsync(IncomingGrainCall call, Func<Task> next)
+        {
+            await next();
+            if (call.Reply is ListedPrice price) price.Cents++;
+        }
     }
 }

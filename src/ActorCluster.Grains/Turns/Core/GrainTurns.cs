@@ -146,7 +146,7 @@ public sealed class GrainTurns
             var reply = outcome.Reply ?? throw new InvalidOperationException($"the handler of {method} returned null");
             // A reply can be a deferred query that reads State when it is enumerated.
             using Turn.Scope? current = turn.Request.Handler.HasScalarReply ? null : Turn.Enter(turn);
-            using var stored = WrittenObjects.Use((turn.Work?.UsedState as JsonCopy)?.Original?.Written);
+            using var stored = WrittenObjects.Use(turn.Work?.Written);
             var written = turn.Request.Handler.Write(reply);
             if (RequestValidation.CheckValue("reply", written.Bytes.Length) is { } tooLarge) return TurnResult.Of(tooLarge);
             return new TurnResult(null, reply as IMessage, written.Bytes, null)

@@ -2,6 +2,7 @@ using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.Effects;
 using ActorCluster.Grains.Observers;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Serialization;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;
@@ -16,6 +17,7 @@ readonly record struct Revision(ByteString State, int OtherChanges);
 sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly = false)
 {
     WorkingCopy? _state;
+    PlainOriginal? _peeked;
 
     /// <summary>The state that an earlier call of the transaction has left, or null.</summary>
     ByteString? _releasedState;
@@ -41,6 +43,9 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     /// <summary>Gets the state if a handler has used it.</summary>
     public WorkingCopy? UsedState => _state;
+
+    /// <summary>Gets the JSON of the state's objects, which a reply can copy, or null.</summary>
+    public WrittenObjects? Written => ((_state as JsonCopy)?.Original ?? _peeked)?.Written;
 
     public CollectionsOfTurn Collections =>
         _collections ??= new CollectionsOfTurn(this, grain.LocateCollections?.Invoke(basis.Collections) ?? basis.Collections);
@@ -270,12 +275,12 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     public CollectionBasis? WriteCollections() => DeletesState ? basis.Collections.AfterDeletion() : _collections?.Write();
 
     /// <summary>Returns the state for code that cannot change it, or null if that code needs <see cref="State"/> too.</summary>
-    public object? PeekState()
+    public PlainOriginal? PeekState()
     {
         // A filter or an earlier call of the turn may have changed the state.
         if (_state is not null || _releasedState is not null) return null;
         grain.KeepLive(basis.State);
-        return grain.Model.Peek(basis.State);
+        return _peeked = grain.Model.Peek(basis.State);
     }
 
     WorkingCopy LoadState()

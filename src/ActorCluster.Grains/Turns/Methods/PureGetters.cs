@@ -16,7 +16,7 @@ static class PureGetters
     /// <summary>The instructions, without their suffixes, that only load, compute or branch.</summary>
     static readonly HashSet<string> HarmlessInstructions = new(StringComparer.Ordinal)
     {
-        "nop", "dup", "pop", "ret", "ldarg", "ldloc", "ldloca", "stloc", "ldc", "ldstr", "ldnull", "ldlen", "ldelem",
+        "nop", "dup", "pop", "ret", "ldarg", "ldloc", "ldloca", "stloc", "ldc", "ldstr", "ldnull", "ldlen", "ldelem", "box",
         "add", "sub", "mul", "div", "rem", "neg", "and", "or", "xor", "not", "shl", "shr", "conv", "ceq", "cgt", "clt",
         "br", "brtrue", "brfalse", "beq", "bne", "bge", "bgt", "ble", "blt", "switch",
     };

@@ -16,6 +16,9 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         .Where(method => !method.IsStatic)
         .ToLookup(method => method.Name, StringComparer.Ordinal);
 
+    /// <summary>An interface with its own JSON options may have a converter for any type.</summary>
+    static bool HasDefaultOptions => GrainJsonAttribute.SerializerOf(typeof(TInterface)) == GrainJsonAttribute.SerializerOf(null);
+
     public void Add<TMessage, TReply>(
         GrainMethod<TMessage, TReply> method, string name, Func<TInterface, TMessage, CancellationToken, Task<TReply>> call)
     {
@@ -24,11 +27,11 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         var declared = codec.Method.Method;
         var target = TargetOf(declared);
         var declarations = DeclarationsOf(declared);
-        var isGetter = IsScalar(typeof(TReply)) && target is not null && PureGetters.IsPure(target);
+        var isGetter = HasDefaultOptions && target is not null && PureGetters.IsPure(target);
         KnownArguments? noArguments = null;
         add(new GrainHandler(method.Name, Read, Write)
         {
-            RunAsync = InterfaceCall.For(isGetter ? UncopiedState.For(call) : call),
+            RunAsync = InterfaceCall.For(isGetter ? UncopiedState.For(call, IsScalar(typeof(TReply))) : call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
             IsReadOnly = method.IsReadOnly,
             IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),
@@ -65,10 +68,8 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(traits));
     }
 
-    /// <summary>An interface with its own JSON options may have a converter for any type.</summary>
     static bool IsScalar(Type type) =>
-        GrainJsonAttribute.SerializerOf(typeof(TInterface)) == GrainJsonAttribute.SerializerOf(null)
-        && (type.IsPrimitive || type == typeof(string) || type == typeof(decimal) || type == typeof(Guid));
+        HasDefaultOptions && (type.IsPrimitive || type == typeof(string) || type == typeof(decimal) || type == typeof(Guid));
 
     /// <summary>
     /// Returns a method with its redeclarations in all grain interfaces of the class and with the methods that they hide, so that the caller's choice

@@ -46,7 +46,7 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
 
     public override bool CopiesCheaply(ByteString bytes) => bytes.Length <= GrainLimits.CopiedStateBytes && SpareOf(bytes)?.IsPlain == true;
 
-    public override object? Peek(ByteString bytes) => SpareOf(bytes)?.Original?.Value;
+    public override PlainOriginal? Peek(ByteString bytes) => SpareOf(bytes)?.Original;
 
     public override object Show(ByteString bytes)
     {

@@ -27,7 +27,7 @@ abstract class StateModel
     public virtual bool CopiesCheaply(ByteString bytes) => false;
 
     /// <summary>Returns the object that <see cref="Read"/> copies, which nothing may change, or null if there is none.</summary>
-    public virtual object? Peek(ByteString bytes) => null;
+    public virtual PlainOriginal? Peek(ByteString bytes) => null;
 
     /// <summary>Returns a state for inspection. The caller must not keep it while the grain runs.</summary>
     public virtual object Show(ByteString bytes) => Read(bytes).Value ?? throw new InvalidDataException("the stored state is null");

@@ -1,0 +1,146 @@
+using System.Text.Json.Serialization;
+using ActorCluster.Grains;
+using ActorCluster.Simulation.Tests.Rules;
+using Xunit.Abstractions;
+
+namespace ActorCluster.Simulation.Tests.Copies;
+
+public interface IReceipts : IGrain
+{
+    Task Fill(int count);
+
+    Task Replace(int index);
+
+    Task<int> Count();
+}
+
+public sealed record Receipt(Guid Id, string Sku, int Quantity);
+
+public sealed record CheckedReceipt(Guid Id, string Sku, int Quantity)
+{
+    public int Quantity { get; init; } = Quantity >= 0 ? Quantity : throw new ArgumentOutOfRangeException(nameof(Quantity));
+}
+
+public class Discount
+{
+    public int Percent { get; set; }
+}
+
+public sealed class SeasonalDiscount : Discount;
+
+public class ReceiptsState<TReceipt>
+{
+    public List<TReceipt> Receipts { get; set; } = [];
+
+    /// <summary>Gives the state's other member a value.</summary>
+    public virtual void Touch(IReceipts other)
+    {
+    }
+}
+
+public sealed class StateWithIgnored : ReceiptsState<Receipt>
+{
+    [JsonIgnore]
+    public bool IsDirty { get; set; }
+
+    public override void Touch(IReceipts other) => IsDirty = true;
+}
+
+public sealed class StateWithDerived : ReceiptsState<Receipt>
+{
+    public Discount? Discount { get; set; }
+
+    public override void Touch(IReceipts other) => Discount = new SeasonalDiscount();
+}
+
+public sealed class StateWithReference : ReceiptsState<Receipt>
+{
+    public IReceipts? Other { get; set; }
+
+    public override void Touch(IReceipts other) => Other = other;
+}
+
+public sealed class StateWithLocalTime : ReceiptsState<Receipt>
+{
+    public DateTime Changed { get; set; }
+
+    public override void Touch(IReceipts other) => Changed = new DateTime(2026, 1, 1, 12, 0, 0, DateTimeKind.Local);
+}
+
+public sealed class ReceiptsGrain<TState, TReceipt>(Func<int, TReceipt> create) : Grain<TState>, IReceipts
+    where TState : ReceiptsState<TReceipt>, new()
+{
+    int _created;
+
+    public Task Fill(int count)
+    {
+        while (State.Receipts.Count < count) State.Receipts.Add(create(_created++));
+        return Task.CompletedTask;
+    }
+
+    public Task Replace(int index)
+    {
+        State.Receipts[index] = create(_created++);
+        State.Touch(Grains.GetGrain<IReceipts>("other"));
+        return Task.CompletedTask;
+    }
+
+    public Task<int> Count() => Task.FromResult(State.Receipts.Count);
+}
+
+/// <summary>An everyday member adds only its own cost to the calls of a grain with a list of records.</summary>
+[Collection(nameof(CountsAllocations))]
+public sealed class StateCostTests : RuleTest
+{
+    const int Calls = 40;
+
+    static readonly string[] Unusual = ["ignored", "derived", "reference", "local-time", "checked"];
+
+    readonly ITestOutputHelper _output;
+
+    public StateCostTests(ITestOutputHelper output)
+    {
+        _output = output;
+        Options = Options with { Nodes = 1, Grains = Options.Grains with { CompleteCopyCheck = false } };
+    }
+
+    [Theory]
+    [InlineData(30)]
+    [InlineData(1_000)]
+    public void One_everyday_member_adds_little_to_what_a_call_allocates(int records) => Run(AddKinds, async () =>
+    {
+        var plain = await BytesOfAsync("receipts", records);
+        foreach (var kind in Unusual)
+        {
+            var (write, read) = await BytesOfAsync(kind, records);
+            Assert.True(write <= 1.3 * plain.Write && read <= 1.3 * plain.Read, $"{kind} allocates {(write, read)} instead of {plain}");
+        }
+    });
+
+    static GrainKinds AddKinds(GrainKinds kinds) => kinds
+        .Add("receipts", () => new ReceiptsGrain<ReceiptsState<Receipt>, Receipt>(NewReceipt))
+        .Add("ignored", () => new ReceiptsGrain<StateWithIgnored, Receipt>(NewReceipt))
+        .Add("derived", () => new ReceiptsGrain<StateWithDerived, Receipt>(NewReceipt))
+        .Add("reference", () => new ReceiptsGrain<StateWithReference, Receipt>(NewReceipt))
+        .Add("local-time", () => new ReceiptsGrain<StateWithLocalTime, Receipt>(NewReceipt))
+        .Add("checked", () => new ReceiptsGrain<ReceiptsState<CheckedReceipt>, CheckedReceipt>(number => new(Guid.Empty, "sku-1234", number)));
+
+    static Receipt NewReceipt(int number) => new(Guid.Empty, "sku-1234", number);
+
+    async Task<(long Write, long Read)> BytesOfAsync(string kind, int records)
+    {
+        var grain = Client.GetGrain<IReceipts>("a", kind);
+        await grain.Fill(records);
+        var bytes = (await MeasureAsync(() => grain.Replace(records / 2)), await MeasureAsync(grain.Count));
+        _output.WriteLine($"{kind} with {records} records: {bytes}");
+        return bytes;
+
+        static async Task<long> MeasureAsync(Func<Task> call)
+        {
+            await call();
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            for (var i = 0; i < Calls; i++) await call();
+            return (GC.GetAllocatedBytesForCurrentThread() - before) / Calls;
+        }
+    }
+}
