@@ -86,7 +86,7 @@ public class InstalledPackagesTests(Installation installed)
 
     [Fact]
     public void The_first_program_gets_the_runtime_settings_of_a_node() =>
-        Assert.Equal((false, 0), RuntimeSettingsOf(installed.Folder("Shop/out") + "/Shop.dll"));
+        Assert.Equal((null, 0), RuntimeSettingsOf(installed.Folder("Shop/out") + "/Shop.dll"));
 
     [Fact]
     public async Task A_setting_that_needs_a_missing_package_is_rejected_with_the_package_name()
@@ -201,12 +201,12 @@ public class InstalledPackagesTests(Installation installed)
             Assert.Contains(line, output, StringComparison.Ordinal);
     }
 
-    static (bool TieredPgo, int SpinLimit) RuntimeSettingsOf(string assembly)
+    static (bool? TieredPgo, int SpinLimit) RuntimeSettingsOf(string assembly)
     {
         var file = JsonElement.Parse(File.ReadAllText(Path.ChangeExtension(assembly, "runtimeconfig.json")));
         var settings = file.GetProperty("runtimeOptions").GetProperty("configProperties");
         return (
-            settings.GetProperty("System.Runtime.TieredPGO").GetBoolean(),
+            settings.TryGetProperty("System.Runtime.TieredPGO", out var pgo) ? pgo.GetBoolean() : null,
             settings.GetProperty("System.Threading.ThreadPool.UnfairSemaphoreSpinLimit").GetInt32());
     }
 

@@ -8,7 +8,7 @@ namespace ActorCluster.Benchmarks.Systems;
 static class ServerHost
 {
     /// <summary>The runtime settings that the server package adds to an application, and thus to this program.</summary>
-    static readonly string[] PackageSettings = ["System.Runtime.TieredPGO", "System.Threading.ThreadPool.UnfairSemaphoreSpinLimit"];
+    static readonly string[] PackageSettings = ["System.Threading.ThreadPool.UnfairSemaphoreSpinLimit"];
 
     /// <summary>Gets the runtime settings of this program, including those that its environment overrides.</summary>
     public static string RuntimeSettings => string.Join(", ", [.. ConfiguredSettings(), .. EnvironmentSettings()]);
