@@ -96,14 +96,16 @@ def migrate(release, shop):
         release.wait_until_ready(3)
     assert "/actorcluster:" in release.stateful_set()["spec"]["template"]["spec"]["containers"][0]["image"]
     assert claims(release) == volumes
-    wait_for("the cart runs on an application node", lambda: any(node["activations"] for node in shop.status()["nodes"]))
+    # A change of leader after the last call ends the cart's activation.
+    with shop.calling():
+        wait_for("the cart runs on an application node", lambda: any(node["activations"] for node in shop.status()["nodes"]))
     passed(f"two upgrades migrated the embedded shop to application nodes on the same volumes, and none of {shop.added} calls failed")
 
     try:
         urllib.request.urlopen(f"http://{address_of(min(shop.ready_pods()))}:8080/cluster/metrics", timeout=30)
         raise AssertionError("an application node serves its metrics without a token")
     except urllib.error.HTTPError as error:
-        assert error.code == 404, error
+        assert error.code == 401, error
 
 
 def scale_and_upgrade(release, runner, shop):
