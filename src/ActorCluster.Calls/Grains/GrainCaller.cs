@@ -252,6 +252,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             ? ReplyOf(await partitions.CallAsync(PartitionRequestOf(target, method.Name, bytes, Outside, WithAmbient(add), ct), ct)
                 .ConfigureAwait(false))
             : await SendAsync(target, method.Name, bytes, add, timing, ct).ConfigureAwait(false);
+        if (message is StreamCall stream) reply = stream.Account(reply);
         ThrowIfFailed(reply, ct);
         if (method.GenericContract is { } contract) Contracts.Remember(target.Kind, contract);
         return method.IsReply(reply.MessageType)

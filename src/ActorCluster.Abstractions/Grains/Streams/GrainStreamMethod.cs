@@ -31,6 +31,7 @@ public sealed class GrainStreamMethod<TMessage, TItem>(string name, GrainFormat<
     {
         ct.ThrowIfCancellationRequested();
         var step = new StreamStep { Arguments = bytes };
+        var call = new StreamCall(step, arguments);
         var needsClose = true;
         try
         {
@@ -62,7 +63,7 @@ public sealed class GrainStreamMethod<TMessage, TItem>(string name, GrainFormat<
             step.Operation = operation;
             try
             {
-                var batch = await caller.CallAsync(Step, kind, identity, new StreamCall(step, arguments), token);
+                var batch = await caller.CallAsync(Step, kind, identity, call, token);
                 return batch.Status != Status.Lost ? batch : throw new GrainStreamLostException(
                     $"The stream {Step.Name} of {kind}/{identity} was lost, because {batch.Reason}. Call the method again to continue.");
             }

@@ -1,3 +1,4 @@
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
@@ -14,6 +15,17 @@ sealed record StreamCall(StreamStep Step, object? Arguments)
 
     public static readonly GrainFormat<StreamCall> Format = new(
         StreamStep.Descriptor.FullName, call => Write(call.Step), bytes => new(Read(bytes), null));
+
+    bool _hasWritten;
+
+    /// <summary>Returns the reply to a step as the consumer must see it, for whom the whole stream is one call.</summary>
+    public GrainReply Account(GrainReply reply)
+    {
+        _hasWritten |= reply is { Failure: null, WroteNothing: false };
+        if (!_hasWritten || reply.Failure is not { Outcome: OutcomeKind.NotExecuted } failure) return reply;
+        var message = $"{failure.Message}; the stream's earlier changes stay committed";
+        return new GrainReply(reply) { Failure = new Failure(failure) { Outcome = OutcomeKind.Unknown, Message = message } };
+    }
 
     /// <summary>Returns whether the message of a call is the long poll of a stream.</summary>
     public static bool IsWait(ByteString message) => message.Span.StartsWith(WaitPrefix.Span);
