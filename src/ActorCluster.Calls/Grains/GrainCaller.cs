@@ -316,7 +316,9 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             else if (workers is not null)
             {
                 using var timeout = needsTimeout || !ct.CanBeCanceled ? partitions.InTime(ct) : null;
-                reply = await workers.CallAsync(RequestOf(target, method, bytes, source, add), timeout?.Token ?? ct).ConfigureAwait(false);
+                var own = RequestOf(target, method, bytes, source, add);
+                if (timeout is not null) DeadlineSetter(partitions.RequestTimeout)(own.Call);
+                reply = await workers.CallAsync(own, timeout?.Token ?? ct).ConfigureAwait(false);
                 if (NeedsLeader(reply.Failure)) reply = null;
             }
 

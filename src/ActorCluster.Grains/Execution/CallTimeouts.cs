@@ -10,6 +10,14 @@ readonly record struct CallTimeouts(TimeSpan DefaultTimeout, TimeProvider Time)
     /// <summary>The maximum duration of a transaction, and of the time that a caller can request.</summary>
     public static readonly TimeSpan Longest = GrainLimits.LongestCall;
 
+    /// <summary>Returns the time after which the caller stops waiting at the latest, or null if the call states none.</summary>
+    public static uint? StatedMsOf(GrainCall call) => (call.PatienceMs, call.AwaitedMs) switch
+    {
+        (0, 0) => null,
+        (0, _) or (_, 0) => Math.Max(call.PatienceMs, call.AwaitedMs),
+        _ => Math.Min(call.PatienceMs, call.AwaitedMs),
+    };
+
     /// <summary>How long the caller waits for the response to this attempt before it sends the next one.</summary>
     TimeSpan OfAttempt(GrainCall? call)
     {

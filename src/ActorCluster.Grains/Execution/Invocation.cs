@@ -97,8 +97,11 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     /// <summary>Gets whether the turns of other calls wait for it.</summary>
     public bool HasChain => request.Call?.Chain.Count > 0;
 
+    /// <summary>Gets whether a caller with a deadline waits for it, as opposed to the runtime, which retries without a limit.</summary>
+    public bool HasWaitingCaller => request.Call is not null && IsAwaited && !request.Origin.IsBackground();
+
     /// <summary>Gets whether it has yet to start, and comes from a caller outside the grains.</summary>
-    public bool IsNewWork => _phase == CallPhase.Queued && IsAwaited && !HasChain && !request.Origin.IsBackground();
+    public bool IsNewWork => _phase == CallPhase.Queued && HasWaitingCaller && !HasChain;
 
     /// <summary>Gets or sets whether the <see cref="StartGate"/> has found that it is too late to start.</summary>
     public bool IsShed { get; set; }
@@ -164,8 +167,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     public void Arrive(long nowMs)
     {
         ArrivedMs = nowMs;
-        if (request.Call is not { } call || !IsAwaited || request.Origin.IsBackground()) return;
-        if (Math.Max(call.PatienceMs, call.AwaitedMs) is > 0 and var statedMs) _abandonedMs = nowMs + statedMs;
+        if (HasWaitingCaller && CallTimeouts.StatedMsOf(request.Call!) is { } statedMs) _abandonedMs = nowMs + statedMs;
     }
 
     /// <summary>Returns how much longer its caller waits, or null if it has not stated that or does not wait.</summary>

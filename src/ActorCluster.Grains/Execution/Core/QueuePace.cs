@@ -15,11 +15,18 @@ sealed class QueuePace
     /// <summary>The weight of the latest turn in the average.</summary>
     const double Weight = 0.125;
 
+    /// <summary>By how many the canceled turns must outnumber the others to show that callers stop waiting.</summary>
+    const int CanceledTurnsUntilLimit = 3;
+
     /// <summary>The last two durations of each method. The shorter one counts, so that one slow turn or commit rejects nothing.</summary>
-    readonly Dictionary<GrainHandler, (long Last, long Before)> _turnMs = new(ReferenceEqualityComparer.Instance);
+    readonly Dictionary<string, (long Last, long Before)> _turnMs = new(StringComparer.Ordinal);
 
     double _averageMsPerCall;
-    long _beganMs;
+    long? _beganMs;
+    int _canceledTurns;
+
+    /// <summary>How long a call may wait. A token states no time, so only the cancellations show how long its callers wait.</summary>
+    long _longestWaitMs = long.MaxValue;
 
     /// <summary>Whether a call has waited for too long. Until then, no estimate rejects a call on arrival.</summary>
     bool _isOverloaded;
@@ -28,13 +35,15 @@ sealed class QueuePace
     public static bool IsTooLate(long waitedMs, long remainingMs, long turnMs) =>
         remainingMs < waitedMs && remainingMs < (2 * turnMs) + Math.Min(MaxMarginMs, waitedMs / 8);
 
-    /// <summary>Returns whether the oldest call must be rejected instead of started.</summary>
-    public bool RejectsNext(Invocation call, long nowMs)
+    /// <summary>Returns whether the oldest call, for which a caller waits, must be rejected instead of started.</summary>
+    /// <param name="method">Its method.</param>
+    /// <param name="waitedMs">How long it has waited.</param>
+    /// <param name="remainingMs">How much longer its caller waits, or null if that is not known.</param>
+    public bool RejectsNext(string method, long waitedMs, long? remainingMs)
     {
-        if (call.RemainingMs(nowMs) is not { } remainingMs) return false;
-        var isLate = IsTooLate(nowMs - call.ArrivedMs, remainingMs, TurnMsOf(call));
+        var isLate = remainingMs is { } knownMs && IsTooLate(waitedMs, knownMs, TurnMsOf(method));
         _isOverloaded |= isLate;
-        return isLate;
+        return isLate || waitedMs > _longestWaitMs;
     }
 
     /// <summary>Returns whether an arriving call would be too late after the calls that wait before it.</summary>
@@ -42,17 +51,26 @@ sealed class QueuePace
     {
         if (!_isOverloaded || call.RemainingMs(call.ArrivedMs) is not { } remainingMs) return false;
         var waitMs = (long)((waiting + 1) * _averageMsPerCall);
-        return IsTooLate(waitMs, remainingMs - waitMs, TurnMsOf(call));
+        return IsTooLate(waitMs, remainingMs - waitMs, TurnMsOf(call.Method));
     }
 
     public void Begin(long nowMs) => _beganMs = nowMs;
 
     public void End(Batch writer, long nowMs)
     {
-        if (writer.Calls is not [var first, ..] || writer.Reached == 0) return;
-        _turnMs[first.Handler] = (nowMs - _beganMs, _turnMs.GetValueOrDefault(first.Handler).Last);
-        _averageMsPerCall += Weight * (((double)TurnMsOf(first) / writer.Reached) - _averageMsPerCall);
+        if (writer.Calls is not [var first, ..] || writer.Reached == 0 || _beganMs is not { } beganMs) return;
+        NoteTurn(first.Method, waitedMs: beganMs - first.ArrivedMs, turnMs: nowMs - beganMs, first.Deadline?.IsCanceled == true);
+        _averageMsPerCall += Weight * (((double)TurnMsOf(first.Method) / writer.Reached) - _averageMsPerCall);
     }
 
-    long TurnMsOf(Invocation call) => _turnMs.TryGetValue(call.Handler, out var ms) ? Math.Min(ms.Last, ms.Before) : 0;
+    public void NoteTurn(string method, long waitedMs, long turnMs, bool wasCanceled)
+    {
+        _turnMs[method] = (turnMs, _turnMs.GetValueOrDefault(method).Last);
+        _canceledTurns = Math.Max(0, _canceledTurns + (wasCanceled ? 1 : -1));
+        if (_canceledTurns < CanceledTurnsUntilLimit) return;
+        _canceledTurns = 0;
+        _longestWaitMs = Math.Min(_longestWaitMs, waitedMs / 2);
+    }
+
+    long TurnMsOf(string method) => _turnMs.TryGetValue(method, out var ms) ? Math.Min(ms.Last, ms.Before) : 0;
 }

@@ -122,8 +122,10 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     /// <summary>Returns whether the oldest call must be rejected, because it would use the time of later calls and probably still expire.</summary>
     public bool IsTooLate(Invocation next, long nowMs)
     {
-        if (Waiting == 1 || next.Mode == CallMode.Read || nowMs - next.ArrivedMs < QueuePace.SlowWaitMs) return false;
-        return (Pace ??= new()).RejectsNext(next, nowMs);
+        var waitedMs = nowMs - next.ArrivedMs;
+        if (Waiting == 1 || next.Mode == CallMode.Read || waitedMs < QueuePace.SlowWaitMs) return false;
+        Pace ??= new();
+        return next.HasWaitingCaller && Pace.RejectsNext(next.Method, waitedMs, next.RemainingMs(nowMs));
     }
 
     /// <summary>Lets retries and cancellations find a call.</summary>

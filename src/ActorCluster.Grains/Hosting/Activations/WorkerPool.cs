@@ -25,6 +25,9 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
     int _reportedWorkers;
     ITimer? _sweep;
 
+    /// <summary>The measurements of a slow queue, which end when that is empty.</summary>
+    QueuePace? _pace;
+
     /// <summary>Gets the action that receives each change of the number of workers.</summary>
     public required Action<int> CountChanged { get; init; }
 
@@ -43,7 +46,20 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
 
         public long ExpiresMs { get; set; }
 
-        public void Fail(ErrorCode code, string message) => Reply.CompleteWithoutContext(new() { Failure = Failures.NotExecuted(code, message) });
+        public long ArrivedMs { get; set; }
+
+        public long StartedMs { get; set; }
+
+        /// <summary>Gets or sets when its caller stops waiting at the latest, or null if that is not known.</summary>
+        public long? AbandonedMs { get; set; }
+
+        public bool IsBackground => CallOrigins.Of(envelope).IsBackground();
+
+        public bool IsCanceled => ExpiresMs == 0 || cancellation.IsCancellationRequested;
+
+        /// <summary>Rejects the call together with its retries. If it is the caller's first attempt, nothing of it can have run elsewhere.</summary>
+        public void Fail(ErrorCode code, string message) =>
+            Reply.CompleteWithoutContext(new() { Failure = Failures.NotExecuted(code, message), ForAllAttempts = !envelope.Repeated });
     }
 
     public Task ReceiveAsync(IContext context)
@@ -89,9 +105,9 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
         var maxWaiting = _options.MaxWaiting ?? node.Options.MaxWaiting;
         var original = _known.GetValueOrDefault(call.Key);
         if (original?.Envelope.OnlyReads != envelope.OnlyReads) original = null;
-        call.ExpiresMs = CallOrigins.Of(envelope).IsBackground()
-            ? long.MaxValue
-            : node.NowMs + (long)node.CallTimeouts.Of(envelope).TotalMilliseconds;
+        call.ArrivedMs = node.NowMs;
+        call.ExpiresMs = call.IsBackground ? long.MaxValue : call.ArrivedMs + (long)node.CallTimeouts.Of(envelope).TotalMilliseconds;
+        call.AbandonedMs = call.IsBackground ? null : call.ArrivedMs + CallTimeouts.StatedMsOf(envelope);
 
         if (envelope.IsCancellation())
         {
@@ -130,12 +146,25 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
         while (_waiting.First?.Value is { } call)
         {
             var hasExpired = call.ExpiresMs <= node.NowMs || call.Cancellation.IsCancellationRequested;
-            if (!hasExpired && !TryAssign(context, call)) return;
+            var mayStart = !hasExpired && !IsTooLate(call);
+            if (mayStart && !TryAssign(context, call)) return;
             _waiting.RemoveFirst();
-            if (!hasExpired) continue;
+            if (mayStart) continue;
             _known.Remove(call.Key);
-            call.Fail(ErrorCode.DeadlineExceeded, $"all {_options.Workers} workers of kind '{kind}' were busy until the deadline");
+            if (hasExpired) call.Fail(ErrorCode.DeadlineExceeded, $"all {_options.Workers} workers of kind '{kind}' were busy until the deadline");
+            else call.Fail(ErrorCode.Overloaded, $"the workers of kind '{kind}' cannot finish the call in time; retry later or raise Workers");
         }
+
+        _pace = null;
+    }
+
+    /// <inheritdoc cref="TurnScheduler.IsTooLate"/>
+    bool IsTooLate(Call call)
+    {
+        var nowMs = node.NowMs;
+        var waitedMs = nowMs - call.ArrivedMs;
+        if (_waiting.Count == 1 || waitedMs < QueuePace.SlowWaitMs || call.IsBackground) return false;
+        return (_pace ??= new()).RejectsNext(call.Envelope.MessageType, waitedMs, call.AbandonedMs - nowMs);
     }
 
     bool TryAssign(IContext context, Call call)
@@ -181,6 +210,10 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
     void Forward(IContext context, Worker worker, PID pid, Call call)
     {
         worker.Call = call;
+        call.StartedMs = node.NowMs;
+
+        // The worker's own calls must know how much of the time is left.
+        if (call.AbandonedMs is { } abandonedMs) call.Envelope.AwaitedMs = (uint)Math.Max(1, abandonedMs - call.StartedMs);
         var root = context.System.Root;
         var self = context.Self;
         var reply = new TaskCompletionSource<GrainReply>();
@@ -199,6 +232,9 @@ sealed class WorkerPool(string kind, NodeContext node, GrainKinds kinds, Executi
             return;
         }
 
+        // A call that fails may name any method, and says little about the time of the others.
+        if (reply.Failure is null || call.IsCanceled)
+            _pace?.NoteTurn(call.Envelope.MessageType, call.StartedMs - call.ArrivedMs, node.NowMs - call.StartedMs, call.IsCanceled);
         _known.Remove(call.Key);
         call.Reply.CompleteWithoutContext(reply);
     }
