@@ -44,7 +44,11 @@ static class InterfaceWriter
         code.ObsoleteIf(restrictions.IncludesContract);
         code.Line(
             $"public static {contract.Type} {Escaped(contract.Name)}{arguments}(this {Runtime}IGrainCaller caller, string identity, "
-                + $"{kind}){contract.Constraints} => new {reference}{arguments}(caller, identity, kind);");
+                + $"{kind}){contract.Constraints} => caller is {Runtime}IMockableGrainCaller");
+        // A test sets up GetGrain without a kind, so it gets null for the default one.
+        var mockedKind = contract.IsGeneric ? "kind" : $"kind == \"{contract.Kind}\" ? null : kind";
+        code.Line($"    ? {Runtime}GrainReferences.GetGrain<{contract.Type}>(caller, identity, {mockedKind})");
+        code.Line($"    : new {reference}{arguments}(caller, identity, kind);");
         code.Close();
         if (contract.Namespace.Length > 0) code.Close();
         return code.ToString();

@@ -72,7 +72,15 @@ public interface IWorkflowHandle
 /// <typeparam name="TWorkflow">The workflow's class, from which the compiler infers the types of the input and the result.</typeparam>
 public interface IWorkflowHandle<out TWorkflow> : IWorkflowHandle where TWorkflow : Workflow
 {
-    internal Task Start(string input, StartOptions? options, CancellationToken ct);
+    /// <summary>
+    /// Implements <see cref="WorkflowHandles.StartAsync"/> and <see cref="WorkflowHandles.StartWithAsync"/>. Set it up in a mock. Other code should
+    /// call those methods, for which the compiler checks the type of the input.
+    /// </summary>
+    Task StartCoreAsync<TInput>(TInput input, StartOptions? options = null, CancellationToken ct = default);
 
-    internal Task<TResult> AwaitResult<TResult>(CancellationToken ct);
+    /// <summary>
+    /// Implements <see cref="WorkflowHandles.GetResultAsync"/>. Set it up in a mock. Other code should call that method, for which the compiler
+    /// infers the type of the result.
+    /// </summary>
+    Task<TResult> GetResultCoreAsync<TResult>(CancellationToken ct = default);
 }

@@ -89,15 +89,16 @@ sealed class WorkflowHandle<TWorkflow>(IGrainCaller grains, string name, string 
         Task<History> ReadAsync(int after) => CallAsync<ReadHistory, History>(new ReadHistory { After = after }, ct);
     }
 
-    Task IWorkflowHandle<TWorkflow>.Start(string input, StartOptions? options, CancellationToken ct)
+    public Task StartCoreAsync<TInput>(TInput input, StartOptions? options = null, CancellationToken ct = default)
     {
+        var json = Payload.Write(input, "input");
         var version = WorkflowType.Of(typeof(TWorkflow)).Version;
-        if (options is null) return grains.CallAsync(WorkflowMethods.Start(version), _kind, id, new StartWorkflow { Input = input }, ct);
-        var start = new StartWithOptions { Input = input, BusinessKey = options.BusinessKey ?? "", ReusesId = options.ReusesId };
+        if (options is null) return grains.CallAsync(WorkflowMethods.Start(version), _kind, id, new StartWorkflow { Input = json }, ct);
+        var start = new StartWithOptions { Input = json, BusinessKey = options.BusinessKey ?? "", ReusesId = options.ReusesId };
         return grains.CallAsync(WorkflowMethods.StartWithOptions(version), _kind, id, start, ct);
     }
 
-    async Task<TResult> IWorkflowHandle<TWorkflow>.AwaitResult<TResult>(CancellationToken ct)
+    public async Task<TResult> GetResultCoreAsync<TResult>(CancellationToken ct = default)
     {
         for (var poll = 1; ; poll++)
         {

@@ -70,6 +70,9 @@ public sealed record WorkflowInfo
     /// <summary>Gets the key by which lists can find the instance, or null.</summary>
     public string? BusinessKey => _state.BusinessKey.Length > 0 ? _state.BusinessKey : null;
 
+    /// <summary>Creates the description that a mock of <see cref="IWorkflowHandle.GetInfoAsync"/> returns.</summary>
+    public static WorkflowInfo Create(string name, string id, WorkflowStatus status) => new(name, id, new InstanceState { Status = (Status)status });
+
     /// <summary>Reads <see cref="CustomStatus"/>, or returns the default value if there is none.</summary>
     public T? GetCustomStatus<T>() => CustomStatus is { } json ? (T?)Payload.Of(typeof(T)).Read(json) : default;
 }

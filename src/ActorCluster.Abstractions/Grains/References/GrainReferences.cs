@@ -8,23 +8,28 @@ public static class GrainReferences
 {
     /// <summary>Returns a reference to the grain with an identity.</summary>
     public static T GetGrain<T>(this IGrainCaller caller, string key, string? kind = null) where T : IGrain =>
-        (T)ReferenceFactory.Of(typeof(T)).Create(caller, key, kind);
+        caller is IMockableGrainCaller mock ? mock.GetGrain<T>(key, kind) : (T)ReferenceFactory.Of(typeof(T)).Create(caller, key, kind);
 
     /// <summary>Returns a reference to the grain with a <see cref="Guid"/> key.</summary>
     public static T GetGrain<T>(this IGrainCaller caller, Guid key, string? kind = null) where T : IGrainWithGuidKey =>
-        caller.GetGrain<T>(GrainKeys.ToIdentity(key), kind);
+        caller is IMockableGrainCaller mock ? mock.GetGrain<T>(key, kind) : caller.GetGrain<T>(GrainKeys.ToIdentity(key), kind);
 
     /// <summary>Returns a reference to the grain with an integer key.</summary>
     public static T GetGrain<T>(this IGrainCaller caller, long key, string? kind = null) where T : IGrainWithIntegerKey =>
-        caller.GetGrain<T>(GrainKeys.ToIdentity(key), kind);
+        caller is IMockableGrainCaller mock ? mock.GetGrain<T>(key, kind) : caller.GetGrain<T>(GrainKeys.ToIdentity(key), kind);
 
     /// <summary>Returns a reference to the grain with a <see cref="Guid"/> key and a key extension.</summary>
     public static T GetGrain<T>(this IGrainCaller caller, Guid key, string? keyExtension, string? kind = null) where T : IGrainWithGuidCompoundKey =>
-        caller.GetGrain<T>(GrainKeys.ToIdentity(key, keyExtension), kind);
+        caller is IMockableGrainCaller mock
+            ? mock.GetGrain<T>(key, keyExtension, kind)
+            : caller.GetGrain<T>(GrainKeys.ToIdentity(key, keyExtension), kind);
 
     /// <summary>Returns a reference to the grain with an integer key and a key extension.</summary>
     public static T GetGrain<T>(this IGrainCaller caller, long key, string? keyExtension, string? kind = null)
-        where T : IGrainWithIntegerCompoundKey => caller.GetGrain<T>(GrainKeys.ToIdentity(key, keyExtension), kind);
+        where T : IGrainWithIntegerCompoundKey =>
+        caller is IMockableGrainCaller mock
+            ? mock.GetGrain<T>(key, keyExtension, kind)
+            : caller.GetGrain<T>(GrainKeys.ToIdentity(key, keyExtension), kind);
 
     /// <summary>Returns a reference to the same grain that uses this caller, as in <c>Send(to => to.GetGrain(friend).Notify())</c>.</summary>
     public static T GetGrain<T>(this IGrainCaller caller, T grain) where T : IGrain
