@@ -32,8 +32,10 @@ sealed class WorkflowHost
     readonly SortedDictionary<string, HostedWorkflow[]> _versions = new(StringComparer.Ordinal);
 
     /// <exception cref="ArgumentException">An option is invalid, or two classes have the same name and version.</exception>
+    /// <exception cref="PlatformNotSupportedException">Workflows cannot run on this version of .NET.</exception>
     public WorkflowHost(IEnumerable<HostedWorkflow> workflows, IOptions<WorkflowOptions> options, IServiceProvider services)
     {
+        TaskContinuations.Verify(TaskContinuations.IsAwaited);
         var loggers = services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
         foreach (var workflow in workflows.OrderBy(workflow => workflow.Type.Version))
         {

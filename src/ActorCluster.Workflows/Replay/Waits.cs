@@ -1,6 +1,3 @@
-using System.Collections;
-using System.Runtime.CompilerServices;
-
 namespace ActorCluster.Workflows;
 
 /// <summary>Checks the open waits of an execution whenever its code has run.</summary>
@@ -19,17 +16,11 @@ sealed class Waits
         foreach (var (wait, result) in _open)
         {
             if (wait.Condition is { } condition) wait.IsSatisfied = condition();
-            var isAwaited = IsAwaited(result);
+            var isAwaited = TaskContinuations.IsAwaited(result);
 
             // Code that has never awaited a wait may poll it.
             wait.HasLostRace = wait.WasAwaited && !isAwaited;
             wait.WasAwaited |= isAwaited;
         }
     }
-
-    /// <summary><see cref="Task.WhenAny(Task[])"/> removes its continuation from the tasks that lose.</summary>
-    static bool IsAwaited(Task task) => ContinuationOf(task) is IList several ? several.OfType<object>().Any() : ContinuationOf(task) is not null;
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_continuationObject")]
-    static extern ref object? ContinuationOf(Task task);
 }
