@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>Finds out whether code awaits a task. .NET has no API for that, so this reads a private field, which a host verifies at startup.</summary>
+/// <summary>Detects whether code awaits a task. .NET has no API for that, so this reads a private field, which a host verifies.</summary>
 static class TaskContinuations
 {
     /// <summary><see cref="Task.WhenAny(Task[])"/> removes its continuation from the tasks that lose.</summary>
