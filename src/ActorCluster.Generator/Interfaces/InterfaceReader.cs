@@ -162,9 +162,9 @@ static class InterfaceReader
     static Problem ProblemAt(ISymbol symbol, string why) => Problem.At(symbol, Rules.NotCallable, WireNames.Display(symbol), why);
 
     static bool IsTask(ITypeSymbol type) =>
-        type is INamedTypeSymbol { Name: "Task" or "ValueTask" } && type.ContainingNamespace.ToDisplayString() == "System.Threading.Tasks";
+        type is INamedTypeSymbol { Name: "Task" or "ValueTask" } && SymbolNames.NamespaceOf(type) == "System.Threading.Tasks";
 
     static bool Has(ISymbol symbol, string attribute) => symbol.GetAttributes().Any(a => Is(a.AttributeClass, attribute));
 
-    static bool Is(ITypeSymbol? type, string name) => type?.ToDisplayString() == name;
+    static bool Is(ITypeSymbol? type, string name) => SymbolNames.IsDisplayedAs(type, name);
 }

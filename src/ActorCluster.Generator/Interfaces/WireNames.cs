@@ -94,5 +94,5 @@ static class WireNames
         Attributes(symbol, attribute).Where(a => a.ConstructorArguments.Length == 1).Select(a => a.ConstructorArguments[0].Value as string ?? "");
 
     public static IEnumerable<AttributeData> Attributes(ISymbol symbol, string name) =>
-        symbol.GetAttributes().Where(a => a.AttributeClass?.ToDisplayString() == $"ActorCluster.{name}Attribute");
+        symbol.GetAttributes().Where(a => SymbolNames.IsDisplayedAs(a.AttributeClass, $"ActorCluster.{name}Attribute"));
 }

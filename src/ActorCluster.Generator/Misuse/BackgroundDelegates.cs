@@ -50,7 +50,7 @@ static class BackgroundDelegates
         parameter.Type is INamedTypeSymbol { DelegateInvokeMethod: { } signature } && GrainSymbols.RecordsCalls(signature);
 
     static bool StartsTask(IMethodSymbol method) =>
-        method.Name is "Run" or "StartNew" or "ContinueWith" && method.ContainingNamespace.ToDisplayString() == "System.Threading.Tasks";
+        method.Name is "Run" or "StartNew" or "ContinueWith" && SymbolNames.NamespaceOf(method) == "System.Threading.Tasks";
 
     /// <summary>A task in a local variable, an argument or a result is probably awaited. One in a field is kept for a later turn.</summary>
     static bool IsNotAwaited(IOperation task) => task.Parent switch

@@ -34,7 +34,7 @@ static class GrainSymbols
         IsGrainClass(type) && type.GetMembers("AddMethods").Any(member => member.IsOverride);
 
     public static bool IsTask(ITypeSymbol? type) =>
-        type is { Name: "Task" or "ValueTask" } && type.ContainingNamespace.ToDisplayString() == "System.Threading.Tasks";
+        type is { Name: "Task" or "ValueTask" } && SymbolNames.NamespaceOf(type) == "System.Threading.Tasks";
 
     public static IEnumerable<AttributeData> AttributesOf(ISymbol symbol, string name) =>
         symbol.GetAttributes().Where(attribute => SymbolRules.NameOf(attribute.AttributeClass) == name);
@@ -42,7 +42,7 @@ static class GrainSymbols
     public static string Display(ISymbol member) => $"{member.ContainingType.Name}.{member.Name}";
 
     static bool DerivesFrom(ITypeSymbol type, string name) =>
-        SymbolRules.Hierarchy(type).Any(level => level.Name == name && level.ContainingNamespace.ToDisplayString() == "ActorCluster.Grains");
+        SymbolRules.Hierarchy(type).Any(level => level.Name == name && SymbolNames.NamespaceOf(level) == "ActorCluster.Grains");
 
     /// <summary>Returns whether a type is a grain interface, or the reference class of a service.</summary>
     public static bool IsReference(ITypeSymbol type) => type switch

@@ -27,7 +27,7 @@ static class StateChanges
     };
 
     /// <summary>Returns whether a member belongs to the base classes of grains.</summary>
-    public static bool IsInherited(ISymbol member) => member.ContainingNamespace.ToDisplayString() == "ActorCluster.Grains";
+    public static bool IsInherited(ISymbol member) => SymbolNames.NamespaceOf(member) == "ActorCluster.Grains";
 
     public static bool IsState(IMemberReferenceOperation reference) =>
         reference is { Member.Name: "State", Instance: IInstanceReferenceOperation } && IsInherited(reference.Member);
@@ -42,6 +42,6 @@ static class StateChanges
 
     /// <summary>Immutable collections have methods with the same names, which return a copy.</summary>
     public static bool ChangesCollection(IMethodSymbol method) => CollectionChanges.Contains(method.Name)
-        && method.ContainingNamespace.ToDisplayString()
+        && SymbolNames.NamespaceOf(method)
             is "System.Collections.Generic" or "System.Collections.Concurrent" or "Google.Protobuf.Collections";
 }

@@ -42,7 +42,7 @@ public sealed class UnstableIndexGenerator : IIncrementalGenerator
 
     /// <summary>The attribute is on a grain class, or on the state class itself.</summary>
     static ITypeSymbol StateOf(INamedTypeSymbol type) => SymbolRules.Hierarchy(type)
-        .FirstOrDefault(level => level.Arity == 1 && level.ContainingNamespace?.ToDisplayString() == "ActorCluster.Grains")
+        .FirstOrDefault(level => level.Arity == 1 && SymbolNames.NamespaceOf(level) == "ActorCluster.Grains")
         ?.TypeArguments[0] ?? type;
 
     static IEnumerable<ISymbol> MembersAlong(string path, ITypeSymbol? type)

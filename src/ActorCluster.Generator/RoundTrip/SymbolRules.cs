@@ -21,7 +21,7 @@ static class SymbolRules
     ];
 
     /// <summary>Returns the full name of a type without its type arguments.</summary>
-    public static string NameOf(ITypeSymbol? type) => $"{type?.ContainingNamespace?.ToDisplayString()}.{type?.Name}";
+    public static string NameOf(ITypeSymbol? type) => type is null ? "." : SymbolNames.Of(type);
 
     public static bool IsFramework(ITypeSymbol type) => NameOf(type) is var name
         && (name.StartsWith("System.", StringComparison.Ordinal) || name.StartsWith("Microsoft.Extensions.", StringComparison.Ordinal));
@@ -43,7 +43,7 @@ static class SymbolRules
     }
 
     /// <summary>Returns whether a member of this type is never stored and needs no warning: a lock or a regular expression.</summary>
-    public static bool IsRebuilt(ITypeSymbol type) => type.ContainingNamespace?.ToDisplayString() == "System.Threading"
+    public static bool IsRebuilt(ITypeSymbol type) => SymbolNames.NamespaceOf(type) == "System.Threading"
         || IsAssignableTo(type, "System.Text.RegularExpressions.Regex")
         || (NameOf(type) == "System.Lazy" && type is INamedTypeSymbol { Arity: 1 } lazy && IsRebuilt(lazy.TypeArguments[0]));
 
@@ -76,8 +76,14 @@ static class SymbolRules
             : null;
     }
 
-    public static bool IsAssignableTo(ITypeSymbol type, string name) =>
-        Hierarchy(type).Concat(type.AllInterfaces).Any(other => NameOf(other) == name);
+    public static bool IsAssignableTo(ITypeSymbol type, string name)
+    {
+        for (var level = type as INamedTypeSymbol; level is not null; level = level.BaseType)
+            if (IsNamed(level, name)) return true;
+        foreach (var contract in type.AllInterfaces)
+            if (IsNamed(contract, name)) return true;
+        return false;
+    }
 
     public static IEnumerable<INamedTypeSymbol> Hierarchy(ITypeSymbol? type)
     {
@@ -91,6 +97,8 @@ static class SymbolRules
     public static bool IsIgnored(ISymbol member) =>
         (JsonAttribute(member, "JsonIgnore") is { } ignore && ignore.NamedArguments.All(condition => condition.Value.Value is 1)) // Always
         || member.GetAttributes().Any(attribute => NameOf(attribute.AttributeClass) == "System.NonSerializedAttribute");
+
+    static bool IsNamed(ITypeSymbol type, string name) => name.EndsWith(type.Name, StringComparison.Ordinal) && NameOf(type) == name;
 
     static bool HasDefaultConstructor(INamedTypeSymbol type) =>
         !type.IsAbstract && type.InstanceConstructors.Any(c => c.Parameters.IsEmpty && c.DeclaredAccessibility == Accessibility.Public);

@@ -53,7 +53,7 @@ static class ForeignCalls
         return IsInjected(receiver) && !IsWorkflowHelper(receiver.Type);
     }
 
-    static bool OnlyCoordinates(INamedTypeSymbol type) => type.ContainingNamespace.ToDisplayString()
+    static bool OnlyCoordinates(INamedTypeSymbol type) => SymbolNames.NamespaceOf(type)
         is "System" or "System.Collections.Generic" or "System.Linq" or "System.Threading" or "System.Threading.Channels" or "System.Threading.Tasks";
 
     static IOperation? ReceiverOf(IInvocationOperation call) => call.TargetMethod.IsExtensionMethod ? call.Arguments[0].Value : call.Instance;

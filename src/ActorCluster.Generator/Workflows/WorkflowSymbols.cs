@@ -13,7 +13,7 @@ static class WorkflowSymbols
 
     public static bool IsContext(ITypeSymbol? type) => type?.Name == "WorkflowContext" && SymbolRules.NameOf(type) == Context;
 
-    public static bool IsInPackage(ISymbol symbol) => symbol.ContainingNamespace?.ToDisplayString() == Namespace;
+    public static bool IsInPackage(ISymbol symbol) => SymbolNames.NamespaceOf(symbol) == Namespace;
 
     public static bool IsOperation(IMethodSymbol method) =>
         IsContext(method.ContainingType) || (method.ContainingType.Name == "ChildWorkflows" && IsInPackage(method));

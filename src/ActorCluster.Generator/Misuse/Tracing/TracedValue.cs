@@ -21,7 +21,10 @@ sealed record TracedValue(ImmutableArray<TracedObject> Objects, Holder? Holder =
     public TracedValue Or(TracedValue other)
     {
         if (Objects.IsEmpty || ReferenceEquals(this, other)) return other;
-        return new(Objects.Union(other.Objects).Take(MaxObjects).ToImmutableArray(), Holder ?? other.Holder);
+        var union = Objects.ToBuilder();
+        foreach (var traced in other.Objects)
+            if (union.Count < MaxObjects && !union.Contains(traced)) union.Add(traced);
+        return new(union.ToImmutable(), Holder ?? other.Holder);
     }
 }
 
