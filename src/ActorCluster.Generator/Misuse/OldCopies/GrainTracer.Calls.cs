@@ -12,8 +12,7 @@ sealed partial class GrainTracer
     protected override TracedValue Dispatch(IOperation call, IMethodSymbol method, TracedValue target, TracedValue[] arguments)
     {
         if (method.MethodKind == MethodKind.DelegateInvoke) return Invoke(target, arguments);
-        if (method.Name == "RunTurnAsync" && StateChanges.IsInherited(method))
-            return Memory.NewCollection(Memory.InOwnTurn(() => Invoke(arguments[0], [])));
+        if (method.Name == "RunTurnAsync" && StateChanges.IsInherited(method)) return RunTurn(arguments[0]);
         if (BackgroundDelegates.RunsLater(call)) return RunLater(method, arguments);
         if (IsPrimaryConstructor(method))
         {
@@ -23,6 +22,7 @@ sealed partial class GrainTracer
 
         var inputs = TracedValue.AnyOf(arguments.Prepend(target));
         if (!IsWorthFollowing(method, inputs) || Bodies.Of(method) is null) return CallUnknown(call, method, target, arguments);
+        if (TrySkip(call, method, inputs)) return Memory.New();
         var result = Inline(method, method.MethodKind == MethodKind.LocalFunction ? Frames.Peek().This : target, arguments, call);
 
         // Storing the result of a method such as Clone also stores the changes of its input.
@@ -60,8 +60,15 @@ sealed partial class GrainTracer
     protected override TracedValue ReadComputed(IPropertySymbol property, TracedValue owner) =>
         new ServiceCall(Memory, property.GetMethod!, owner).Trace([]).Or(Memory.New());
 
+    TracedValue RunTurn(TracedValue code)
+    {
+        _hasStartedOtherTurn = true;
+        return Memory.NewCollection(Memory.InOwnTurn(() => Invoke(code, [])));
+    }
+
     TracedValue RunLater(IMethodSymbol receiver, TracedValue[] arguments)
     {
+        _hasStartedOtherTurn = true;
         var state = receiver.Parameters.FirstOrDefault(parameter => parameter.Name == "state");
         foreach (var closure in arguments.SelectMany(argument => argument.Objects).Where(traced => traced.Closure is not null))
             _later.Enqueue(new(closure, state is null ? null : arguments[state.Ordinal], IsKept: false) { IsTimer = receiver.Name == "StartTimer" });

@@ -66,6 +66,7 @@ sealed partial class GrainTracer(INamedTypeSymbol grain, ProjectCode project) : 
         _stale.BeginRun();
         RunOwnFilter();
         code();
+        _hasChangedOldCopy |= _changesOfRun.Count > 0;
         if (HasGivenUp)
         {
             _stale.DiscardRun();

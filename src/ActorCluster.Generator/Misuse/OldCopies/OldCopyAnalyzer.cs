@@ -35,8 +35,15 @@ public sealed class OldCopyAnalyzer : DiagnosticAnalyzer
     {
         var grain = (INamedTypeSymbol)context.Symbol;
         if (!GrainSymbols.IsGrainClass(grain)) return;
-        var tracer = new GrainTracer(grain, project);
-        foreach (var change in tracer.FindLostChanges().GroupBy(change => change.Site).Select(atSite => atSite.First()))
+        var tracer = new GrainTracer(grain, project) { SkipsInertCalls = true };
+        var lost = tracer.FindLostChanges();
+        if (tracer.NeedsFullTrace)
+        {
+            tracer = new GrainTracer(grain, project);
+            lost = tracer.FindLostChanges();
+        }
+
+        foreach (var change in lost.GroupBy(change => change.Site).Select(atSite => atSite.First()))
         {
             var rule = change.Holder.IsField ? MisuseRules.ChangeToCopyInField : MisuseRules.ChangeToCapturedCopy;
             context.ReportDiagnostic(Diagnostic.Create(rule, change.Site.GetLocation(), change.Holder.Name));

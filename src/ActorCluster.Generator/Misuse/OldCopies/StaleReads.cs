@@ -19,6 +19,8 @@ sealed class StaleReads
     readonly List<StaleRead> _reads = [];
     readonly List<(HashSet<string> Places, HashSet<string> UpdatedFields)> _runs = [];
 
+    public bool HasReads => _reads.Count > 0;
+
     public void BeginRun() => _runs.Add(([], []));
 
     /// <summary>Forgets the changes of a run that was not traced to its end, and so may have updated any field.</summary>

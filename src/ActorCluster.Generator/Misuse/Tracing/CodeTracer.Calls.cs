@@ -92,9 +92,9 @@ abstract partial class CodeTracer
         if (isRecursive || Memory.Path.HasLeft || Bodies.Of(function) is not { } body) return TracedValue.None;
 
         foreach (var parameter in function.Parameters) Memory.Write(parameter, arguments.ElementAtOrDefault(parameter.Ordinal) ?? TracedValue.None);
-        var isUnawaited = function.IsAsync && site is IInvocationOperation && (function.ReturnsVoid || DiscardedCallAnalyzer.IsDiscarded(site));
-        var frame = new Frame(function, target, site) { UnawaitedArguments = isUnawaited ? TracedValue.AnyOf(arguments) : null };
+        var frame = new Frame(function, target, site) { UnawaitedArguments = IsUnawaited(function, site) ? TracedValue.AnyOf(arguments) : null };
         var before = Memory.Path;
+        Project.CountTracedCall();
         Frames.Push(frame);
         Trace(body);
         Frames.Pop();
@@ -111,6 +111,9 @@ abstract partial class CodeTracer
         wrapper.Objects[0].IsQuery = frame.IsIterator;
         return wrapper;
     }
+
+    protected static bool IsUnawaited(IMethodSymbol method, IOperation? site) => SourceBodies.DeclarationOf(method).IsAsync
+        && site is IInvocationOperation && (method.ReturnsVoid || DiscardedCallAnalyzer.IsDiscarded(site));
 
     /// <summary>Returns the method that a virtual call on the grain runs.</summary>
     protected IMethodSymbol OverrideOf(IMethodSymbol method) => SymbolRules.Hierarchy(GrainClass)

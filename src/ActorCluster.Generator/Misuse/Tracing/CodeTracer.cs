@@ -16,6 +16,8 @@ abstract partial class CodeTracer(INamedTypeSymbol grain, ProjectCode project)
 
     protected INamedTypeSymbol GrainClass => grain;
 
+    protected ProjectCode Project => project;
+
     protected SourceBodies Bodies => project.Bodies;
 
     protected TracedMemory Memory { get; } = new();

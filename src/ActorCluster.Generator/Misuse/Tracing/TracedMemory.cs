@@ -37,6 +37,10 @@ sealed class TracedMemory
 
     public int Turn => _data.Turn;
 
+    /// <summary>Gets whether the run has made an object that it has not created refer to another object than before.</summary>
+    public bool HasAddedReferences => Path.Writes.Any(write =>
+        HasInitialValue(write.Key) && write.Value.Objects.Except(InitialValue(write.Key.Owner!, (string)write.Key.Key).Objects).Any());
+
     public static TracedValue Store(string name) => TracedValue.Of(new(turn: 0) { StoreName = name });
 
     public TracedValue New() => TracedValue.Of(new(Turn));
@@ -107,10 +111,14 @@ sealed class TracedMemory
 
         Path = open[0];
         if (open.TrueForAll(path => path.Writes == Path.Writes)) return;
-        foreach (var slot in open.SelectMany(path => path.WrittenSince(fork)).Distinct())
+        var writers = open.SelectMany((path, index) => path.WrittenSince(fork).Select(slot => (Slot: slot, Index: index)));
+        foreach (var ofSlot in writers.GroupBy(write => write.Slot, write => write.Index))
         {
+            var slot = ofSlot.Key;
+            var paths = PathsThatMayDiffer(open, writers: ofSlot);
+
             // A path that has not created an object cannot refer to it, so the initial members of that object do not count.
-            var values = open.Where(path => path.Writes.ContainsKey(slot) || HasInitialValue(slot)).Select(path => ValueIn(path, slot));
+            var values = paths.Where(path => path.Writes.ContainsKey(slot) || HasInitialValue(slot)).Select(path => ValueIn(path, slot));
             Write(slot, TracedValue.AnyOf(values));
         }
     }
@@ -181,6 +189,23 @@ sealed class TracedMemory
                 foreach (var part in ValueIn(Path, new(owner, name)).Objects) part.Place ??= owner.PlaceOf(name);
             }
         }
+    }
+
+    /// <summary>
+    /// Returns the paths that have written a slot, and the first of each series that has not, because a series has one value. A call of a service
+    /// has a path for each implementation, so reading every slot in every path would take quadratic time.
+    /// </summary>
+    static IEnumerable<CodePath> PathsThatMayDiffer(List<CodePath> paths, IEnumerable<int> writers)
+    {
+        var next = 0;
+        foreach (var writer in writers)
+        {
+            if (next < writer) yield return paths[next];
+            if (next <= writer) yield return paths[writer];
+            next = writer + 1;
+        }
+
+        if (next < paths.Count) yield return paths[next];
     }
 
     TracedObject NewData() => new(++_lastTurn) { IsLoaded = true, Place = "" };
