@@ -19,7 +19,7 @@ public sealed class StopwatchGrain : Grain<TallyState>, IStopwatch
     public Task<uint> AwaitedMs() => Task.FromResult(Turn.Current!.Request.Call!.AwaitedMs);
 }
 
-/// <summary>Calls over HTTP and gRPC tell their grain how long their caller waits.</summary>
+/// <summary>Calls over HTTP and gRPC state how long their caller waits.</summary>
 public sealed class ApiDeadlineTests
 {
     const int DeadlineMs = 50_000;

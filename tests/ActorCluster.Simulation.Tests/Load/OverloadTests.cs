@@ -47,28 +47,16 @@ public sealed class OverloadTests : RuleTest
             await Probe("hot").Balance();
             var (started, succeeded) = (0, 0);
 
-            var spike = await OfferAsync(everyMs: HandlerMs / load, SpikeMs);
+            var spike = await OfferAsync(CallAsync, everyMs: HandlerMs / load, SpikeMs);
             Assert.InRange(succeeded, 0.9 * SpikeMs / HandlerMs, started);
 
-            var recovery = await OfferAsync(everyMs: 2 * HandlerMs, 5_000);
-            var normal = await OfferAsync(everyMs: 2 * HandlerMs, 5_000);
+            var recovery = await OfferAsync(CallAsync, everyMs: 2 * HandlerMs, 5_000);
+            var normal = await OfferAsync(CallAsync, everyMs: 2 * HandlerMs, 5_000);
             Assert.All(await Task.WhenAll(normal), Assert.Null);
 
             // A late call still starts if no other one waits, so a few commit after their callers have stopped waiting.
             await Task.WhenAll(spike.Concat(recovery));
             Assert.InRange(await Probe("hot").Balance(), succeeded, 1.02 * succeeded);
-
-            async Task<List<Task<Exception?>>> OfferAsync(int everyMs, int forMs)
-            {
-                List<Task<Exception?>> calls = [];
-                while (calls.Count < forMs / everyMs)
-                {
-                    calls.Add(Record.ExceptionAsync(CallAsync));
-                    await Delay(everyMs);
-                }
-
-                return calls;
-            }
 
             async Task CallAsync()
             {

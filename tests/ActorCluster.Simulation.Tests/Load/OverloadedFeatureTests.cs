@@ -109,26 +109,17 @@ public sealed class OverloadedFeatureTests : RuleTest
     async Task<double> ShareOfCapacityAsync(Func<Task> call, int callMs = HandlerMs)
     {
         var succeeded = 0;
-        List<Task> calls = [];
-        await OfferAsync(OnsetMs);
+        var onset = await OfferAsync(CountAsync, everyMs: callMs / 3, OnsetMs);
         var before = succeeded;
-        await OfferAsync(MeasuredMs);
+        var spike = await OfferAsync(CountAsync, everyMs: callMs / 3, MeasuredMs);
         var share = (double)(succeeded - before) * callMs / MeasuredMs;
-        await Task.WhenAll(calls);
+        await Task.WhenAll(onset.Concat(spike));
         return share;
-
-        async Task OfferAsync(int forMs)
-        {
-            for (var elapsedMs = 0; elapsedMs < forMs; elapsedMs += callMs / 3)
-            {
-                calls.Add(CountAsync());
-                await Delay(callMs / 3);
-            }
-        }
 
         async Task CountAsync()
         {
-            if (await Record.ExceptionAsync(call) is null) succeeded++;
+            await call();
+            succeeded++;
         }
     }
 

@@ -25,27 +25,15 @@ public sealed class SaturatedNodeTests : RuleTest
         var (started, succeeded) = (0, 0);
 
         // Any queue serves its first calls in time, so they are not counted.
-        var onset = await OfferAsync(everyMs: ComputeMs / load, forMs: 5_000);
+        var onset = await OfferAsync(CallAsync, everyMs: ComputeMs / load, forMs: 5_000);
         succeeded = 0;
-        var spike = await OfferAsync(everyMs: ComputeMs / load, MeasuredMs);
+        var spike = await OfferAsync(CallAsync, everyMs: ComputeMs / load, MeasuredMs);
         Assert.InRange(succeeded, 0.8 * MeasuredMs / ComputeMs, started);
 
-        var recovery = await OfferAsync(everyMs: 2 * ComputeMs, forMs: 5_000);
-        var normal = await OfferAsync(everyMs: 2 * ComputeMs, forMs: 3_000);
+        var recovery = await OfferAsync(CallAsync, everyMs: 2 * ComputeMs, forMs: 5_000);
+        var normal = await OfferAsync(CallAsync, everyMs: 2 * ComputeMs, forMs: 3_000);
         Assert.All(await Task.WhenAll(normal), Assert.Null);
         await Task.WhenAll([.. onset, .. spike, .. recovery]);
-
-        async Task<List<Task<Exception?>>> OfferAsync(int everyMs, int forMs)
-        {
-            List<Task<Exception?>> calls = [];
-            while (calls.Count < forMs / everyMs)
-            {
-                calls.Add(Record.ExceptionAsync(CallAsync));
-                await Delay(everyMs);
-            }
-
-            return calls;
-        }
 
         async Task CallAsync()
         {

@@ -25,6 +25,19 @@ public abstract class RuleTest
 
     protected Task Delay(int ms) => Task.Delay(TimeSpan.FromMilliseconds(ms), Cluster.Time);
 
+    /// <summary>Starts calls at a fixed rate, and returns the failure of each without waiting for it.</summary>
+    protected async Task<List<Task<Exception?>>> OfferAsync(Func<Task> call, int everyMs, int forMs)
+    {
+        List<Task<Exception?>> calls = [];
+        while (calls.Count < forMs / everyMs)
+        {
+            calls.Add(Record.ExceptionAsync(call));
+            await Delay(everyMs);
+        }
+
+        return calls;
+    }
+
     protected static Task InParallel(int count, Func<int, Task> action) => Task.WhenAll(Enumerable.Range(0, count).Select(action));
 
     protected int Script(Func<ProbeGrain, Task> body)

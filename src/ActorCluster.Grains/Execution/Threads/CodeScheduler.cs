@@ -21,7 +21,7 @@ sealed record CodeScheduler(Action<Action> Schedule, Action<Task>? Watch = null)
     /// <summary>Gets the function that returns whether application code has to wait long for a thread.</summary>
     public Func<bool> IsBehind { get; init; } = static () => false;
 
-    /// <summary>Gets the function that returns for how long the whole process has stood still since it started, in milliseconds.</summary>
+    /// <summary>Gets the function that returns for how long the whole process has been paused since it started, in milliseconds.</summary>
     public Func<long> PausedMs { get; init; } = static () => 0;
 
     /// <summary>Gets the options of a task whose continuations must leave the thread that completes it, if there are other threads.</summary>

@@ -27,7 +27,7 @@ sealed class GrainScheduler
     /// <summary>The threads are overloaded while work waits for this many milliseconds.</summary>
     const int BehindMs = 500;
 
-    /// <summary>The process has stood still if the monitor wakes up this many milliseconds late.</summary>
+    /// <summary>The process was paused if the monitor wakes up this many milliseconds late.</summary>
     const int PauseMs = 100;
 
     static readonly TimeSpan BusyCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -56,7 +56,7 @@ sealed class GrainScheduler
     /// <summary>The scheduler of background work. It has its own limit, so that work that blocks cannot take the threads of handlers.</summary>
     public static GrainScheduler Background { get; } = new();
 
-    /// <summary>Gets for how long the process has stood still, for example for the garbage collector or its hypervisor.</summary>
+    /// <summary>Gets for how long the process has been paused, for example by the garbage collector or its hypervisor.</summary>
     public static long PausedMs => Volatile.Read(ref _pausedMs);
 
     /// <summary>Gets whether work has to wait long for a thread.</summary>
