@@ -14,8 +14,10 @@ static class ExceptionObservers
     /// <summary>An <c>async void</c> method rethrows on the thread pool, so there must be none.</summary>
     static bool IsWithinAsyncTasks()
     {
-        var methods = new StackTrace().GetFrames().Select(frame => frame.GetMethod()?.DeclaringType).Where(IsStateMachine).ToList();
-        return methods.Count > 0 && !methods.SelectMany(type => type!.GetFields(BindingFlags.Instance | BindingFlags.Public))
+        var methods = new StackTrace().GetFrames().Select(frame => frame.GetMethod()).OfType<MethodBase>().ToList();
+        var stateMachines = methods.Select(method => method.DeclaringType).Where(IsStateMachine).ToList();
+        var isAsync = stateMachines.Count > 0 || methods.Exists(method => method.MethodImplementationFlags.HasFlag(MethodImplAttributes.Async));
+        return isAsync && !stateMachines.SelectMany(type => type!.GetFields(BindingFlags.Instance | BindingFlags.Public))
             .Any(field => field.FieldType == typeof(AsyncVoidMethodBuilder));
     }
 

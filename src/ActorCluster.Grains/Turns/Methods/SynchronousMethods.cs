@@ -62,7 +62,7 @@ static class SynchronousMethods
 
     static bool IsSynchronousCall(OpCode code, MethodBase called, int depth, bool hasNext)
     {
-        if (called.Name is "AwaitOnCompleted" or "AwaitUnsafeOnCompleted") return hasNext;
+        if (IsAwait(called)) return hasNext;
         if (hasNext && called.DeclaringType == typeof(Func<Task>)) return true;
         if (called is ConstructorInfo) return !IsTask(called.DeclaringType!) || WrapsResult(called);
         var method = (MethodInfo)called;
@@ -71,6 +71,11 @@ static class SynchronousMethods
         var mayBeOverridden = code != OpCodes.Call && method is { IsVirtual: true, IsFinal: false };
         return !mayBeOverridden && !TypeRules.IsFramework(method.DeclaringType!) && NeverAwaits(method, depth - 1, hasNext);
     }
+
+    /// <summary>A method that was compiled with runtime async has no state machine, and calls a helper of .NET for each await.</summary>
+    static bool IsAwait(MethodBase called) =>
+        called.Name is "AwaitOnCompleted" or "AwaitUnsafeOnCompleted"
+        || called.DeclaringType?.FullName == "System.Runtime.CompilerServices.AsyncHelpers";
 
     /// <summary>The lambda of <c>Send</c>, a reminder or a timer returns the task of a call that is only recorded.</summary>
     static bool IsRecordedLambda(OpCode code, MethodInfo method) =>
