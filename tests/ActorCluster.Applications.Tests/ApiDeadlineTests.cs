@@ -38,7 +38,10 @@ public sealed class ApiDeadlineTests
                 (o.Name, o.Listen, o.Http, o.Expect) = ("api", listen, http, 1);
                 (o.Seeds, o.DataDirectory) = ([cluster.Storage.Addresses[0]], cluster.Storage.DataDirectory(1));
             },
-            isOnApplicationNode ? _ => { } : AddKind);
+            kinds =>
+            {
+                if (!isOnApplicationNode) AddKind(kinds);
+            });
         using var host = builder.Build();
         await host.StartAsync();
         await host.Services.GetRequiredService<ClusterNode>().Joined.WaitAsync(WaitTimeout);
