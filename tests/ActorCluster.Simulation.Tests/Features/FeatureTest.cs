@@ -75,6 +75,12 @@ public abstract class FeatureTest
             {
                 await Delay(100);
             }
+            catch (RequestFailedException e) when (e.Message.Contains("nodes were lost while it ran", StringComparison.Ordinal)
+                && !e.Message.Contains("the creation", StringComparison.Ordinal))
+            {
+                // Nodes die so often here that one call can be running on four of them. The crash policy rejects it for some minutes.
+                await Delay(60_000);
+            }
         }
     }
 }
