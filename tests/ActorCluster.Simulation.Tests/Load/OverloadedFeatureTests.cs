@@ -14,6 +14,17 @@ public sealed class ResizerGrain(Func<int, Task> delay) : InMemoryGrain, IResize
     public Task Resize(int milliseconds) => delay(milliseconds);
 }
 
+public interface ITeller : IGrain
+{
+    [AtMostOnce]
+    Task Charge(int milliseconds);
+}
+
+public sealed class TellerGrain(Func<int, Task> delay) : Grain<Money>, ITeller
+{
+    public Task Charge(int milliseconds) => delay(milliseconds);
+}
+
 /// <summary>Three times the capacity of a grain leaves most of its throughput, however it is called.</summary>
 public sealed class OverloadedFeatureTests : RuleTest
 {
@@ -41,6 +52,10 @@ public sealed class OverloadedFeatureTests : RuleTest
         var work = Script(me => me.Delay(5 * HandlerMs));
         Assert.InRange(await ShareOfCapacityAsync(() => Probe("hot").Plain(work), 5 * HandlerMs), 0.9, 1.1);
     });
+
+    [Fact]
+    public void A_method_that_runs_at_most_once_keeps_its_throughput() => Run(kinds => kinds.Add("teller", () => new TellerGrain(Delay)), async () =>
+        Assert.InRange(await ShareOfCapacityAsync(() => Client.Teller("hot").Charge(5 * HandlerMs), 5 * HandlerMs), 0.9, 1.1));
 
     [Theory]
     [InlineData(false)]
