@@ -82,7 +82,7 @@ public sealed class CiScriptTests : IDisposable
     public void The_long_script_runs_the_named_steps_and_continues_after_a_failure(string arguments, int exitCode, string output)
     {
         if (OperatingSystem.IsWindows()) return;
-        var run = Run("""[ "$LEASE_SEEDS" != 200 ]""", $"long {arguments}");
+        var run = Run("""case "$TEST_SEEDS $*" in 200*LeaseSimulation*) exit 1;; esac""", $"long {arguments}");
         Assert.Matches(output, run.Output);
         Assert.Equal(exitCode, run.ExitCode);
     }

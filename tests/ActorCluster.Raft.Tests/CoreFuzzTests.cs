@@ -10,7 +10,7 @@ namespace ActorCluster.Raft.Tests;
 /// </summary>
 public sealed class CoreFuzzTests
 {
-    static readonly int Seeds = Draws.Of("FUZZ_SEEDS", 10);
+    static readonly int Seeds = Sweep.Seeds(10);
 
     [Theory]
     [InlineData(1, 0, false)]

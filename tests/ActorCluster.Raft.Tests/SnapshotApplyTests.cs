@@ -9,7 +9,7 @@ namespace ActorCluster.Raft.Tests;
 /// </summary>
 public sealed class SnapshotApplyTests
 {
-    static readonly int Steps = Draws.Of("APPLY_STEPS", 4);
+    static readonly int Steps = Sweep.Setting("APPLY_STEPS", 4);
 
     [Fact]
     public void E8_E9_In_every_order_of_snapshots_appends_writes_and_applying_each_entry_takes_effect_once()

@@ -7,7 +7,7 @@ namespace ActorCluster.Simulation.Tests;
 
 /// <summary>
 /// Runs many seeds of <see cref="GroupSimulation"/>. A failure prints the command that replays its seed. The environment variables are SIM_FROM
-/// (first seed), SIM_SEEDS (number of seeds) and SIM_STEPS (minimum core steps per run). Program.cs does the same outside a test.
+/// (first seed), TEST_SEEDS (number of seeds) and SIM_STEPS (minimum core steps per run). Program.cs does the same outside a test.
 /// </summary>
 public sealed class GroupSimulationTests(ITestOutputHelper output)
 {
@@ -44,7 +44,7 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
     {
         var plan = new SwarmPlan(
             ulong.Parse(Setting("SIM_FROM", "1"), CultureInfo.InvariantCulture),
-            int.Parse(Setting("SIM_SEEDS", DefaultSeeds.ToString(CultureInfo.InvariantCulture)), CultureInfo.InvariantCulture),
+            Sweep.Seeds(DefaultSeeds),
             int.Parse(Setting("SIM_STEPS", "0"), CultureInfo.InvariantCulture),
             Workers: Environment.ProcessorCount,
             RepeatEvery: 50);

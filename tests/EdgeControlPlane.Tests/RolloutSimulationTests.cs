@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Simulation.Grains;
 
@@ -9,7 +8,7 @@ public sealed class RolloutSimulationTests
 {
     static readonly string[] Nodes = ["n1", "n2", "n3"];
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ROLLOUT_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(3);
 
     [Fact]
     public void A_bad_version_is_rolled_back_on_all_nodes_and_every_count_is_exact() => GrainSimulation.Check(Kinds, RollOutAsync, Seeds);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Simulation.Grains;
 
@@ -12,7 +11,7 @@ public sealed class RowSimulationTests
     const int Changes = 6;
     const int Batch = 10;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ROW_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(4);
 
     /// <summary>An activation that has lost its node may still be writing. Such a late write must have no effect.</summary>
     [Fact]

@@ -5,6 +5,8 @@ static class FullSuite
 {
     public const string Variable = "FULL_SUITE";
 
+    public static bool IsRunning => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 };
+
     /// <summary>Gets whether a test whose tool is missing must fail instead of being skipped.</summary>
-    public static bool RequiresTools => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 };
+    public static bool RequiresTools => IsRunning;
 }

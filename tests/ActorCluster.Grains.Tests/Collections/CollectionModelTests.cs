@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Tables.Tests;
@@ -9,7 +8,7 @@ namespace ActorCluster.Grains.Tests.Collections;
 /// <summary>Compares durable collections with those of .NET, through failed turns, batches, lost batches, restarts and snapshots.</summary>
 public sealed class CollectionModelTests
 {
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("COLLECTION_SEEDS") ?? "2", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(2);
 
     [Fact]
     public void In_memory_they_behave_like_the_collections_of_dotnet()

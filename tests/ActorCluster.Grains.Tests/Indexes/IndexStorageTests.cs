@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains.Indexes;
 using ActorCluster.Grains.Tests.Collections;
 using ActorCluster.Indexes;
@@ -18,7 +17,7 @@ public sealed class IndexStorageTests
 {
     const string Kind = "number";
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("INDEX_SEEDS") ?? "10", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(10);
     static readonly GrainKinds Kinds = new GrainKinds().Add<NumberGrain>(Kind);
     static readonly GrainIndexDefinition Index = Kinds.IndexesOf(Kind)[0];
 

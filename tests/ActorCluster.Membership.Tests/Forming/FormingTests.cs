@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft;
 
@@ -7,7 +6,7 @@ namespace ActorCluster.Membership.Tests;
 public class FormingTests
 {
     /// <summary>The number of random schedules of each kind.</summary>
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("FORMING_SEEDS") ?? "100", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(100);
 
     [Theory]
     [InlineData(1, 1)]

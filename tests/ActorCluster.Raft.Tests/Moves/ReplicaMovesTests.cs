@@ -6,7 +6,7 @@ namespace ActorCluster.Raft.Tests.Moves;
 /// </summary>
 public sealed class ReplicaMovesTests
 {
-    static readonly int Seeds = Draws.Of("MOVES_SEEDS", 40);
+    static readonly int Seeds = Sweep.Seeds(40);
 
     /// <summary>
     /// Fault E1: if a group never loses more than a minority of its current or target voters, then after the faults end it elects a leader, commits,

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Simulation.Applications;
@@ -9,10 +8,10 @@ using Xunit.Abstractions;
 
 namespace ActorCluster.Simulation.Tests.Applications;
 
-/// <summary>Checks the invariants of application nodes. APPLICATION_SEEDS sets the number of seeds, and APPLICATION_FROM the first.</summary>
+/// <summary>Checks the invariants of application nodes. TEST_SEEDS sets the number of seeds, and APPLICATION_FROM the first.</summary>
 public sealed class ApplicationSeedTests(ITestOutputHelper output)
 {
-    static readonly int Seeds = Setting("APPLICATION_SEEDS", 8);
+    static readonly int Seeds = Sweep.Seeds(8);
 
     static readonly GrainSimulationOptions AllFaults = new()
     {
@@ -86,9 +85,6 @@ public sealed class ApplicationSeedTests(ITestOutputHelper output)
     public void A_loss_that_observers_are_not_told_of_is_found() => AssertFound(
         (request, response) => response.ObserverBatch?.FollowsGap = false, HealthyStorage, "no gap was reported");
 
-    static int Setting(string name, int fallback) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? int.Parse(value, CultureInfo.InvariantCulture) : fallback;
-
     void AssertFound(Action<LinkMessage, LinkMessage> fault, GrainSimulationOptions? options = null, string symptom = "NotLinearizable")
     {
         var planted = (options ?? AllFaults) with { Tamper = fault };
@@ -102,7 +98,7 @@ public sealed class ApplicationSeedTests(ITestOutputHelper output)
     {
         var coverage = new Coverage();
         var failures = new List<GrainSimulationException>();
-        foreach (var seed in Enumerable.Range(Setting("APPLICATION_FROM", 1), seeds))
+        foreach (var seed in Enumerable.Range(Sweep.Setting("APPLICATION_FROM", 1), seeds))
         {
             var failure = Record.Exception(() => coverage.Add(GrainSimulation.Run((ulong)seed, MixedLoad.Kinds, scenario, options).Coverage));
             if (failure is not null) failures.Add(Assert.IsType<GrainSimulationException>(failure));

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -14,8 +13,7 @@ namespace ActorCluster.Simulation.Tests.Applications;
 /// <summary>Tests in-memory grains on application nodes while their leaders change.</summary>
 public sealed class ApplicationSurvivorTests
 {
-    static readonly int Seeds =
-        Math.Max(3, int.Parse(Environment.GetEnvironmentVariable("APPLICATION_SEEDS") ?? "0", CultureInfo.InvariantCulture) / 20);
+    static readonly int Seeds = Math.Max(3, Sweep.Seeds(60) / 20);
 
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [], IsNetworkReliable = true, ApplicationNodes = 2 };
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Client.Backups;
 using ActorCluster.Grains;
@@ -17,7 +16,7 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
 {
     const int Callers = 4;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("ARCHIVE_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(3);
 
     static readonly GrainSimulationOptions Options = new()
     {

@@ -13,7 +13,7 @@ namespace ActorCluster.Simulation.Tests.Deploying;
 /// <summary>Calls reach the nodes that have their code. Version 2 adds the kind "safe" and a method of the kind "till".</summary>
 public sealed class CanaryTests
 {
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("CANARY_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(3);
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [], IsNetworkReliable = true };
     static readonly IMessage Common = new Int64Value { Value = 1 }, Removed = new Int32Value { Value = 1 }, Added = new UInt32Value { Value = 1 };
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Simulation.Applications;
@@ -13,7 +12,7 @@ public abstract class FeatureTest
 {
     protected const string Kind = ProbeGrain.KindName;
 
-    protected static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("FEATURE_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+    protected static readonly int Seeds = Sweep.Seeds(3);
 
     static readonly GrainSimulationOptions Options = new()
     {

@@ -11,7 +11,7 @@ public sealed class CollectionSimulationTests
 {
     const int Ledgers = 3;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("COLLECTION_SEEDS") ?? "2", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(2);
 
     [Theory]
     [InlineData(false)]

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
@@ -17,7 +16,7 @@ public sealed class DeadLetterSimulationTests
 {
     const int Shops = 6;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("DEAD_LETTER_SEEDS") ?? "2", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(2);
 
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 2, Faults = [] };
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -10,12 +9,12 @@ using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Tests.Grains;
 
-/// <summary>Tests one grain that many callers keep busy, so that its turns run in batches. GROUP_COMMIT_SEEDS sets the number of seeds.</summary>
+/// <summary>Tests one grain that many callers keep busy, so that its turns run in batches.</summary>
 public sealed class GroupCommitSimulationTests
 {
     const int Callers = 8;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("GROUP_COMMIT_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(3);
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [] };
 
     static readonly GrainSimulationOptions LeadersLost = new()

@@ -11,13 +11,13 @@ using ActorCluster.Simulation.Tests.Applications;
 
 namespace ActorCluster.Simulation.Tests.Grains;
 
-/// <summary>Asserts availability during faults that last. Every node calls grains. IMPAIRMENT_SEEDS sets the number of seeds.</summary>
+/// <summary>Asserts availability during faults that last. Every node calls grains.</summary>
 public sealed class ImpairmentTests
 {
     const int Partitions = 6;
     const int Grains = 24;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("IMPAIRMENT_SEEDS") ?? "1", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(1);
     static readonly TimeSpan Reaction = TimeSpan.FromSeconds(15);
     static readonly TimeSpan Observed = TimeSpan.FromSeconds(20);
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Calls;
 using ActorCluster.Grains;
 using ActorCluster.Raft;
@@ -11,7 +10,7 @@ public sealed class LeaseSimulationTests
 {
     const int Keys = 8;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("LEASE_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(3);
 
     static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
 

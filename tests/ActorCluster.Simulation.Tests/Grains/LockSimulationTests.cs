@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Calls;
 using ActorCluster.Grains;
 using ActorCluster.Raft;
@@ -11,7 +10,7 @@ public sealed class LockSimulationTests
 {
     const string Name = "lock";
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("LOCK_SEEDS") ?? "6", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(6);
 
     static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Membership.Actors;
@@ -11,10 +10,10 @@ using Epoch = ActorCluster.Grains.Epoch;
 
 namespace ActorCluster.Simulation.Tests.InMemory;
 
-/// <summary>Tests that in-memory grains outlast the changes of a healthy cluster. SURVIVOR_SEEDS sets the number of seeds.</summary>
+/// <summary>Tests that in-memory grains outlast the changes of a healthy cluster.</summary>
 public sealed class SurvivorTests
 {
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("SURVIVOR_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(4);
 
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [], IsNetworkReliable = true };
 

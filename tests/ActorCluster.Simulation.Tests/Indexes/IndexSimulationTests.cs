@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
@@ -17,7 +16,7 @@ public sealed class IndexSimulationTests
 {
     const int Tickets = 24;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("INDEX_SEEDS") ?? "2", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(2);
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [] };
     static readonly GrainSimulationOptions Rough = new() { Partitions = 1, Splits = 3, Merges = 2, RecordsCrashes = true };
 

@@ -202,7 +202,7 @@ public sealed class StreamTests : IDisposable
     {
         var lost = 0;
         var options = new GrainSimulationOptions { Splits = 1, Merges = 1 };
-        var seeds = int.TryParse(Environment.GetEnvironmentVariable("ACTORCLUSTER_STREAM_SEEDS"), null, out var many) ? many : 8;
+        var seeds = Sweep.Seeds(8);
         GrainSimulation.Check(Kinds, ScenarioAsync, seeds, options);
         Assert.True(lost > 0, "No fault ended an activation.");
         Assert.Equal(GrainSimulation.Run(1, Kinds, ScenarioAsync).TraceHash, GrainSimulation.Run(1, Kinds, ScenarioAsync).TraceHash);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Raft;
@@ -30,12 +29,12 @@ public sealed class Orders
     public List<string> All { get; } = [];
 }
 
-/// <summary>Tests guarantee G12 under faults, full queues, splits and merges. NESTED_SEEDS sets the number of seeds.</summary>
+/// <summary>Tests guarantee G12 under faults, full queues, splits and merges.</summary>
 public sealed class NestedCallSeedTests
 {
     const int Payers = 3;
 
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("NESTED_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(4);
     static readonly GrainSimulationOptions Faulty =
         new() { Nodes = 3, Splits = 2, Merges = 1, FaultEvery = TimeSpan.FromMilliseconds(150), RecordsCrashes = true };
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Simulation.Grains;
@@ -9,7 +8,7 @@ namespace ActorCluster.Simulation.Tests.Queries;
 /// <summary>The documented consistency of queries holds during kills, network faults, splits and merges.</summary>
 public sealed class QuerySimulationTests
 {
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("QUERY_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(4);
     static readonly Invoice[] All = [.. Enumerable.Range(0, 45).Select(Invoice.Of)];
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -10,10 +9,10 @@ using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Tests.Reentrancy;
 
-/// <summary>Runs two reentrant grains that call each other while leaders are lost. REENTRANCY_SEEDS sets the number of seeds.</summary>
+/// <summary>Runs two reentrant grains that call each other while leaders are lost.</summary>
 public sealed class ReentrancySeedTests
 {
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("REENTRANCY_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(3);
 
     static readonly GrainSimulationOptions LeadersLost = new()
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Tables;
@@ -14,7 +13,7 @@ public class TransactionSimulationTests
     const int Changes = 3;
 
     /// <summary>The number of seeds for the runs in which partitions change. .ci/long uses more.</summary>
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("TRANSACTION_SEEDS") ?? "3", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(3);
 
     [Fact]
     public void Transactions_are_strictly_serializable()

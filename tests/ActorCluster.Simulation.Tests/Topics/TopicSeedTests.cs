@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -12,11 +11,11 @@ namespace ActorCluster.Simulation.Tests.Topics;
 
 /// <summary>
 /// Checks the invariants of keyed topics under faults, splits and a rolling deployment, with a hot key, a slow subscriber, a failing event and two
-/// consumers of one source. TOPIC_SEEDS sets the number of seeds. Odd seeds trim after a second; even ones add a subscription and rewind another.
+/// consumers of one source. Odd seeds trim after a second; even ones add a subscription and rewind another.
 /// </summary>
 public sealed class TopicSeedTests
 {
-    static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("TOPIC_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    static readonly int Seeds = Sweep.Seeds(4);
 
     static readonly GrainSimulationOptions Faulty = new()
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Tables;
@@ -15,8 +14,7 @@ public sealed class GrainTransactionSeedTests(ITestOutputHelper output)
     const int Clients = 6;
 
     /// <summary>The number of seeds. .ci/long uses more.</summary>
-    internal static readonly int Seeds =
-        int.Parse(Environment.GetEnvironmentVariable("GRAIN_TRANSACTION_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    internal static readonly int Seeds = Sweep.Seeds(4);
 
     internal static readonly GrainSimulationOptions Options =
         new() { Nodes = 3, Clients = Clients, Splits = 2, Merges = 2, Moves = 1, RecordsCrashes = true };

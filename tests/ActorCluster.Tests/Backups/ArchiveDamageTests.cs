@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Client.Backups;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Backup;
@@ -7,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActorCluster.Tests.Backups;
 
-/// <summary>Tests that the writer of an archive finds and replaces damage. ARCHIVE_DAMAGE_SEEDS sets the number of seeds.</summary>
+/// <summary>Tests that the writer of an archive finds and replaces damage.</summary>
 public sealed class ArchiveDamageTests
 {
     const int Keys = 12;
@@ -16,10 +15,7 @@ public sealed class ArchiveDamageTests
     /// <summary>One round without a fault finds all damage, and the next one replaces it.</summary>
     const int RoundsToRecover = 2;
 
-    public static TheoryData<int> Seeds =>
-    [
-        .. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("ARCHIVE_DAMAGE_SEEDS") ?? "2", CultureInfo.InvariantCulture)),
-    ];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Sweep.Seeds(2))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -7,7 +6,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Workflows.Tests.Generated;
 
-/// <summary>WORKFLOW_SEEDS sets the number of seeds, and WORKFLOW_FROM the first one.</summary>
+/// <summary>TEST_SEEDS sets the number of seeds, and WORKFLOW_FROM the first one.</summary>
 public sealed class WorkflowSeedTests
 {
     static readonly GrainSimulationOptions Calm =
@@ -55,10 +54,7 @@ public sealed class WorkflowSeedTests
     }
 
     internal static IEnumerable<ulong> SeedsOr(int usual) =>
-        Enumerable.Range(Setting("WORKFLOW_FROM", 1), Setting("WORKFLOW_SEEDS", usual)).Select(seed => (ulong)seed);
-
-    static int Setting(string name, int usual) =>
-        Environment.GetEnvironmentVariable(name) is { } value ? int.Parse(value, CultureInfo.InvariantCulture) : usual;
+        Enumerable.Range(Sweep.Setting("WORKFLOW_FROM", 1), Sweep.Seeds(usual)).Select(seed => (ulong)seed);
 
     static ByteString Plant(PlantedFault fault, ByteString bytes)
     {

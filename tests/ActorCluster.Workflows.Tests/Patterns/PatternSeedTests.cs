@@ -7,7 +7,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Workflows.Tests.Patterns;
 
-/// <summary>WORKFLOW_SEEDS sets the number of seeds, and WORKFLOW_FROM the first one.</summary>
+/// <summary>TEST_SEEDS sets the number of seeds, and WORKFLOW_FROM the first one.</summary>
 public sealed class PatternSeedTests
 {
     public enum PlantedFault { ForgetsItems, ForgetsChanges, ForgetsCancellation, ForgetsStartedSteps }
