@@ -2,6 +2,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using Google.Protobuf;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Proto;
 using Proto.Remote;
 
@@ -16,9 +17,12 @@ sealed class LinkedNode(LinkedSystem linked) : IAsyncDisposable
 
     public string Address => linked.Address;
 
-    public static async Task<LinkedNode> StartAsync(LinkOptions? options = null, int port = 0) => new(await LinkedSystem.StartAsync(
-        options ?? new LinkOptions { ConnectTimeout = WaitTimeout }, port, static remote => remote.WithProtoMessages(GrainsReflection.Descriptor),
-        static (links, _) => links.Handlers.Answer(LinkMessage.ContentOneofCase.KvRequest, Echo, forClients: true)));
+    public static async Task<LinkedNode> StartAsync(LinkOptions? options = null, int port = 0, Action<ListenOptions>? listener = null) =>
+        new(await LinkedSystem.StartAsync(
+            options ?? new LinkOptions { ConnectTimeout = WaitTimeout },
+            port,
+            remote => remote.WithProtoMessages(GrainsReflection.Descriptor).WithListener(listen => listener?.Invoke(listen)),
+            static (links, _) => links.Handlers.Answer(LinkMessage.ContentOneofCase.KvRequest, Echo, forClients: true)));
 
     public ValueTask DisposeAsync() => linked.DisposeAsync();
 

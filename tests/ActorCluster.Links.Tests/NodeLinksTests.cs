@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
@@ -5,10 +6,11 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Raft;
+using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 using Google.Protobuf;
+using Microsoft.AspNetCore.Connections.Features;
 using Proto;
 using Proto.Remote;
-using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 
 namespace ActorCluster.Links.Tests;
 
@@ -131,14 +133,24 @@ public sealed class NodeLinksTests
     [Fact]
     public async Task A_remote_that_stops_does_not_wait_for_the_links_of_others()
     {
+        var inbound = new ConcurrentQueue<(IConnectionLifetimeNotificationFeature Lifetime, Task Served)>();
         await using var asker = await LinkedNode.StartAsync();
-        await using var asked = await LinkedNode.StartAsync();
+        await using var asked = await LinkedNode.StartAsync(listener: listen => listen.Use(serve => connection =>
+        {
+            var served = new TaskCompletionSource<Task>();
+            inbound.Enqueue((connection.Features.Get<IConnectionLifetimeNotificationFeature>()!, served.Task.Unwrap()));
+            served.SetResult(serve(connection));
+            return served.Task.Unwrap();
+        }));
         await asker.Links.AskAsync(asked.Address, LinkedNode.Get("x"), Patience, CancellationToken.None);
+        var connections = inbound.ToList();
+        Assert.NotEmpty(connections);
 
-        var began = TimeProvider.System.GetTimestamp();
-        await asked.System.Remote().ShutdownAsync();
+        // A stopping server makes this request too, but aborts the connections after a timeout, which would hide a link that ignores it.
+        foreach (var connection in connections) connection.Lifetime.RequestClose();
 
-        Assert.InRange(TimeProvider.System.GetElapsedTime(began), TimeSpan.Zero, TimeSpan.FromSeconds(5));
+        await Task.WhenAll(connections.Select(connection => connection.Served)).WaitAsync(Patience);
+        await asked.System.Remote().ShutdownAsync().WaitAsync(Patience);
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Grains;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf.WellKnownTypes;
@@ -17,12 +16,9 @@ public sealed class ReentrantStopTests
         Task call = cluster.Nodes[0].Grains.CallAsync<Empty>("twice", "x", new Empty(), patience.Token);
         await committed.Task.WaitAsync(WaitTimeout);
 
-        var waited = Stopwatch.StartNew();
+        // The node waits for its ShutdownTimeout, which is a minute in this cluster.
         var stopping = cluster.Nodes[0].StopAsync();
-        var hasFinished = await ended.Task.WaitAsync(WaitTimeout);
-
-        // On a stalled machine, the call can exceed the second for which the node waits.
-        Assert.True(hasFinished || waited.Elapsed >= TimeSpan.FromSeconds(1), "The node did not wait for the call.");
+        Assert.True(await ended.Task.WaitAsync(WaitTimeout), "The node did not wait for the call.");
         await stopping;
         await patience.CancelAsync();
         await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -38,7 +34,7 @@ public sealed class ReentrantStopTests
             committed.TrySetResult();
             var error = await Record.ExceptionAsync(async () =>
             {
-                await Task.Delay(400, ct);
+                await Task.Delay(2_000, ct);
                 State.Value++;
             });
             ended.TrySetResult(error is null);
