@@ -35,8 +35,12 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     [LongFact(FullSuite.Variable)]
     public async Task An_a1344b6e_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout()
     {
-        var result = await UpgradeAsync("a1344b6e", capability: 8, version: 6, operationsPerStep: 200, afterward: KillDuringCheckoutsAsync);
+        var operationsPerStep = Environment.GetEnvironmentVariable("ROLLOUTS") is null ? 100 : 200;
+        var result = await UpgradeAsync("a1344b6e", capability: 8, version: 6, operationsPerStep, afterward: KillDuringCheckoutsAsync);
         AssertServed(result, [.. LoanMethods, "Checkout", "SentCheckout"]);
+
+        // Both versions give a reentrant call at least a second. Only an unplanned election, on a busy machine, can interrupt one earlier.
+        Assert.InRange(result.Failures.Count(attempt => attempt.FailedAfter < TimeSpan.FromSeconds(1)), 0, 1);
     }
 
     [LongFact("ROLLOUTS")]

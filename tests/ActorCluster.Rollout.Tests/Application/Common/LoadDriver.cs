@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Protocol;
@@ -54,6 +55,7 @@ sealed class LoadDriver(ActorClusterClient client, long firstOperation)
         {
             var operation = firstOperation + number;
             var (method, run) = operation % 10 is 6 or 7 ? ("Key", () => AddToKeyAsync(operation)) : Workload.Choose(client, operation);
+            var watch = Stopwatch.StartNew();
             try
             {
                 _attempts.Enqueue(new(operation, method, await run()));
@@ -62,7 +64,7 @@ sealed class LoadDriver(ActorClusterClient client, long firstOperation)
             {
                 var isNotExecuted = e is RequestFailedException { Outcome: OutcomeKind.NotExecuted };
                 var code = (e as RequestFailedException)?.Error.ToString();
-                _attempts.Enqueue(new(operation, method, null, $"{e.GetType().Name}: {e.Message}", isNotExecuted, code));
+                _attempts.Enqueue(new(operation, method, null, $"{e.GetType().Name}: {e.Message}", isNotExecuted, code) { FailedAfter = watch.Elapsed });
             }
         }
     }

@@ -14,7 +14,11 @@ public sealed record Receipt(string[] Effects, int Version = 0, int Position = 0
 
 /// <summary>What a client observed of one operation. It has either a receipt or an error.</summary>
 public sealed record Attempt(
-    long Operation, string Method, Receipt? Receipt, string? Error = null, bool IsNotExecuted = false, string? Code = null);
+    long Operation, string Method, Receipt? Receipt, string? Error = null, bool IsNotExecuted = false, string? Code = null)
+{
+    /// <summary>Gets how long the client waited for the error.</summary>
+    public TimeSpan FailedAfter { get; init; }
+}
 
 /// <summary>Derives the arguments of an operation from its identifier, so that every effect can be verified.</summary>
 public static class Operations
