@@ -87,6 +87,8 @@ public sealed class PriceListGrain : PriceListBase, IPriceList
 [Collection(nameof(CountsAllocations))]
 public sealed class GetterTests : RuleTest
 {
+    const int Reads = 200;
+
     IPriceList List => Client.PriceList("a");
 
     [Theory]
@@ -100,6 +102,14 @@ public sealed class GetterTests : RuleTest
             var small = await AllocatedAsync(records: 30, returnsObject);
             Assert.InRange(await AllocatedAsync(records: 1_000, returnsObject), 0, 1.2 * small);
         });
+    }
+
+    /// <summary>The budget includes the client and the simulated network.</summary>
+    [Fact]
+    public void A_read_stays_within_its_budget_of_bytes()
+    {
+        Options = Options with { Grains = Options.Grains with { CompleteCopyCheck = false } };
+        RunWithList(async () => Assert.InRange(await AllocatedAsync(records: 30, returnsObject: false) / Reads, 0, 13_000));
     }
 
     [Fact]
@@ -154,7 +164,7 @@ public sealed class GetterTests : RuleTest
         await list.Fill(records);
         await list.PriceOf(7);
         var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 200; i++) Assert.Equal(7, returnsObject ? (await list.Find(7)).Cents : await list.PriceOf(7));
+        for (var i = 0; i < Reads; i++) Assert.Equal(7, returnsObject ? (await list.Find(7)).Cents : await list.PriceOf(7));
         return GC.GetAllocatedBytesForCurrentThread() - before;
     }
 
