@@ -104,6 +104,7 @@ public class EffectsClusterTests
 
     /// <summary>The number of reminders: 10,000 by default, and more in .ci/long.</summary>
     [Fact]
+    [Trait(Suite.Name, Suite.Long)]
     public async Task Many_reminders_due_at_the_same_time_each_fire_once()
     {
         var many = int.Parse(Environment.GetEnvironmentVariable("REMINDERS") ?? "2000", CultureInfo.InvariantCulture);

@@ -2,6 +2,7 @@ using ActorCluster.Processes.Tests.Fixture;
 
 namespace ActorCluster.Processes.Tests;
 
+[Trait(Suite.Name, Suite.Long)]
 public sealed class ChirperTests
 {
     [Fact]

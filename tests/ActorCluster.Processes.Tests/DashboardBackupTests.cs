@@ -7,6 +7,7 @@ using ActorCluster.Tables.Tests;
 namespace ActorCluster.Processes.Tests;
 
 /// <summary>Tests the dashboard's view of the continuous backup in a real browser.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardBackupTests(LocalBrowser browser) : IClassFixture<LocalBrowser>, IDisposable
 {
     const ulong Hour = 3_600_000;

@@ -9,6 +9,7 @@ namespace ActorCluster.Processes.Tests;
 
 /// <summary>Tests the dashboard as users see it, in a real browser against real nodes.</summary>
 [Collection(SharedClustersCollection.Name)]
+[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser) : IClassFixture<LocalBrowser>
 {
     [BrowserFact]

@@ -6,6 +6,7 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Processes.Tests;
 
 /// <summary>Tests the dashboard's view of keyed topics in a real browser.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardTopicTests(LocalBrowser browser) : IClassFixture<LocalBrowser>
 {
     [BrowserFact]

@@ -6,6 +6,7 @@ using ActorCluster.Workflows;
 namespace ActorCluster.Processes.Tests;
 
 /// <summary>Tests the dashboard's views of workflows in a real browser.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture<LocalBrowser>, IAsyncLifetime
 {
     const string Markup = "<img src=x onerror=alert(1)>";

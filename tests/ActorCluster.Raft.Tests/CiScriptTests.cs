@@ -61,6 +61,13 @@ public sealed class CiScriptTests : IDisposable
     }
 
     [Fact]
+    public void The_long_script_runs_the_tests_that_the_other_parts_omit()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        Assert.Matches("ran test .*TestParts=long", Run("echo \"ran $*\"", "long suite").Output);
+    }
+
+    [Fact]
     public void The_workflow_has_a_job_for_each_part()
     {
         if (OperatingSystem.IsWindows()) return;
@@ -100,7 +107,7 @@ public sealed class CiScriptTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_folder, "tests"));
         foreach (var path in new[] { ".ci/run", ".ci/long", ".ci/steps", "tests/Parts.props" })
             File.WriteAllText(Path.Combine(_folder, path), Read(path));
-        foreach (var name in new[] { "tools", "release" })
+        foreach (var name in new[] { "tools", "release", "precompiled" })
             File.WriteAllText(Path.Combine(scripts, name), "#!/bin/sh\n");
         File.WriteAllText(Path.Combine(scripts, "dotnet"), $"#!/bin/sh\n[ \"$1\" = test ] || exit 0\n{dotnetTest}\n");
         var start = new ProcessStartInfo("bash", ["-c", $"chmod +x .ci/* && PATH=\"$PWD/.ci:$PATH\" .ci/{command} 2>&1"])

@@ -8,6 +8,7 @@ namespace ActorCluster.Raft.Tests;
 /// snapshots. <see cref="World.CheckSafety"/> runs after every step. After the faults end, all replicas must agree and contain every acknowledged
 /// command. The whole-node simulation covers more, but this test finds a broken core in a second and reproduces it from a seed.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class CoreFuzzTests
 {
     static readonly int Seeds = Sweep.Seeds(10);

@@ -9,6 +9,7 @@ namespace ActorCluster.Simulation.Tests;
 /// Runs many seeds of <see cref="GroupSimulation"/>. A failure prints the command that replays its seed. The environment variables are SIM_FROM
 /// (first seed), TEST_SEEDS (number of seeds) and SIM_STEPS (minimum core steps per run). Program.cs does the same outside a test.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class GroupSimulationTests(ITestOutputHelper output)
 {
     const int DefaultSeeds = 200;

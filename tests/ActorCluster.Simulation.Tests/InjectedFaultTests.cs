@@ -8,6 +8,7 @@ namespace ActorCluster.Simulation.Tests;
 /// A harness that cannot find the bugs that other systems shipped proves nothing (faults F4). Each bug is injected and must be found within a bounded
 /// number of seeds; those visible to clients must also be found with all internal checks disabled.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class InjectedFaultTests(ITestOutputHelper output)
 {
     /// <summary>The number of seeds in a CI run. No fault may need more.</summary>

@@ -4,6 +4,7 @@ using ActorCluster.Simulation.Members;
 namespace ActorCluster.Simulation.Tests;
 
 /// <summary>Tests the membership of whole clusters on virtual time. <see cref="MembersCommand"/> runs larger and longer simulations.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public class MemberSimulationTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 
 namespace ActorCluster.Simulation.Tests;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ShrinkerTests(ITestOutputHelper output)
 {
     [Theory]

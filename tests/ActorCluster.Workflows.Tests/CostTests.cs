@@ -12,6 +12,7 @@ public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : Wor
 
     [Theory]
     [MemberData(nameof(Cases))]
+    [Trait(Suite.Name, Suite.Full)]
     public async Task A_step_does_not_pay_for_data_that_it_leaves_alone(Use use, int size)
     {
         Options.ReplaysAfterEveryOperation = false;
@@ -25,6 +26,7 @@ public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : Wor
     }
 
     [Fact]
+    [Trait(Suite.Name, Suite.Long)]
     public Task Twenty_thousand_steps_have_the_same_budget() => A_step_does_not_pay_for_data_that_it_leaves_alone(Use.Subject, 20_000);
 
     static async Task<string> SendAllAsync(WorkflowContext flow, Use use, int size)

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Workflows.Tests;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class RandomChangeTests : WorkflowTest
 {
     [Theory]

@@ -9,6 +9,7 @@ using Microsoft.CodeAnalysis;
 namespace ActorCluster.Calls.Tests.Serialization;
 
 /// <summary>Random values of random types survive. <c>PROPERTY_SEED</c> selects other types, and <c>ROUND_TRIP_TYPES</c> sets their number.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public class RoundTripPropertyTests
 {
     const int ValuesPerType = 8;

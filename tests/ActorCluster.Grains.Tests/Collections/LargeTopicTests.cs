@@ -6,6 +6,7 @@ using Google.Protobuf;
 namespace ActorCluster.Grains.Tests.Collections;
 
 /// <summary>Tests topics whose subscribers have moved from the state to a durable dictionary.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class LargeTopicTests
 {
     static readonly int Subscribers = int.Parse(Environment.GetEnvironmentVariable("TOPIC_SUBSCRIBERS") ?? "2500", CultureInfo.InvariantCulture);

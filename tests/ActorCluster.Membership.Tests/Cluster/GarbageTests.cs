@@ -24,6 +24,7 @@ public class GarbageTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait(Suite.Name, Suite.Full)]
     public async Task RandomMessagesOfEveryType_StopNoNode(ulong seed)
     {
         await using var fixture = new ClusterFixture(3);

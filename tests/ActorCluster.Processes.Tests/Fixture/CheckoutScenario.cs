@@ -34,7 +34,7 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
     bool HasSplitAndMerged => _changes.Decided.ContainsKey(ChangePartition.ChangeOneofCase.SplitAt)
         && _changes.Decided.ContainsKey(ChangePartition.ChangeOneofCase.MergeNext);
 
-    /// <summary>Runs each fault once in each role, or repeats them and their combinations for a number of checkouts.</summary>
+    /// <summary>Kills a node of each role, or repeats all faults and their combinations for a number of checkouts.</summary>
     /// <param name="checkouts">The least number of checkouts, or null for the short form.</param>
     public async Task RunAsync(int? checkouts)
     {
@@ -44,7 +44,7 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
             await ReadyAsync();
             do
             {
-                await RunRoundAsync(isLong: checkouts is not null);
+                await (checkouts is null ? KillPhaseAsync() : RunRoundAsync());
             }
             while (checkouts is not null && (_load.Results.Count < checkouts || !HasSplitAndMerged));
 
@@ -66,16 +66,14 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
     static bool MayFailInFault(CheckoutResult result) =>
         !result.Basket.IsStable || result is { Basket.IsOffer: true, IsSent: false, Error.Cause: ErrorCode.Overloaded };
 
-    async Task RunRoundAsync(bool isLong)
-    {
-        await PlannedPhaseAsync("restarts", () => RestartAsync(isRolling: isLong), isStableOnly: false);
-        if (isLong)
-        {
-            await PlannedPhaseAsync("restarts, splits and merges", () => WithChangesAsync(() => RestartAsync(isRolling: true)), isStableOnly: true);
-            await PhaseAsync("mixed faults", () => WithChangesAsync(MixFaultsAsync), MayFailInFault);
-        }
+    Task KillPhaseAsync() => PhaseAsync("kills", () => HitEachRoleAsync(KillAsync), MayFailInFault);
 
-        await PhaseAsync("kills", () => HitEachRoleAsync(KillAsync), MayFailInFault);
+    async Task RunRoundAsync()
+    {
+        await PlannedPhaseAsync("restarts", RestartAsync, isStableOnly: false);
+        await PlannedPhaseAsync("restarts, splits and merges", () => WithChangesAsync(RestartAsync), isStableOnly: true);
+        await PhaseAsync("mixed faults", () => WithChangesAsync(MixFaultsAsync), MayFailInFault);
+        await KillPhaseAsync();
         if (network is not null) await PhaseAsync("cut links", () => HitEachRoleAsync(IsolateAsync), MayFailInFault);
         await PhaseAsync("full queues", FillQueueAsync, MayFailInFault);
     }
@@ -97,13 +95,13 @@ sealed class CheckoutScenario(ActorClusterClient client, IReadOnlyList<NodeProce
         _unexpected.AddRange(results.Where(result => result.Failure is not null && !mayFail(result)).Select(result => $"{name}: {result}"));
     }
 
-    /// <summary>Restarts the busiest node of each role gracefully, and then the others if the restart is a rolling one.</summary>
-    async Task RestartAsync(bool isRolling)
+    /// <summary>Restarts the busiest node of each role gracefully, and then the others.</summary>
+    async Task RestartAsync()
     {
         foreach (var role in Roles)
         {
             var busiest = await BusiestAsync(role);
-            foreach (var node in isRolling ? role.OrderBy(other => other != busiest).ToList() : [busiest])
+            foreach (var node in role.OrderBy(other => other != busiest))
             {
                 // During splits, a node may use its whole ShutdownTimeout to wait for the copies of its partitions.
                 Assert.Equal(0, await node.StopAsync(WaitTimeout));

@@ -4,6 +4,7 @@ using ActorCluster.Raft.Actors;
 namespace ActorCluster.Raft.Tests.Actors;
 
 /// <summary>Tests that the background check detects diverged replicas, and that a diverged replica serves no requests.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ReplicaCheckTests
 {
     static readonly RaftOptions Often = new() { ReplicaCheckInterval = TimeSpan.FromMilliseconds(200) };

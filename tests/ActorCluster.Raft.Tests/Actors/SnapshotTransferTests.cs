@@ -6,6 +6,7 @@ using ActorCluster.Raft.Storage;
 namespace ActorCluster.Raft.Tests.Actors;
 
 /// <summary>Tests snapshot transfers between real nodes over loopback, with faults injected in transit.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class SnapshotTransferTests
 {
     const int Words = 300;

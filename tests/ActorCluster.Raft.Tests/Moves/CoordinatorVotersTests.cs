@@ -6,6 +6,7 @@ namespace ActorCluster.Raft.Tests.Moves;
 /// Tests that the coordinator group survives the loss of its leader at any step of a voter change. The change runs once to count its steps, and then
 /// once per step, with the leader killed right after that step.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class CoordinatorVotersTests(ITestOutputHelper output)
 {
     /// <summary>Whether to try every step with every kind of failure. By default, every third step is tried with one kind, in rotation.</summary>

@@ -4,6 +4,7 @@ namespace ActorCluster.Raft.Tests.Moves;
 /// Tests that a partition's replicas follow the cluster's membership, by running the placement and the partition's cores together. In the random
 /// schedules, members join, leave, are wiped, fail permanently, are removed and return, in addition to crashes and network faults.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ReplicaMovesTests
 {
     static readonly int Seeds = Sweep.Seeds(40);

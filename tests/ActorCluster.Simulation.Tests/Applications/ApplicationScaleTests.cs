@@ -9,6 +9,7 @@ namespace ActorCluster.Simulation.Tests.Applications;
 
 /// <summary>Measures what application nodes cost a storage node. APPLICATION_NODES sets their number.</summary>
 [Collection(nameof(CountsAllocations))]
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ApplicationScaleTests(ITestOutputHelper output)
 {
     static readonly int Nodes = int.Parse(Environment.GetEnvironmentVariable("APPLICATION_NODES") ?? "40", CultureInfo.InvariantCulture);

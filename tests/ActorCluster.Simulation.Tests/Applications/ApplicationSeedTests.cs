@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace ActorCluster.Simulation.Tests.Applications;
 
 /// <summary>Checks the invariants of application nodes. TEST_SEEDS sets the number of seeds, and APPLICATION_FROM the first.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ApplicationSeedTests(ITestOutputHelper output)
 {
     static readonly int Seeds = Sweep.Seeds(8);

@@ -11,6 +11,7 @@ using Epoch = ActorCluster.Grains.Epoch;
 namespace ActorCluster.Simulation.Tests.Applications;
 
 /// <summary>Tests in-memory grains on application nodes while their leaders change.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ApplicationSurvivorTests
 {
     static readonly int Seeds = Math.Max(3, Sweep.Seeds(60) / 20);

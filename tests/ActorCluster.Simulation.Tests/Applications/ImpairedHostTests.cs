@@ -7,6 +7,7 @@ namespace ActorCluster.Simulation.Tests.Applications;
 public enum HostFault { Unready, ThreadPoolBacklog, Pauses, Distant, CutLink, LinkCutOneWay }
 
 /// <summary>The calls of the other nodes succeed while one application node stays impaired.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ImpairedHostTests : RuleTest
 {
     const int Grains = 24;
@@ -29,6 +30,7 @@ public sealed class ImpairedHostTests : RuleTest
     [InlineData(HostFault.Distant, "much slower than usual")]
     [InlineData(HostFault.CutLink, "it cannot attach to node-1")]
     [InlineData(HostFault.LinkCutOneWay, "it cannot attach to node-1")]
+    [Trait(Suite.Name, Suite.Long)]
     public void From_15_s_on_no_call_is_slow_or_fails(HostFault fault, string reason) => Run(async () =>
     {
         await WarmUpAsync();

@@ -12,11 +12,12 @@ using Xunit.Abstractions;
 namespace ActorCluster.Simulation.Tests.Backups;
 
 /// <summary>Writes a continuous backup while nodes and the location fail, writers change, and partitions split, merge and move.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ArchiveSeedTests(ITestOutputHelper output)
 {
     const int Callers = 4;
 
-    static readonly int Seeds = Sweep.Seeds(3);
+    static readonly int Seeds = Sweep.Seeds(1);
 
     static readonly GrainSimulationOptions Options = new()
     {

@@ -126,6 +126,7 @@ public sealed class OldCopyTests : WorkshopTest
     [InlineData(300, 0)]
     [InlineData(10_000, 0)]
     [InlineData(10_000, 300)]
+    [Trait(Suite.Name, Suite.Full)]
     public void A_copy_that_is_added_to_a_large_field_is_checked(int others, int callsBetween) => InWorkshop(async () =>
     {
         await Call(me => Enumerable.Range(1, others).ToList().ForEach(i => me.Cache[i] = new Job()));
@@ -137,6 +138,7 @@ public sealed class OldCopyTests : WorkshopTest
     });
 
     [Fact]
+    [Trait(Suite.Name, Suite.Long)]
     public void A_large_field_may_store_its_own_objects_from_time_to_time() => InWorkshop(async () =>
     {
         await Call(me => Enumerable.Range(1, 10_000).ToList().ForEach(i => me.Cache[i] = new Job()));

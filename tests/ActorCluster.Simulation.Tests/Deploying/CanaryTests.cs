@@ -11,6 +11,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Simulation.Tests.Deploying;
 
 /// <summary>Calls reach the nodes that have their code. Version 2 adds the kind "safe" and a method of the kind "till".</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class CanaryTests
 {
     static readonly int Seeds = Sweep.Seeds(3);
@@ -184,7 +185,7 @@ public sealed class CanaryTests
             }
         },
         Seeds,
-        new GrainSimulationOptions { Nodes = 3, Partitions = 2, Splits = 2, Merges = 1 });
+        new GrainSimulationOptions { Nodes = 3, Partitions = 2, Splits = 2, Merges = 1, RecordsCrashes = true });
 
     static string NameOf(int node) => node.ToString(CultureInfo.InvariantCulture);
 

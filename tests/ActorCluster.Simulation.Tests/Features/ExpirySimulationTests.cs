@@ -3,6 +3,7 @@ using ActorCluster.Simulation.Tests.Rules;
 
 namespace ActorCluster.Simulation.Tests.Features;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ExpirySimulationTests : FeatureTest
 {
     const int IdleGrains = 6;

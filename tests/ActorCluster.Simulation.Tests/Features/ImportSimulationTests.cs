@@ -5,6 +5,7 @@ using ActorCluster.Simulation.Tests.Rules;
 
 namespace ActorCluster.Simulation.Tests.Features;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ImportSimulationTests : FeatureTest
 {
     const int Rounds = 8;

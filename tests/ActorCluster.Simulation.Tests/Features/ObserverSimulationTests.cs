@@ -4,6 +4,7 @@ using ActorCluster.Testing.Observers;
 
 namespace ActorCluster.Simulation.Tests.Features;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ObserverSimulationTests : FeatureTest
 {
     const int Posts = 40;

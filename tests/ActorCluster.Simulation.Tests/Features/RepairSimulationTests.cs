@@ -6,6 +6,7 @@ using ActorCluster.Simulation.Tests.Rules;
 
 namespace ActorCluster.Simulation.Tests.Features;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class RepairSimulationTests : FeatureTest
 {
     const int Deposits = 60;

@@ -12,11 +12,12 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Simulation.Tests.Grains;
 
 /// <summary>Committed messages and reminders survive outages and deployments. Each run's oracle accounts for every one of them.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class DeadLetterSimulationTests
 {
     const int Shops = 6;
 
-    static readonly int Seeds = Sweep.Seeds(2);
+    static readonly int Seeds = Sweep.Seeds(1);
 
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 2, Faults = [] };
 

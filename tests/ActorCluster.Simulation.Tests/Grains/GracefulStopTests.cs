@@ -22,6 +22,7 @@ public sealed class GracefulStopTests : FailoverTest
     [InlineData(0, true)]
     [InlineData(2, false)]
     [InlineData(2, true)]
+    [Trait(Suite.Name, Suite.Full)]
     public void G7_A_slow_handler_runs_once_while_other_calls_continue(int applicationNodes, bool isSent)
     {
         Options = Options with { ApplicationNodes = applicationNodes };

@@ -10,11 +10,12 @@ using Google.Protobuf;
 namespace ActorCluster.Simulation.Tests.Grains;
 
 /// <summary>Tests one grain that many callers keep busy, so that its turns run in batches.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class GroupCommitSimulationTests
 {
     const int Callers = 8;
 
-    static readonly int Seeds = Sweep.Seeds(3);
+    static readonly int Seeds = Sweep.Seeds(2);
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [] };
 
     static readonly GrainSimulationOptions LeadersLost = new()

@@ -12,6 +12,7 @@ using ActorCluster.Simulation.Tests.Applications;
 namespace ActorCluster.Simulation.Tests.Grains;
 
 /// <summary>Asserts availability during faults that last. Every node calls grains.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ImpairmentTests
 {
     const int Partitions = 6;
@@ -82,7 +83,7 @@ public sealed class ImpairmentTests
     [Fact]
     public void Calls_are_linearizable_while_fitness_flaps_and_nodes_fail()
     {
-        var options = new GrainSimulationOptions { HasFitness = true, FaultEvery = TimeSpan.FromSeconds(2) };
+        var options = new GrainSimulationOptions { HasFitness = true, FaultEvery = TimeSpan.FromSeconds(2), RecordsCrashes = true };
         GrainSimulation.Check(KindsFor, ScenarioAsync, seeds: 3 * Seeds, options);
 
         static async Task ScenarioAsync(GrainCluster cluster)

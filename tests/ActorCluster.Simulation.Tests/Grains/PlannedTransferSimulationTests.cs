@@ -58,6 +58,7 @@ public sealed class PlannedTransferSimulationTests
     public void A_handler_in_a_batch_calls_another_grain_once() => Check(grains => grains.Till("a").SellInBatch());
 
     [Fact]
+    [Trait(Suite.Name, Suite.Full)]
     public void The_handler_of_a_sent_message_calls_another_grain_once() => Check(grains => grains.Till("b").Order("a"));
 
     [Fact]

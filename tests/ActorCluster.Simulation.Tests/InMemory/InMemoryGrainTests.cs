@@ -18,6 +18,7 @@ public sealed class InMemoryGrainTests
     {
         Nodes = 3,
         Partitions = 1,
+        RecordsCrashes = true,
         Faults = [NemesisMove.IsolateLeader, NemesisMove.Pause, NemesisMove.Kill, NemesisMove.TransferLeadership],
     };
 
@@ -95,6 +96,7 @@ public sealed class InMemoryGrainTests
     }
 
     [Fact]
+    [Trait(Suite.Name, Suite.Full)]
     public void No_activation_runs_a_call_twice_when_leaders_are_lost() =>
         GrainSimulation.Check(Kinds(skipsQuorumCheck: false), TakeTicketsAsync, seeds: 10, LeadersLost);
 

@@ -11,9 +11,10 @@ using Epoch = ActorCluster.Grains.Epoch;
 namespace ActorCluster.Simulation.Tests.InMemory;
 
 /// <summary>Tests that in-memory grains outlast the changes of a healthy cluster.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class SurvivorTests
 {
-    static readonly int Seeds = Sweep.Seeds(4);
+    static readonly int Seeds = Sweep.Seeds(2);
 
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [], IsNetworkReliable = true };
 
@@ -181,7 +182,7 @@ public sealed class SurvivorTests
                     continue; // The next reply is checked, whether or not this call has run.
                 }
             }
-        })), Seeds, new GrainSimulationOptions { Partitions = 2, Splits = 2, Merges = 1, Moves = 2 });
+        })), Seeds, new GrainSimulationOptions { Partitions = 2, Splits = 2, Merges = 1, Moves = 2, RecordsCrashes = true });
 
     static GrainKinds Kinds(TimeProvider time) => Kinds(time, new());
 

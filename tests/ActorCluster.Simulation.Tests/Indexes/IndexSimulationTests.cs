@@ -12,6 +12,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Simulation.Tests.Indexes;
 
 /// <summary>Runs indexed grains through faults and deployments. Every run ends with the index oracle's check of all replicas.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class IndexSimulationTests
 {
     const int Tickets = 24;

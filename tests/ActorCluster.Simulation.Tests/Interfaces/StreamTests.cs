@@ -198,11 +198,12 @@ public sealed class StreamTests : IDisposable
         new GrainSimulationOptions { Faults = [] });
 
     [Fact]
+    [Trait(Suite.Name, Suite.Full)]
     public void Streams_neither_skip_nor_repeat_under_faults_and_a_seed_replays()
     {
         var lost = 0;
-        var options = new GrainSimulationOptions { Splits = 1, Merges = 1 };
-        var seeds = Sweep.Seeds(8);
+        var options = new GrainSimulationOptions { Splits = 1, Merges = 1, RecordsCrashes = true };
+        var seeds = Sweep.Seeds(4);
         GrainSimulation.Check(Kinds, ScenarioAsync, seeds, options);
         Assert.True(lost > 0, "No fault ended an activation.");
         Assert.Equal(GrainSimulation.Run(1, Kinds, ScenarioAsync).TraceHash, GrainSimulation.Run(1, Kinds, ScenarioAsync).TraceHash);

@@ -5,6 +5,7 @@ using ActorCluster.Simulation.Tests.Rules;
 namespace ActorCluster.Simulation.Tests.Load;
 
 /// <summary>A node makes room for new activations by ending the least recently used ones.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class EvictionTests : RuleTest
 {
     readonly List<string> _evicted = [];

@@ -7,6 +7,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Simulation.Tests.Load;
 
 /// <summary>A node whose stored state fills its memory accepts the turns that free some.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class FullNodeTests : RuleTest
 {
     static readonly Dictionary<string, Action<ProbeGrain>> Changes = new()

@@ -4,6 +4,7 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Simulation.Tests.Load;
 
 /// <summary>A caller whose deadline passes can distinguish an overloaded grain from a slow handler.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class OverloadTests : RuleTest
 {
     [Theory]
@@ -27,10 +28,15 @@ public sealed class OverloadTests : RuleTest
     });
 
     [Theory]
-    [InlineData(3, 0, false)]
     [InlineData(10, 0, false)]
     [InlineData(3, 1, false)]
     [InlineData(3, 0, true)]
+    [Trait(Suite.Name, Suite.Long)]
+    public void An_overloaded_grain_recovers_from_other_spikes(int load, int applicationNodes, bool isRelayed) =>
+        An_overloaded_grain_keeps_its_throughput_and_recovers(load, applicationNodes, isRelayed);
+
+    [Theory]
+    [InlineData(3, 0, false)]
     public void An_overloaded_grain_keeps_its_throughput_and_recovers(int load, int applicationNodes, bool isRelayed)
     {
         const int HandlerMs = 150;

@@ -26,6 +26,7 @@ public sealed class TellerGrain(Func<int, Task> delay) : Grain<Money>, ITeller
 }
 
 /// <summary>Three times the capacity of a grain leaves most of its throughput, however it is called.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class OverloadedFeatureTests : RuleTest
 {
     const int HandlerMs = 200;

@@ -1,6 +1,7 @@
 using ActorCluster.Simulation.Tests.Rules;
 namespace ActorCluster.Simulation.Tests.Load;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ReminderBurstTests : RuleTest
 {
     [Fact]

@@ -4,6 +4,7 @@ using ActorCluster.Simulation.Tests.Rules;
 namespace ActorCluster.Simulation.Tests.Load;
 
 /// <summary>Work that has ended keeps no memory.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class RetentionTests : RuleTest
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace ActorCluster.Simulation.Tests.Load;
 public enum HandlerShape { Computes, YieldsFirst, QueriesFirst, AwaitsOften, CallsAnotherGrain, Reentrant }
 
 /// <summary>A node whose thread is the bottleneck keeps completing calls, whatever their handlers await.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class SaturatedNodeTests : RuleTest
 {
     const int ComputeMs = 100;
@@ -12,11 +13,16 @@ public sealed class SaturatedNodeTests : RuleTest
 
     public SaturatedNodeTests() => Options = Options with { Nodes = 1, ApplicationNodes = 1 };
 
-    public static IEnumerable<object[]> Spikes =>
-        from shape in Enum.GetValues<HandlerShape>() from load in (int[])[3, 10] select new object[] { shape, load };
+    public static IEnumerable<object[]> Spikes(int load) => from shape in Enum.GetValues<HandlerShape>() select new object[] { shape, load };
 
     [Theory]
-    [MemberData(nameof(Spikes))]
+    [MemberData(nameof(Spikes), 10)]
+    [Trait(Suite.Name, Suite.Long)]
+    public void A_saturated_node_recovers_from_a_higher_spike(HandlerShape shape, int load) =>
+        A_saturated_node_keeps_its_throughput_and_recovers(shape, load);
+
+    [Theory]
+    [MemberData(nameof(Spikes), 3)]
     public void A_saturated_node_keeps_its_throughput_and_recovers(HandlerShape shape, int load) => Run(async () =>
     {
         const int MeasuredMs = 10_000;

@@ -5,6 +5,7 @@ using ActorCluster.Simulation.Tests.Rules;
 namespace ActorCluster.Simulation.Tests.Load;
 
 /// <summary>A receiver that is slower than its senders slows them down, and affects no other grain.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class SlowReceiverTests : RuleTest
 {
     const int Backlog = 10;

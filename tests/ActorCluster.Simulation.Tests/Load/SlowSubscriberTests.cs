@@ -5,6 +5,7 @@ using ActorCluster.Simulation.Tests.Rules;
 namespace ActorCluster.Simulation.Tests.Load;
 
 /// <summary>A topic that needs several turns for each event slows its publishers down, and loses none of their events.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class SlowSubscriberTests : RuleTest
 {
     const int Subscribers = 6, Events = 16;

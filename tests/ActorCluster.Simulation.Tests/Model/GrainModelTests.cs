@@ -10,6 +10,7 @@ namespace ActorCluster.Simulation.Tests.Model;
 /// number of programs, MODEL_FROM the first seed, and MODEL_REPORTS the number of failures to print.
 /// A seed determines its program. The schedule also depends on the other programs in the same cluster.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class GrainModelTests(ITestOutputHelper output)
 {
     const int QuickPrograms = 300;

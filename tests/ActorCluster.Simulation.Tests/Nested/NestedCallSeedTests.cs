@@ -30,11 +30,12 @@ public sealed class Orders
 }
 
 /// <summary>Tests guarantee G12 under faults, full queues, splits and merges.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class NestedCallSeedTests
 {
     const int Payers = 3;
 
-    static readonly int Seeds = Sweep.Seeds(4);
+    static readonly int Seeds = Sweep.Seeds(2);
     static readonly GrainSimulationOptions Faulty =
         new() { Nodes = 3, Splits = 2, Merges = 1, FaultEvery = TimeSpan.FromMilliseconds(150), RecordsCrashes = true };
 

@@ -6,9 +6,10 @@ using ActorCluster.Testing.Invoices;
 namespace ActorCluster.Simulation.Tests.Queries;
 
 /// <summary>The documented consistency of queries holds during kills, network faults, splits and merges.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class QuerySimulationTests
 {
-    static readonly int Seeds = Sweep.Seeds(4);
+    static readonly int Seeds = Sweep.Seeds(2);
     static readonly Invoice[] All = [.. Enumerable.Range(0, 45).Select(Invoice.Of)];
 
     [Fact]

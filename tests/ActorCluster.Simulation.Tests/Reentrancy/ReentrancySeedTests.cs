@@ -10,6 +10,7 @@ using Google.Protobuf;
 namespace ActorCluster.Simulation.Tests.Reentrancy;
 
 /// <summary>Runs two reentrant grains that call each other while leaders are lost.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ReentrancySeedTests
 {
     static readonly int Seeds = Sweep.Seeds(3);

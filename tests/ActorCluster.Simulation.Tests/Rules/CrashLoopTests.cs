@@ -5,6 +5,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Simulation.Tests.Rules;
 
 /// <summary>Work that ends its process becomes a dead letter, and the work that ran concurrently does not.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class CrashLoopTests : RuleTest
 {
     /// <summary>Each of the three nodes can crash four times.</summary>

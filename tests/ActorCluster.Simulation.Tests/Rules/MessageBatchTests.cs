@@ -63,10 +63,11 @@ public sealed class MessageBatchTests : RuleTest
     });
 
     [Fact]
+    [Trait(Suite.Name, Suite.Full)]
     public void Batches_take_effect_once_and_in_order_through_faults()
     {
-        Options = new();
-        for (Seed = 1; Seed <= 12; Seed++)
+        Options = new() { RecordsCrashes = true };
+        for (Seed = 1; Seed <= (ulong)Sweep.Seeds(4); Seed++)
         {
             Run(async () =>
             {

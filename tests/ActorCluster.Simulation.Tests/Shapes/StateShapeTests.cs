@@ -12,6 +12,7 @@ namespace ActorCluster.Simulation.Tests.Shapes;
 /// Each turn begins with exactly the state that the last acknowledged turn left, whatever its type looks like. <c>PROPERTY_SEED</c> selects other
 /// types, and <c>STATE_SHAPES</c> sets their number.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class StateShapeTests
 {
     const int TurnsPerShape = 16;

@@ -6,6 +6,7 @@ using ActorCluster.Simulation.Grains;
 namespace ActorCluster.Simulation.Tests.Tables;
 
 /// <summary>Runs transactions across partitions whose nodes are killed, paused and isolated. The histories must be strictly serializable.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public class TransactionSimulationTests
 {
     const int Clients = 16;

@@ -5,6 +5,7 @@ using ActorCluster.Simulation.Tests.Rules;
 
 namespace ActorCluster.Simulation.Tests.Topics;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class KeyedTopicTests : RuleTest
 {
     static readonly KeyedTopic Topic = new("postings") { Shards = 1, MaxShardBytes = 1024 * 1024, Retention = TimeSpan.FromMinutes(2) };
@@ -18,6 +19,7 @@ public sealed class KeyedTopicTests : RuleTest
     TopicOperations Operator => new(Client);
 
     [Fact]
+    [Trait(Suite.Name, Suite.Full)]
     public void A_hot_key_gets_batches_and_more_keys_than_the_window_all_get_their_events() => Run(AddView, async () =>
     {
         var events = Enumerable.Range(0, 2_400).Select(i => new KeyedEvent(i % 4 == 0 ? "hot" : $"k{i}", new Posting("test", i)));

@@ -6,6 +6,7 @@ using ActorCluster.Simulation.Tests.Rules;
 namespace ActorCluster.Simulation.Tests.Topics;
 
 /// <summary>Two topics feed each other. An event's number says how often it is still passed on.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class TopicCycleTests : RuleTest
 {
     const int Burst = 100;
@@ -29,6 +30,7 @@ public sealed class TopicCycleTests : RuleTest
     [InlineData(Hop.Publish)]
     [InlineData(Hop.AwaitedPublish)]
     [InlineData(Hop.SendAndPublish)]
+    [Trait(Suite.Name, Suite.Long)]
     public void A_finite_program_finishes(Hop hop) => Run(kinds => AddRelays(kinds, hop), async () =>
     {
         for (var i = 0; i < Burst; i++) await PublishAsync(hops: 3);

@@ -13,6 +13,7 @@ namespace ActorCluster.Simulation.Tests.Topics;
 /// Checks the invariants of keyed topics under faults, splits and a rolling deployment, with a hot key, a slow subscriber, a failing event and two
 /// consumers of one source. Odd seeds trim after a second; even ones add a subscription and rewind another.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class TopicSeedTests
 {
     static readonly int Seeds = Sweep.Seeds(4);

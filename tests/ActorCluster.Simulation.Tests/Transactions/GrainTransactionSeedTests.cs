@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace ActorCluster.Simulation.Tests.Transactions;
 
 /// <summary>Runs grain transactions while nodes are killed, paused and isolated, and partitions split, merge and move.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class GrainTransactionSeedTests(ITestOutputHelper output)
 {
     const int Clients = 6;

@@ -1,6 +1,7 @@
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>Tests the warnings for changes to a copy of stored data that has outlived its turn.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class OldCopyTests
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>Tests the warning for a grain call that differs when its handler runs again.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class UnstableCallTests
 {
     const string Charge = "await Grains.Card(\"a\").Put(Now);";

@@ -1,6 +1,7 @@
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>Tests the warnings for workflow code.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class WorkflowAnalyzerTests
 {
     const string Paid = "static readonly List<string> s_paid = [];";

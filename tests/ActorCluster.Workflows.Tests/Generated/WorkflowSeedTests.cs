@@ -7,6 +7,7 @@ using Google.Protobuf;
 namespace ActorCluster.Workflows.Tests.Generated;
 
 /// <summary>TEST_SEEDS sets the number of seeds, and WORKFLOW_FROM the first one.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class WorkflowSeedTests
 {
     static readonly GrainSimulationOptions Calm =

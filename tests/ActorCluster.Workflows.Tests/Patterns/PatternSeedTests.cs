@@ -8,6 +8,7 @@ using Google.Protobuf;
 namespace ActorCluster.Workflows.Tests.Patterns;
 
 /// <summary>TEST_SEEDS sets the number of seeds, and WORKFLOW_FROM the first one.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class PatternSeedTests
 {
     public enum PlantedFault { ForgetsItems, ForgetsChanges, ForgetsCancellation, ForgetsStartedSteps }
