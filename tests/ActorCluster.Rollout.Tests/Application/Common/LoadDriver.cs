@@ -64,7 +64,8 @@ sealed class LoadDriver(ActorClusterClient client, long firstOperation)
             {
                 var isNotExecuted = e is RequestFailedException { Outcome: OutcomeKind.NotExecuted };
                 var code = (e as RequestFailedException)?.Error.ToString();
-                _attempts.Enqueue(new(operation, method, null, $"{e.GetType().Name}: {e.Message}", isNotExecuted, code) { FailedAfter = watch.Elapsed });
+                var error = $"{e.GetType().Name}: {e.Message}";
+                _attempts.Enqueue(new(operation, method, null, error, isNotExecuted, code) { FailedAfter = watch.Elapsed });
             }
         }
     }
