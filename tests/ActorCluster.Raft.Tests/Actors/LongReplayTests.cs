@@ -50,6 +50,8 @@ public sealed class LongReplayTests : INodeDirectory
         var (longestTurn, applied) = (0UL, new TaskCompletionSource());
         host.Start(recovered, () => new Observed(index =>
         {
+            // The replica can start applying before the host has registered it.
+            SpinWait.SpinUntil(() => host.Find(id) is not null, WaitTimeout);
             time.Pass(TimeSpan.FromMilliseconds(1));
             // The status is updated at the end of each turn.
             longestTurn = Math.Max(longestTurn, index - (host.Find(id)?.Status.AppliedIndex ?? index));
