@@ -19,6 +19,7 @@ public class KeysModelTests
     [InlineData(2, 40)]
     [InlineData(3, 40)]
     [InlineData(4, 400)]
+    [Trait(Suite.Name, Suite.Full)]
     public void Keys_behave_like_a_dictionary(int seed, int keys)
     {
         var run = new Run(seed, keys);

@@ -21,6 +21,7 @@ public class OrderedStoreTests
     [Theory]
     [InlineData(60)]
     [InlineData(35)]
+    [Trait(Suite.Name, Suite.Full)]
     public void It_behaves_like_a_sorted_dictionary_and_captures_never_change(int setPercent) =>
         Prop.ForAll(Steps, steps =>
         {

@@ -18,6 +18,7 @@ public class SteadyPlacementTests
     [InlineData(3, 4, 0.15)]
     [InlineData(5, 16, 0.15)]
     [InlineData(7, 64, 0.1)]
+    [Trait(Suite.Name, Suite.Full)]
     public void An_even_load_that_begins_lasts_ten_minutes_and_ends_moves_no_leader(int nodes, int partitions, double wavering) =>
         Assert.All(Enumerable.Range(1, 3), seed =>
         {

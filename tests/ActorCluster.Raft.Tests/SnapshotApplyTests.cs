@@ -7,6 +7,7 @@ namespace ActorCluster.Raft.Tests;
 /// Faults E8 and E9: a follower with a slow disk and state machine receives snapshots, entries that the snapshots cover, and entries that follow
 /// them. The test tries every order of these steps.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class SnapshotApplyTests
 {
     static readonly int Steps = Sweep.Setting("APPLY_STEPS", 4);

@@ -43,6 +43,7 @@ public sealed class ClusterLimitTests : WorkflowTest
 
     /// <summary>WAITING_WORKFLOWS sets the number of instances.</summary>
     [Fact]
+    [Trait(Suite.Name, Suite.Full)]
     public async Task Many_instances_wait_for_one_key_without_activations_and_all_finish()
     {
         var count = int.Parse(Environment.GetEnvironmentVariable("WAITING_WORKFLOWS") ?? "300", CultureInfo.InvariantCulture);

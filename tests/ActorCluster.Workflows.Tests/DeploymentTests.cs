@@ -15,6 +15,7 @@ public sealed class DeploymentTests
     static GrainKinds Both => new GrainKinds().AddWorkflows(() => new SecondVersion(CodeWith("two")), () => new Scripted(CodeWith("one")));
 
     [Fact]
+    [Trait(Suite.Name, Suite.Full)]
     public void Versions_run_side_by_side_on_a_canary_and_wait_with_a_warning_after_a_rollback() => GrainSimulation.Check(Old, async cluster =>
     {
         var grains = cluster.Client();

@@ -5,6 +5,7 @@ using ActorCluster.Simulation.Grains;
 
 namespace ActorCluster.Workflows.Tests;
 
+[Trait(Suite.Name, Suite.Full)]
 public sealed class DrainTests
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace ActorCluster.Workflows.Tests;
 
 /// <summary>Makes more instances call one grain than it can serve within the deadline of a transaction.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class HotGrainTests : WorkflowTest
 {
     [Fact]

@@ -6,6 +6,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Grains.Tests.Collections;
 
 /// <summary>Compares durable collections with those of .NET, through failed turns, batches, lost batches, restarts and snapshots.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class CollectionModelTests
 {
     static readonly int Seeds = Sweep.Seeds(2);

@@ -10,6 +10,7 @@ namespace ActorCluster.Raft.Tests.Storage;
 /// The damage must be reported, and a group that may have lost data must be suspect, have a log that it once had, and keep its term and vote. All
 /// other groups must lose nothing.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public class NodeLogDamageTests
 {
     const int SectorBytes = 512;

@@ -11,6 +11,7 @@ namespace ActorCluster.Raft.Tests.Storage;
 /// Runs random writes, syncs, restarts, kills and power losses on a simulated disk, and compares the log with the model after every restart. The
 /// recovered state must be the state after a complete batch, and never older than the last sync.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public class NodeLogModelTests
 {
     const int Steps = 150;

@@ -8,6 +8,7 @@ namespace ActorCluster.Raft.Tests.Storage;
 /// Tests a restart after the node stopped because a sync failed. The page cache still returns data that is not on the disk and considers it clean.
 /// Everything that the restart reads and acts on must still reach the disk before the node continues.
 /// </summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class StartAfterFailedSyncTests
 {
     [Fact]

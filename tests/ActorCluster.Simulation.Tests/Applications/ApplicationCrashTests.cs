@@ -33,6 +33,7 @@ public sealed class FuseGrain(TimeProvider time, Action crash) : Grain<RegisterS
 }
 
 /// <summary>Tests code that ends its application node.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ApplicationCrashTests
 {
     static readonly GrainSimulationOptions Options = new()

@@ -5,6 +5,7 @@ using ActorCluster.Simulation.Tests.Indexes;
 namespace ActorCluster.Simulation.Tests.Applications;
 
 /// <summary>Tests the indexes of builds that the cluster remembers although their nodes have stopped.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class ApplicationIndexTests
 {
     const string Kind = "ticket";

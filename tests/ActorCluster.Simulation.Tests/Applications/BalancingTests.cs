@@ -3,6 +3,7 @@ using ActorCluster.Simulation.Tests.Rules;
 namespace ActorCluster.Simulation.Tests.Applications;
 
 /// <summary>An application node gives activations to a new one.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class BalancingTests : RuleTest
 {
     const int Grains = 10;

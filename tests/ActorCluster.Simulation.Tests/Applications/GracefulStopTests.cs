@@ -4,6 +4,7 @@ using ActorCluster.Testing.Observers;
 namespace ActorCluster.Simulation.Tests.Applications;
 
 /// <summary>Stops an application node gracefully while it is not attached to all storage nodes.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class GracefulStopTests
 {
     const int Seeds = 3;

@@ -4,6 +4,7 @@ using ActorCluster.Simulation.Tests.Rules;
 namespace ActorCluster.Simulation.Tests.Applications;
 
 /// <summary>Concurrent scans of large collections share one limit for the values that they hold.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class HeldRowTests : RuleTest
 {
     const int Grains = 6;

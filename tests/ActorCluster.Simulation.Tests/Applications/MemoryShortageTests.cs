@@ -38,6 +38,7 @@ public class ScaleGrain : Grain<Parcel>, IScale
 public sealed class IndexedScaleGrain : ScaleGrain;
 
 /// <summary>Tests requests that arrive while another grain has taken all memory of the node. None may be reported as invalid data.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class MemoryShortageTests
 {
     const string Kind = "scale";

@@ -7,6 +7,7 @@ namespace ActorCluster.Simulation.Tests.Copies;
 
 /// <summary>A call allocates nothing for the data that it leaves alone, whether the search for old copies is bounded or complete.</summary>
 [Collection(nameof(CountsAllocations))]
+[Trait(Suite.Name, Suite.Full)]
 public sealed class FieldCostTests(ITestOutputHelper output) : WorkshopTest
 {
     /// <summary>How many more bytes an operation may allocate than it does with one entry.</summary>

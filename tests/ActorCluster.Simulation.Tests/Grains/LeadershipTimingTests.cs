@@ -6,6 +6,7 @@ using ActorCluster.Simulation.Groups;
 namespace ActorCluster.Simulation.Tests.Grains;
 
 /// <summary>Asserts the exact terms and time limits that tests on real clocks cannot assert, because their machine may stall.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class LeadershipTimingTests
 {
     const int Seeds = 5;

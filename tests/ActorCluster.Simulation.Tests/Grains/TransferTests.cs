@@ -7,6 +7,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Simulation.Tests.Grains;
 
 /// <summary>The example of docs/guides/testing-grains.md.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class TransferTests
 {
     sealed class TransferGrain : ReplicatedGrain<Empty>

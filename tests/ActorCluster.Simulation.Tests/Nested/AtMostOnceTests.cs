@@ -27,6 +27,7 @@ public interface ICardGateway : IGrain
 }
 
 /// <summary>The runtime never runs a handler with <see cref="AtMostOnceAttribute"/> twice for one call.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class AtMostOnceTests : FailoverTest
 {
     const string StartedBefore = "has [AtMostOnce] and has started before";

@@ -8,6 +8,7 @@ using Google.Protobuf;
 namespace ActorCluster.Simulation.Tests.Nested;
 
 /// <summary>The limits of guarantee G12: what runs twice is logged, and a first reply that may no longer be true causes no success.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class DifferentRunTests : FailoverTest
 {
     [Fact]

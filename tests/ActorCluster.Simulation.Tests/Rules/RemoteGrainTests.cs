@@ -7,6 +7,7 @@ using ActorCluster.Simulation.Tests.Model;
 namespace ActorCluster.Simulation.Tests.Rules;
 
 /// <summary>Counts the requests that a grain needs if it does not run on its partition's leader.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class RemoteGrainTests : RuleTest
 {
     readonly List<PlacedGrain> _requests = [];

@@ -10,6 +10,7 @@ using ActorCluster.Tables.Values;
 namespace ActorCluster.Simulation.Tests.Tables;
 
 /// <summary>Tests a client that begins a transaction and then disappears.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public class AbandonedTransactionTests
 {
     static readonly TableDefinition Table = new() { Id = 7, Version = 1, Key = new TableKey { Partition = { new KeyAttribute { Name = "name" } } } };

@@ -8,6 +8,7 @@ using ActorCluster.Tables.Values;
 namespace ActorCluster.Simulation.Tests.Tables;
 
 /// <summary>A partition learns of a table from the first request for it, and an attempt of that request can be lost like any other.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public class FirstWriteTests
 {
     const int Clients = 4;

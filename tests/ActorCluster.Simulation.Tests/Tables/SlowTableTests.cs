@@ -8,6 +8,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Simulation.Tests.Tables;
 
 /// <summary>A handler that waits for a degraded cluster is not stuck.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class SlowTableTests
 {
     static readonly TimeSpan StepTime = TimeSpan.FromSeconds(4);

@@ -10,6 +10,7 @@ using Google.Protobuf;
 namespace ActorCluster.Simulation.Tests.Transactions;
 
 /// <summary>Tests how transactions on a simulated cluster get past each other, past plain calls, and past a dead coordinator.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class GrainTransactionConflictTests
 {
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Faults = [] };

@@ -21,6 +21,7 @@ public sealed class TurnstileGrain(TimeProvider time) : Grain<ClerkState>, ITurn
 }
 
 /// <summary>Sends one grain more transactions than it can run at a time.</summary>
+[Trait(Suite.Name, Suite.Full)]
 public sealed class GrainTransactionOverloadTests
 {
     static readonly GrainSimulationOptions Calm = new() { Nodes = 1, Partitions = 1, Faults = [], IsNetworkReliable = true };
