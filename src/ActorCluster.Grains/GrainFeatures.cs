@@ -195,7 +195,7 @@ sealed class GrainFeatures
     ExecutionServices NewExecution(KindHosts hosts, GrainStatistics statistics, GrainEnvironment environment) => new(_node)
     {
         Crashes = new CrashGuard(_node, environment.Crashes is { } record ? new CrashMarks(record) : null, hosts.Catalog.Own.Build.Id),
-        WaitForGraph = new WaitForGraph(environment.Transactions, kind => hosts.OptionsOf(kind).Workers > 0),
+        WaitForGraph = new WaitForGraph(environment.Transactions, kind => hosts.OptionsOf(kind).IsWorker),
         ApplicationVersion = ByteString.CopyFromUtf8(environment.Application.Version is [_, ..] version ? version : ChangeNames.Unknown),
         Memory = new ActivationMemory(environment.Keyspace.Memory.Activations),
         HeldRows = new HeldRows(environment.Keyspace.Memory.Activations / 4),

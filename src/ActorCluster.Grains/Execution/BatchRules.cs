@@ -42,7 +42,7 @@ readonly struct BatchRules(CallDispatcher calls)
     /// <summary>Records why a call of a busy grain commits alone. An in-memory grain or a worker has no commits to share.</summary>
     public void Report(Invocation call, string obstacle)
     {
-        if (calls.Scheduler.Waiting < BusyQueue || RequestReader.FormOf(Grain, Grain.Options) != GrainForm.Durable) return;
+        if (calls.Scheduler.Waiting < BusyQueue || Grain.Form != GrainForm.Durable) return;
         Services.StatisticsOf?.Invoke(Grain.Kind).Unbatched.Record(Grain.Identity, call.Handler.Key, obstacle);
     }
 

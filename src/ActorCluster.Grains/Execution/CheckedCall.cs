@@ -25,7 +25,7 @@ abstract class CheckedCall(GrainCall call) : IIgnoreDeadLetterLogging
     /// <summary>Removes the unverified claims of a call that was sent directly. Its session belongs to the client that the headers name.</summary>
     public static GrainCall Strip(GrainCall call, MessageHeader headers)
     {
-        if (call is { Caller: null, Tick: null, Chain.Count: 0, Session: null, Transaction: null, Nested: null, Restored: null }) return call;
+        if (!call.HasClaims) return call;
         var plain = new GrainCall(call) { Caller = null, Tick = null, Transaction = null, Nested = null, Restored = null };
         plain.Chain.Clear();
         plain.Session?.MessageKey = "";

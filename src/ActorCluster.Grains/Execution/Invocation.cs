@@ -284,7 +284,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     ReplyTarget Caller => caller;
 
-    bool IsRetry => request.Call is { Repeated: true, Session: not null };
+    bool IsRetry => request.Call is { IsRetryInSession: true };
 
     /// <summary>A new leader may not have applied the record of the caller's earlier run when the call arrived.</summary>
     bool IsFromRetry => request.Session?.Nested is { IsRetry: true, Slot: not 0 };

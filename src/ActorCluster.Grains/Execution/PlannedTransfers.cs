@@ -13,8 +13,7 @@ readonly struct PlannedTransfers(CallDispatcher calls)
     /// <summary>Returns whether a call must start at the next activation instead, because this one is about to end.</summary>
     public static bool Defers(GrainCall? call, TimeSpan? declaredTimeout, Activation activation, IGrainLog log, ExecutionServices services)
     {
-        // Nothing retries a plain actor message.
-        if (call is not ({ Session: not null } or { Tick: not null })) return false;
+        if (call is not { IsRetriedBySender: true }) return false;
 
         // In this order, no call starts between the end of a change and the end of its activation.
         var gate = services.State.Handovers;
@@ -33,7 +32,7 @@ readonly struct PlannedTransfers(CallDispatcher calls)
         if (call is not { Mode: CallMode.Turn, Handler: { MayAwait: true, IsReadOnly: false }, IsOwn: false }) return null;
 
         // A survivor or a worker keeps its turn until the node stops.
-        if (calls is not { Survivor: null, Turns.Grain.Options.Workers: 0 })
+        if (calls is not { Survivor: null, Turns.Grain.Form: not GrainForm.Worker })
         {
             call.DelaysTransfers = true;
             Services.State.Handovers.EnterLocal(call, Describe(call));

@@ -239,7 +239,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
     {
         _hasBegun = true;
         Grain.Timers.Start(timer => timer.Start(Services.Time, due => _calls.Post(() => Tick(due))));
-        var isWorker = Grain.Options.Workers > 0;
+        var isWorker = Grain.Form == GrainForm.Worker;
         var storesState = _calls.Turns.HasGeneratedState && !isWorker;
         if (Grain.Methods.Activate is null && !storesState) return;
 
@@ -275,7 +275,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         }
 
         if (!_hasBegun && !_calls.HasEnded && !TopicSubscriptions.IsOrphaned(_calls.Turns, message as GrainCall)) Begin();
-        if (message is GrainCall { Caller: not null, UsesNumber: true, Followers.Count: > 0 } first && TryAdmitBatch(first, caller)) return;
+        if (message is GrainCall { LeadsMessageBatch: true } first && TryAdmitBatch(first, caller)) return;
         var (request, rejection) = _calls.HasEnded ? (null, RejectAfterEnd()) : Read(message);
         if (rejection is not null)
         {
@@ -335,7 +335,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
     Invocation NewCall(GrainRequest request, ReplyTarget caller, CheckedCall? local, GrainTimer? timer = null)
     {
         var isBackground = request.Origin.IsBackground() || !caller.IsAwaited;
-        var isWorkerInTransaction = request.Mode == CallMode.JoinsTransaction && Grain.Options.Workers > 0;
+        var isWorkerInTransaction = request.Mode == CallMode.JoinsTransaction && Grain.Form == GrainForm.Worker;
         // A tick can seem not to be due because the leader has moved its reminder, which only the stored version shows.
         var checksVersion = _calls.Commits.Log.NeedsConfirmation || request.Call?.Tick is not null;
         return new Invocation(request, caller, DeadlineAfter(Services.CallTimeouts.Of(request.Call)))
@@ -357,7 +357,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     /// <summary>The call of a handler may stem from a delivery. A long poll is always in progress, so it says nothing about a crash.</summary>
     static bool IsRetriedByRuntime(GrainRequest request) =>
-        request.Call is { Tick: not null } or { Caller: not null } && !request.Handler.IsLongPoll;
+        request.Call is { IsFromCluster: true } && !request.Handler.IsLongPoll;
 
     void CountMemory()
     {

@@ -54,5 +54,5 @@ sealed class Deployments
         (_inspected.FindLast(v => v.Contains(kind)) ?? _inspected[^1]).Make(kind).Model.Show(stored.State);
 
     /// <summary>Returns whether any version handles the messages of a kind without a log entry.</summary>
-    public bool LeavesNoTrace(string kind) => _inspected.Exists(v => v.Contains(kind) && v.OptionsOf(kind).Workers > 0);
+    public bool LeavesNoTrace(string kind) => _inspected.Exists(v => v.Contains(kind) && v.OptionsOf(kind).IsWorker);
 }

@@ -199,7 +199,7 @@ sealed class TurnScheduler(ReplicatedGrain grain, int capacity)
     /// <summary>Several workers can have the same identity, so a call is never a callback to one of them.</summary>
     TurnRef? OwnTurnIn(Invocation call)
     {
-        if (grain.Options.Workers > 0 || call.Request.Call?.Chain is not { } chain) return null;
+        if (grain.Form == GrainForm.Worker || call.Request.Call?.Chain is not { } chain) return null;
         for (var i = chain.Count - 1; i >= 0; i--)
             if (chain[i].Identity == grain.Identity && chain[i].Kind == grain.Kind) return chain[i];
         return null;

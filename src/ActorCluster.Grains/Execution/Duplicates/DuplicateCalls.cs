@@ -13,7 +13,7 @@ namespace ActorCluster.Grains.Actors;
 /// <remarks>It has no state of its own, so it is a struct that an idle activation does not keep.</remarks>
 readonly struct DuplicateCalls(CallDispatcher calls)
 {
-    GrainForm Form => RequestReader.FormOf(calls.Turns.Grain, calls.Turns.Grain.Options);
+    GrainForm Form => calls.Turns.Grain.Form;
 
     InMemoryRecords InMemoryRecords => calls.Services.InMemoryRecords;
 
@@ -57,18 +57,18 @@ readonly struct DuplicateCalls(CallDispatcher calls)
     {
         if (envelope.Transaction is not null) return null;
         if (Form == GrainForm.InMemory) return call.Handler.IsReadOnly ? null : FindInMemory(call, envelope);
-        if (envelope is not { Repeated: true, Session: { } session } || calls.RecentReplies is not { } replies) return null;
+        if (!envelope.IsRetryInSession || calls.RecentReplies is not { } replies) return null;
 
         // The workers of a kind share their replies.
-        lock (replies) return replies.FindStored(session, call.Request.Hash);
+        lock (replies) return replies.FindStored(envelope.Session, call.Request.Hash);
     }
 
     /// <summary>The partition itself stores the replies to messages from an outbox and to calls with an idempotency key.</summary>
     GrainReply? FindInMemory(Invocation call, GrainCall envelope)
     {
         if (call.Nested is { } request && InMemoryRecords.Replay(calls.Turns.Grain.FirstEpoch, request) is { } first) return first;
-        if (envelope is not { UsesNumber: false, Session: { } session }) return null;
-        return calls.RecentReplies?.Find(session, call.Request.Hash, envelope.Repeated);
+        if (!envelope.HasUnloggedSession) return null;
+        return calls.RecentReplies?.Find(envelope.Session, call.Request.Hash, envelope.Repeated);
     }
 
     Invocation? FindOriginal(Invocation call)
@@ -97,10 +97,10 @@ readonly struct DuplicateCalls(CallDispatcher calls)
         response.Reply.WroteNothing = false;
         if (call.Nested is { } request)
             response = response with { Reply = InMemoryRecords.Add(calls.Turns.Grain.FirstEpoch, request, response.Reply) };
-        if (envelope is not { UsesNumber: false, Session: { } session } || response.IsActivationGone) return response;
+        if (!envelope.HasUnloggedSession || response.IsActivationGone) return response;
         if (response.Reply.Failure is { Outcome: OutcomeKind.NotExecuted } failure)
             response = new(new GrainReply(response.Reply) { Failure = new Failure(failure) { Outcome = OutcomeKind.Unknown } }, null);
-        (calls.RecentReplies ??= new()).Add(session, call.Request.Hash, response.Reply);
+        (calls.RecentReplies ??= new()).Add(envelope.Session, call.Request.Hash, response.Reply);
         return response;
     }
 

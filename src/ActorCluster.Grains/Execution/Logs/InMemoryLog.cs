@@ -15,7 +15,7 @@ sealed class InMemoryLog(IGrainLog partition, InMemoryGrain grain) : IGrainLog
 {
     /// <summary>Returns the log that a grain uses.</summary>
     public static IGrainLog For(ReplicatedGrain grain, IGrainLog partition) =>
-        grain is InMemoryGrain { Options.Workers: 0 } memory ? new InMemoryLog(partition, memory) : partition;
+        grain is InMemoryGrain { Form: GrainForm.InMemory } memory ? new InMemoryLog(partition, memory) : partition;
 
     public bool NeedsConfirmation => !grain.SkipsQuorumCheck;
 

@@ -43,7 +43,7 @@ sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts host
 
     LinkMessage Convert(ConvertState request)
     {
-        if (kinds.StateCodecOf(request.Kind) is not { } codec || kinds.OptionsOf(request.Kind).Workers > 0)
+        if (kinds.StateCodecOf(request.Kind) is not { } codec || kinds.OptionsOf(request.Kind).IsWorker)
             return new LinkMessage { Failure = Failures.NotExecuted(ErrorCode.UnknownKind, $"kind '{request.Kind}' has no replicated state") };
         var stored = new StoredGrain(request.State, Epoch.None, request.Version) { StateVersion = request.StateVersion };
         try

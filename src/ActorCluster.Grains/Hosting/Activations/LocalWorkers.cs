@@ -17,7 +17,7 @@ sealed class LocalWorkers(ActorSystem system, NodeContext node, GrainKinds kinds
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>Returns whether a kind has stateless workers, whose calls run on the calling node.</summary>
-    public bool Has(string kind) => kinds.OptionsOf(kind).Workers > 0;
+    public bool Has(string kind) => kinds.OptionsOf(kind).IsWorker;
 
     /// <summary>Executes one attempt of a call on this node's stateless workers.</summary>
     public async ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken cancellation)

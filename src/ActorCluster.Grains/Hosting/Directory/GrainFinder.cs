@@ -35,7 +35,7 @@ sealed class GrainFinder(ActorSystem system, NodeContext node, GrainKinds kinds,
                 ErrorCode.InvalidArgument,
                 $"invalid identity '{locate.Identity}': kind '{locate.Kind}' is a singleton, "
                     + $"whose only identity is '{GrainKinds.SingletonIdentity}'");
-        if (options.Workers > 0)
+        if (options.IsWorker)
             return Failures.NotExecuted(
                 ErrorCode.InvalidArgument,
                 $"kind '{locate.Kind}' has stateless workers, which have no fixed location; call them through Grains");

@@ -153,7 +153,7 @@ sealed class HostLosses(NodeContext node, KindHosts hosts)
         /// <summary>The runtime retries a delivery and the calls of its handler as new calls. Other callers retry under one number.</summary>
         public static Work Of(string kind, string identity, GrainCall? call) => call is null
             ? new(kind, identity, 0, null)
-            : new(kind, identity, RequestReader.HashOf(kind, identity, call) | 1, call is { Tick: null, Caller: null } ? CallKey.Of(call) : null);
+            : new(kind, identity, RequestReader.HashOf(kind, identity, call) | 1, call.IsFromCluster ? null : CallKey.Of(call));
     }
 
     sealed record Record(int Losses, RetriedWork Work, Attachment LastHost, long LastMs, IReadOnlyList<Build> Builds);

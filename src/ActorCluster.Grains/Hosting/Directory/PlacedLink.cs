@@ -45,7 +45,7 @@ sealed class PlacedLink(
         var isRead = hosts.Catalog.Find(_activation.Kind)?.Find(call.MessageType) is { IsReadOnly: true };
 
         // The activation must look up a retry's earlier reply, and a transaction confirms its reads when it commits.
-        var confirmsFirst = isRead && _isDurable && call is { Repeated: false, UsesNumber: false, Transaction: null, Tick: null };
+        var confirmsFirst = isRead && _isDurable && call.IsFirstOrdinaryAttempt;
         var patience = call.TimeLeftMs > 0 ? TimeSpan.FromMilliseconds(call.TimeLeftMs) : execution.Options.RequestTimeout;
         var attempt = new Attempt(call, caller, execution.NowMs + (long)patience.TotalMilliseconds, isRead) { IsReady = !confirmsFirst };
         lock (_unsent)
@@ -94,12 +94,11 @@ sealed class PlacedLink(
     async Task SendAsync(Attempt attempt)
     {
         var call = attempt.Request.Call;
-        var isRetriedHere = call.Tick is not null || call is { Transaction: not null, Session: not null };
         var patience = TimeLeftOf(attempt);
         GrainReply reply;
         if (patience <= TimeSpan.Zero) reply = new GrainReply { Failure = Replies.NotStarted(_activation, "no majority has confirmed its leader") };
         else if (!attempt.IsRead && !TryBegin(call, attempt)) reply = new GrainReply { Failure = PlannedTransfers.Deferral(_activation) };
-        else if (isRetriedHere) reply = await CallInAttemptsAsync(call, patience);
+        else if (call.IsSentOnceByLeader) reply = await CallInAttemptsAsync(call, patience);
         else reply = ReplyOf(await AskAsync(attempt.Request, patience));
 
         // The transaction may now hold the grain, and its commit does not pass through the activation's log.
@@ -115,7 +114,7 @@ sealed class PlacedLink(
     /// <summary>Has a planned change of the partition wait for an attempt, and returns false if the call must start after the change.</summary>
     bool TryBegin(GrainCall call, Attempt attempt)
     {
-        if (_activation.Survives || call.Transaction is not null || call.IsCancellation() || call is { Session: null, Tick: null }) return true;
+        if (_activation.Survives || call.Transaction is not null || call.IsCancellation() || !call.IsRetriedBySender) return true;
         var key = CallKey.Of(call)!.Value;
         var gate = execution.State.Handovers;
         lock (_unsent)

@@ -31,7 +31,7 @@ sealed class CallRouter(
     public async ValueTask<GrainReply?> RouteAsync(CallAttempt attempt, CancellationToken cancellation)
     {
         var request = attempt.Request;
-        if (hosts.OptionsOf(request.Kind).Workers > 0) return await CallWorkerAsync(attempt, cancellation);
+        if (hosts.OptionsOf(request.Kind).IsWorker) return await CallWorkerAsync(attempt, cancellation);
 
         // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
         var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
@@ -127,7 +127,7 @@ sealed class CallRouter(
     /// </summary>
     Failure? CheckSession(PartitionReplica replica, CallGrain request)
     {
-        if (request.Call is not { Repeated: false, UsesNumber: false, Transaction: null, Session: { } session }) return null;
+        if (request.Call is not { IsFirstOrdinaryAttempt: true, Session: { } session }) return null;
         return replica.CheckSession(session.SessionId) is { } expired && !hosts.IsInMemory(request.Kind) ? expired : null;
     }
 

@@ -149,13 +149,13 @@ sealed class GrainService(
     {
         if (!isReplicated)
             return Fail(Failures.NotExecuted(ErrorCode.UnknownKind, $"a transaction can call only replicated grains, not kind '{request.Kind}'"));
-        if (!transaction.Abort || hosts.OptionsOf(request.Kind).Workers == 0) return null;
+        if (!transaction.Abort || !hosts.OptionsOf(request.Kind).IsWorker) return null;
         Transactions.Abort(transaction.Attempt);
         return new GrainReply();
     }
 
     bool IsRetryUnderOverload(CallGrain request) =>
-        request.Call is { Repeated: true, UsesNumber: false, Transaction: null, Session: not null }
+        request.Call is { IsOrdinary: true, IsRetryInSession: true }
         && !request.Call.IsCancellation()
         && (node.Scheduler.IsBehind()
             || directory.Find(request.Kind, request.Identity) is { HasLongQueue: true } or { AwaitsOverloaded: true });

@@ -18,7 +18,7 @@ sealed class RemoteWorkers(KindHosts hosts)
     {
         var (catalog, kind, call) = (hosts.Catalog, request.Kind, request.Call);
         var timeout = TimeSpan.FromMilliseconds(call.TimeLeftMs);
-        var builds = catalog.Builds.Where(build => build != catalog.Own.Build && build.Find(kind)?.Options.Workers > 0).ToList();
+        var builds = catalog.Builds.Where(build => build != catalog.Own.Build && build.Find(kind)?.Options.IsWorker == true).ToList();
         if (call.IsCancellation())
         {
             // A cancellation does not name the method, so it is unknown which node has the call.

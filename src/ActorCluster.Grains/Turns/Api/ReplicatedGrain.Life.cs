@@ -162,7 +162,7 @@ public abstract partial class ReplicatedGrain
     protected void RunInBackground(Func<BackgroundWork, Task> work)
     {
         using var locked = LockWork();
-        if (locked.Work is not { HasEnded: false, IsReadOnly: false } turn || Options.Workers > 0 || Host is not { } host)
+        if (locked.Work is not { HasEnded: false, IsReadOnly: false } turn || Form == GrainForm.Worker || Host is not { } host)
             throw new InvalidOperationException("Only a turn that can write may start background work, and not in a stateless worker.");
         var captured = CapturedObjects.OfBackgroundWork(this, work);
         turn.Watch(captured);

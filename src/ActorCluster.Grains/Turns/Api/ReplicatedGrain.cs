@@ -127,6 +127,12 @@ public abstract partial class ReplicatedGrain : IAddressable
     /// <summary>The options of the grain's kind.</summary>
     internal GrainKindOptions Options { get; set; } = GrainKindOptions.Default;
 
+    internal GrainForm Form => FormWith(Options);
+
+    /// <summary>Returns the form of a kind that has this grain's class.</summary>
+    internal GrainForm FormWith(GrainKindOptions options) =>
+        options.IsWorker ? GrainForm.Worker : this is InMemoryGrain ? GrainForm.InMemory : GrainForm.Durable;
+
     /// <summary>Throws if a writing turn must not leave a state.</summary>
     internal virtual void CheckState(UnitOfWork work, ByteString state)
     {

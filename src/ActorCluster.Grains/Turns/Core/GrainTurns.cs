@@ -119,7 +119,7 @@ public sealed class GrainTurns
     internal static void Consume(GrainRequest request, UnitOfWork work)
     {
         if (request.Call?.Tick is { } tick) work.Effects.Settle(tick);
-        work.IsAlwaysLogged |= request.Call is { UsesNumber: true, Transaction: null };
+        work.IsAlwaysLogged |= request.Call is { IsAlwaysLogged: true };
 
         // Only a stored reply lets a retry succeed.
         work.IsAlwaysLogged |= request.Handler.Traits.IsAtMostOnce && request.Session is not null;
@@ -168,7 +168,7 @@ public sealed class GrainTurns
         failure.WouldRepeat = turn.Nested?.HasSlots == true;
 
         // A caller that recognizes the earlier call runs this handler once more, which would repeat its changes to an in-memory grain.
-        if (_grain is not InMemoryGrain || _grain.Options.Workers > 0) failure.EarlierCall = earlierCall;
+        if (_grain.Form != GrainForm.InMemory) failure.EarlierCall = earlierCall;
         return TurnResult.Of(failure);
     }
 

@@ -81,9 +81,6 @@ static class RequestReader
         };
     }
 
-    public static GrainForm FormOf(ReplicatedGrain grain, GrainKindOptions options) =>
-        options.Workers > 0 ? GrainForm.Worker : grain is InMemoryGrain ? GrainForm.InMemory : GrainForm.Durable;
-
     public static MethodForm FormOf(ReplicatedGrain grain, GrainHandler handler) => handler.Traits.Transaction switch
     {
         TransactionOption.Join => MethodForm.TransactionJoin,
@@ -116,7 +113,7 @@ static class RequestReader
 
     static (CallMode Mode, Failure? Rejection) ModeOf(ReplicatedGrain grain, GrainHandler handler, CallOrigin origin)
     {
-        var (mode, error) = CallRules.Decide(FormOf(grain, grain.Options), FormOf(grain, handler), origin);
+        var (mode, error) = CallRules.Decide(grain.Form, FormOf(grain, handler), origin);
         return mode switch
         {
             CallMode.Rejected => (mode, Failures.NotExecuted(ErrorCode.InvalidArgument, $"{handler.Key} {error}")),

@@ -31,7 +31,7 @@ static class TurnIds
             Follows = call.Nested?.Follows ?? ByteString.Empty,
 
             // An idempotency key marks a call as repeated without evidence, and a 0.4.0 client sets no other mark.
-            IsRetry = call is { MayHaveRun: true } or { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true },
+            IsRetry = call is { MayRunAgain: true },
         };
         if (turn.Grain.Scope.Level() < Capabilities.ComparedCalls) return origin;
         origin.IsOfDelivery = turn.Request.Origin.IsDelivery() || call.Nested is { IsOfDelivery: true };

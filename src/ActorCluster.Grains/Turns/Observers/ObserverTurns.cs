@@ -25,7 +25,7 @@ public static class ObserverTurns
         if (locked.Work is not { HasEnded: false } work) return false;
         if (work.IsReadOnly) throw new InvalidOperationException($"A read-only method cannot call the observer method {method}. Remove [ReadOnly].");
         // A worker's turn ends before its transaction is decided.
-        if (turn.Requests.Transaction is not null && work.Grain.Options.Workers > 0)
+        if (turn.Requests.Transaction is not null && work.Grain.Form == GrainForm.Worker)
             throw new InvalidOperationException($"A stateless worker cannot call the observer method {method} in a transaction. Use another grain.");
         if (arguments.Length > Limits.MaxValueBytes)
             throw new ArgumentException($"The arguments of {method} have {arguments.Length} bytes; the limit is {Limits.MaxValueBytes}.");

@@ -40,7 +40,7 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
 
     TransferGrain Convert(TransferGrain given)
     {
-        if (_options.Workers > 0) throw new InvalidDataException($"the grains of kind '{kind}' are stateless workers");
+        if (_options.IsWorker) throw new InvalidDataException($"the grains of kind '{kind}' are stateless workers");
         if (_options.IsSingleton && given.Identity != GrainKinds.SingletonIdentity)
             throw new InvalidDataException($"kind '{kind}' is a singleton, whose identity is '{GrainKinds.SingletonIdentity}'");
         var stored = new TransferGrain { Identity = given.Identity, Step = given.Step, Staging = given.Staging, StagedItems = given.StagedItems };

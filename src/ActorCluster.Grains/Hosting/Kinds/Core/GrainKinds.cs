@@ -128,7 +128,7 @@ public sealed class GrainKinds
     internal System.Type? ClassOf(string kind) => IsBuiltIn(kind) ? null : Find(kind)?.Class;
 
     /// <summary>Returns whether a kind has one activation for each identity, which keeps its data in fields.</summary>
-    internal bool IsInMemory(string kind) => Find(kind) is { Prototype: InMemoryGrain, Options.Workers: 0 };
+    internal bool IsInMemory(string kind) => Find(kind) is { Form: GrainForm.InMemory };
 
     internal bool IsBuiltIn(string kind) => Find(kind)?.IsBuiltIn == true;
 
@@ -238,7 +238,7 @@ public sealed class GrainKinds
     internal IEnumerable<string> SingletonKinds => _names.Where(kind => OptionsOf(kind).IsSingleton);
 
     /// <summary>Whether any kind has stateless workers.</summary>
-    internal bool HasWorkers => _kinds.Values.Any(kind => kind.Options.Workers > 0);
+    internal bool HasWorkers => _kinds.Values.Any(kind => kind.Form == GrainForm.Worker);
 
     internal GrainKindOptions OptionsOf(string kind) => Find(kind)?.Options ?? GrainKindOptions.Default;
 

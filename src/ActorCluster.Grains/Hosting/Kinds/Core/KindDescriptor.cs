@@ -11,6 +11,8 @@ sealed record KindDescriptor(Func<ReplicatedGrain> Create, ReplicatedGrain Proto
 
     public GrainKindOptions Options { get; init; } = GrainKindOptions.Default;
 
+    public GrainForm Form => Prototype.FormWith(Options);
+
     public KindOptionsAttribute? DeclaredOptions => Class.GetCustomAttribute<KindOptionsAttribute>(inherit: true);
 
     /// <summary>Gets whether an application's kind of the same name replaces it.</summary>
@@ -25,7 +27,7 @@ sealed record KindDescriptor(Func<ReplicatedGrain> Create, ReplicatedGrain Proto
     public bool HasTransactions { get; } = Prototype.Handlers.Any(handler => handler.Traits.Transaction is not null);
 
     /// <summary>Gets whether the kind allows a call to run while an unrelated call of the same grain awaits.</summary>
-    public bool HasOverlappingCalls => Options.Workers == 0
+    public bool HasOverlappingCalls => Form != GrainForm.Worker
         && (!Options.ExclusiveReads
             || Options.Callbacks == CallbackMode.Interleaved
             || Prototype.Handlers.Any(handler => RequestReader.FormOf(Prototype, handler) == MethodForm.Reentrant));
@@ -33,7 +35,7 @@ sealed record KindDescriptor(Func<ReplicatedGrain> Create, ReplicatedGrain Proto
     /// <summary>Returns why the kind cannot have its options, or null.</summary>
     public string? Check()
     {
-        if (Options.Workers > 0 && Methods.FirstOrDefault(method => method.Shape.IsStream) is { } stream)
+        if (Form == GrainForm.Worker && Methods.FirstOrDefault(method => method.Shape.IsStream) is { } stream)
             return $"{stream.Name} returns a stream, which stateless workers cannot keep; return pages, or remove Workers";
         var state = Prototype.Model.ValueType;
         if (Options.Migrations is { } last && last.From + 1 == Options.StateVersion && last.Result != state)
@@ -46,11 +48,10 @@ sealed record KindDescriptor(Func<ReplicatedGrain> Create, ReplicatedGrain Proto
     {
         if (Prototype is not InMemoryGrain && Class.IsDefined(typeof(SkipQuorumCheckAttribute), inherit: true))
             yield return "[SkipQuorumCheck] has no effect, because the class does not derive from InMemoryGrain";
-        var form = RequestReader.FormOf(Prototype, Options);
         foreach (var handler in Prototype.Handlers)
         {
             var method = RequestReader.FormOf(Prototype, handler);
-            var rule = CallRules.Decide(form, method, method == MethodForm.TransactionJoin ? CallOrigin.InTransaction : CallOrigin.Call);
+            var rule = CallRules.Decide(Form, method, method == MethodForm.TransactionJoin ? CallOrigin.InTransaction : CallOrigin.Call);
             if (rule.Error is { } error) yield return $"{handler.Key} {error}";
             if (method >= MethodForm.Transaction && handler.Traits.IsReentrant)
                 yield return $"[Reentrant] has no effect on {handler.Key}, because a transaction holds the grain until it ends";

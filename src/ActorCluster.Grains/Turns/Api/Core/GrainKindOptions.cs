@@ -54,6 +54,9 @@ public sealed record GrainKindOptions
     /// </summary>
     public int Workers { get; init; }
 
+    /// <summary>Gets whether the kind has the form <see cref="GrainForm.Worker"/>, for a node that may lack its class.</summary>
+    internal bool IsWorker => Workers > 0;
+
     /// <summary>
     /// Gets the schema version of the state, which is stored with each state. States that were stored before the kind had a version have version 0.
     /// Increase it together with <see cref="Migrate"/>, and only after all nodes run a release that supports state versions.
@@ -105,15 +108,15 @@ public sealed record GrainKindOptions
     internal string? Check() =>
         Idle <= TimeSpan.Zero ? $"{nameof(Idle)} is {Idle}; it must be above 0"
         : TimeToLive < TimeSpan.FromSeconds(1) ? $"{nameof(TimeToLive)} is {TimeToLive}; it must be at least 1 s"
-        : TimeToLive is not null && (IsSingleton || Workers > 0) ? $"{nameof(TimeToLive)} does not apply to singletons and stateless workers"
+        : TimeToLive is not null && (IsSingleton || IsWorker) ? $"{nameof(TimeToLive)} does not apply to singletons and stateless workers"
         : MaxWaiting < 1 ? $"{nameof(MaxWaiting)} is {MaxWaiting}; it must be at least 1"
         : MaxCalls < 1 ? $"{nameof(MaxCalls)} is {MaxCalls}; it must be at least 1"
         : Workers < 0 ? $"{nameof(Workers)} is {Workers}; it must be at least 0"
-        : Workers > 0 && IsSingleton ? $"{nameof(Workers)} and {nameof(IsSingleton)} are mutually exclusive"
-        : Workers > 0 && Placement is not null
+        : IsWorker && IsSingleton ? $"{nameof(Workers)} and {nameof(IsSingleton)} are mutually exclusive"
+        : IsWorker && Placement is not null
             ? $"{nameof(Workers)} and {nameof(Placement)} are mutually exclusive: workers run on the node that receives the call"
-        : Workers > 0 && WhenFull != WhenFull.Reject ? $"{nameof(Workers)} and {nameof(WhenFull)} = {WhenFull} are mutually exclusive"
-        : Workers > 0 && UnsubscribeOnDelete ? $"{nameof(UnsubscribeOnDelete)} does not apply to stateless workers"
+        : IsWorker && WhenFull != WhenFull.Reject ? $"{nameof(Workers)} and {nameof(WhenFull)} = {WhenFull} are mutually exclusive"
+        : IsWorker && UnsubscribeOnDelete ? $"{nameof(UnsubscribeOnDelete)} does not apply to stateless workers"
         : !Enum.IsDefined(Callbacks) ? $"{nameof(Callbacks)} is {Callbacks}; expected a {nameof(CallbackMode)}"
         : Migrations?.From >= StateVersion ? $"{nameof(StateVersion)} is {StateVersion}, but a migration converts version {Migrations.From}"
         : StateVersion > (Migrations?.From + 1 ?? 0) && Migrate is null
