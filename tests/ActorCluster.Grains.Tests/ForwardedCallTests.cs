@@ -16,6 +16,6 @@ public sealed class ForwardedCallTests
     {
         var call = new ForwardedCall(new GrainCall()) { ConfirmedVersion = confirmed };
 
-        Assert.Equal(expected, call.IsConfirmed(version: 7, GrainHandler.Of<GrainCall>() with { IsReadOnly = isReadOnly }));
+        Assert.Equal(expected, call.IsConfirmed(version: 7, GrainHandler.Of<GrainCall>() with { IsReadOnly = isReadOnly }, GrainForm.Durable));
     }
 }

@@ -11,6 +11,20 @@ sealed class BatchConfirmation(CommitPipeline pipeline, LocalGrainLog log, Batch
 
     public override string Key => log.Identity;
 
+    /// <summary>Does the same through any other log, which needs a task.</summary>
+    public static async Task RunAsync(CommitPipeline pipeline, IGrainLog log, Batch batch, CancellationToken deadline)
+    {
+        try
+        {
+            var read = await log.ReadVersionAsync(batch.Single?.RecordedSession, batch.Single?.Request.Hash ?? 0, deadline);
+            pipeline.Report(batch, CommitReport.Of(read));
+        }
+        catch (Exception e)
+        {
+            pipeline.Fail(batch, e);
+        }
+    }
+
     protected override void Read(PartitionStateMachine machine)
     {
         var read = log.ReadVersion(machine, batch.Single?.RecordedSession, batch.Single?.Request.Hash ?? 0);

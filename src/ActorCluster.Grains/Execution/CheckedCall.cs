@@ -15,11 +15,14 @@ abstract class CheckedCall(GrainCall call) : IIgnoreDeadLetterLogging
     /// <summary>The grain's version, if a majority has confirmed it since the call arrived at this node.</summary>
     public ulong? ConfirmedVersion { get; set; }
 
+    /// <summary>Gets or sets the read of that version for a durable grain on another node, whose proxy waits for it, or null.</summary>
+    public Task<(ulong Version, Protocol.Failure? Failure)>? Confirmation { get; set; }
+
     /// <summary>Receives the reply, or null if the reply goes to the message's sender.</summary>
     public abstract IReplyReceiver? Reply { get; }
 
     /// <summary>Returns whether an activation with a version has all that was committed when the call arrived.</summary>
-    public virtual bool IsConfirmed(ulong version, GrainHandler handler) =>
+    public virtual bool IsConfirmed(ulong version, GrainHandler handler, GrainForm form) =>
         ConfirmedVersion == version || (ConfirmedVersion < version && ConfirmedVersion != 0); // A grain that was deleted has version 0.
 
     /// <summary>Removes the unverified claims of a call that was sent directly. Its session belongs to the client that the headers name.</summary>
@@ -50,5 +53,6 @@ sealed class ForwardedCall(GrainCall call, IReplyReceiver? reply = null) : Check
     public string? AdoptedId { get; init; }
 
     /// <summary>The leader has not looked for an earlier reply, and it may know the method from another build.</summary>
-    public override bool IsConfirmed(ulong version, GrainHandler handler) => handler.IsReadOnly && base.IsConfirmed(version, handler);
+    public override bool IsConfirmed(ulong version, GrainHandler handler, GrainForm form) =>
+        (handler.OnlyReads || form == GrainForm.InMemory) && base.IsConfirmed(version, handler, form);
 }

@@ -9,21 +9,6 @@ using Google.Protobuf;
 
 namespace ActorCluster.Grains.Actors;
 
-/// <summary>The result of committing or confirming a batch in the partition's log. It is empty if the batch needed neither.</summary>
-sealed record CommitReport
-{
-    public static readonly CommitReport Empty = new();
-
-    /// <summary>Why the log could not be written or read.</summary>
-    public Failure? Failure { get; init; }
-
-    /// <summary>How the batch's entry was applied, and its version.</summary>
-    public (CommandReply Reply, ulong Index)? Applied { get; init; }
-
-    /// <summary>The result of the linearizable read that confirms a batch without changes.</summary>
-    public GrainVersionRead? Read { get; init; }
-}
-
 /// <summary>How a batch ended.</summary>
 /// <param name="Replacement">The response that replaces the results of its calls, or null if those count.</param>
 /// <param name="Ends">Why the activation must end, or null if it continues.</param>
@@ -71,7 +56,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
     /// <summary>Reads the record that an earlier attempt of a call has left, and returns null if the call must run.</summary>
     public async Task<CommitReport?> FindEarlierAttemptAsync(GrainRequest request)
     {
-        var report = ReportOf(await log.ReadVersionAsync(request.Session, request.Hash, Deadline).ConfigureAwait(false));
+        var report = CommitReport.Of(await log.ReadVersionAsync(request.Session, request.Hash, Deadline).ConfigureAwait(false));
         return report.Failure is null && report.Read?.Stored is null ? null : report;
     }
 
@@ -137,8 +122,6 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
             var records = single is null ? SessionRecords.Of(batch) : null;
             // Empty effects give the grain a new version, which keeps every other activation from acting on an outdated record.
             if (batch.Kind == BatchKind.Segments && records?.Calls.Count > 0) batch.Add(TurnResult.Nothing with { Effects = new TurnEffects() });
-            var session = single?.RecordedSession;
-            var hash = single?.Request.Hash ?? 0;
 
             if (!batch.TryBeginCommit())
             {
@@ -149,26 +132,36 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
                 LogStep(batch, "waits for its commit");
                 var entry = EntryOf(batch.Changes);
                 entry.Records = records;
-                Report(batch, ReportOf(await ProposeAsync(entry, session, hash, single?.Trace)));
-            }
-            else if (batch is { Kind: BatchKind.Group, Reached: > 0 } && log.Batches is { } batches && records is not null)
-            {
-                Report(batch, ReportOf(await batches.ReadAsync(records.Calls, Deadline)));
-            }
-            else if (!NeedsConfirmation(batch))
-            {
-                Report(batch, CommitReport.Empty);
+                Report(batch, CommitReport.Of(await ProposeAsync(entry, single?.RecordedSession, single?.Request.Hash ?? 0, single?.Trace)));
             }
             else
             {
-                LogStep(batch, "has changed nothing, and waits for its confirmation");
-                if (log is LocalGrainLog leader) leader.Replica.Read(new BatchConfirmation(this, leader, batch), Deadline);
-                else Report(batch, ReportOf(await log.ReadVersionAsync(session, hash, Deadline)));
+                await ConfirmAsync(batch, records?.Calls);
             }
         }
         catch (Exception e)
         {
             Fail(batch, e);
+        }
+    }
+
+    /// <summary>Every call without changes is confirmed here, unless a commit or its <see cref="CheckedCall.Confirmation"/> has done that.</summary>
+    async ValueTask ConfirmAsync(Batch batch, IReadOnlyList<BatchedCall>? records)
+    {
+        // The same read shows whether the calls of a group are new.
+        var isGroup = batch is { Kind: BatchKind.Group, Reached: > 0 } && batch.Calls.Any(call => call.NeedsConfirmation);
+        if (isGroup && records is not null && log.Batches is { } batches)
+        {
+            Report(batch, CommitReport.Of(await batches.ReadAsync(records, Deadline)));
+        }
+        else if (NeedsConfirmation(batch))
+        {
+            LogStep(batch, "has changed nothing, and waits for its confirmation");
+            log.Confirm(batch, this, Deadline);
+        }
+        else
+        {
+            Report(batch, CommitReport.Empty);
         }
     }
 
@@ -236,18 +229,6 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
     }
 
     Failure Lost(string why) => Failures.NotExecuted(ErrorCode.StaleEpoch, $"a batch of {activation.Address} did not commit: {why}");
-
-    static CommitReport ReportOf((GrainVersionRead Value, Failure? Failure) read) =>
-        new() { Failure = read.Failure, Read = read.Failure is null ? read.Value : null };
-
-    /// <summary>A batch without changes fails as its commit would if a call is not new.</summary>
-    static CommitReport ReportOf((BatchRead? Value, Failure? Failure) read) => read is ({ } found, null) && !found.AreNew.Contains(false)
-        ? new CommitReport { Read = found.Grain }
-        : new CommitReport { Failure = read.Failure ?? Keyspace.BatchedCalls.Conflict() };
-
-    static CommitReport ReportOf((CommandReply? Reply, Failure? Failure, ulong Index) commit) => commit.Reply is { Failure: null }
-        ? new CommitReport { Applied = (commit.Reply, commit.Index) }
-        : new CommitReport { Failure = commit.Reply?.Failure ?? commit.Failure };
 
     static BatchOutcome Failed(Failure failure) => new(CallResponse.Of(failure), EndsActivation(failure) ? failure.Message : null);
 

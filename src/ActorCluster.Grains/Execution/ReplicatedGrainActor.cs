@@ -343,7 +343,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             Mode = isWorkerInTransaction ? CallMode.Turn : request.Mode,
             Transaction = isWorkerInTransaction ? Services.Transactions.NewWorkerPart() : null,
             Timeout = request.Handler.Traits.Timeout ?? (isBackground ? BackgroundTimeoutOf(request.Handler) : null),
-            NeedsConfirmation = checksVersion && local?.IsConfirmed(_calls.Turns.Version, request.Handler) != true,
+            NeedsConfirmation = checksVersion && local?.IsConfirmed(_calls.Turns.Version, request.Handler, Grain.Form) != true,
             Cancellation = (local as ForwardedCall)?.Cancellation ?? default,
             Timer = timer,
             Retried = IsRetriedByRuntime(request) ? new(new RetriedWork(request.Hash | 1, Grain.Kind, Grain.Identity, request.MessageType)) : null,

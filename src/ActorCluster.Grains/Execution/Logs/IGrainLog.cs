@@ -50,6 +50,9 @@ interface IGrainLog
     /// <param name="hash">The request hash that a retry of the call must match.</param>
     /// <param name="deadline">Cancels the wait.</param>
     ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline);
+
+    /// <summary>Starts the confirmation of a batch without changes, whose result goes to the pipeline.</summary>
+    void Confirm(Batch batch, CommitPipeline pipeline, CancellationToken deadline) => _ = BatchConfirmation.RunAsync(pipeline, this, batch, deadline);
 }
 
 /// <summary>The part of a log that recognizes the duplicates among several calls.</summary>
@@ -107,6 +110,9 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
 
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
         replica.ReadSharedAsync(activation.Identity, machine => ReadVersion(machine, session, hash), continuesInline: true, deadline);
+
+    public void Confirm(Batch batch, CommitPipeline pipeline, CancellationToken deadline) =>
+        replica.Read(new BatchConfirmation(pipeline, this, batch), deadline);
 
     /// <summary>Does the work of a read once it is confirmed.</summary>
     public GrainVersionRead ReadVersion(PartitionStateMachine machine, SessionRef? session, ulong hash) =>

@@ -17,7 +17,7 @@ sealed class InMemoryLog(IGrainLog partition, InMemoryGrain grain) : IGrainLog
     public static IGrainLog For(ReplicatedGrain grain, IGrainLog partition) =>
         grain is InMemoryGrain { Form: GrainForm.InMemory } memory ? new InMemoryLog(partition, memory) : partition;
 
-    public bool NeedsConfirmation => !grain.SkipsQuorumCheck;
+    public bool NeedsConfirmation { get; } = !grain.SkipsQuorumCheck;
 
     public void Committed(TurnEffects effects) => partition.Committed(effects);
 

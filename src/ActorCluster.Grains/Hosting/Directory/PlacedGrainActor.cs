@@ -92,9 +92,9 @@ sealed class PlacedGrainActor(
     {
         // No call may overtake one in the mailbox.
         if (message is not CheckedCall call || !mailbox.IsIdle) return false;
-        link.Forward(call.Call, new ReplyTarget(call.Reply));
+        link.Forward(call.Call, new ReplyTarget(call.Reply), call);
         return true;
     }
 
-    void Forward(IContext context, GrainCall call) => link.Forward(call, ReplyTarget.Of(context));
+    void Forward(IContext context, GrainCall call) => link.Forward(call, ReplyTarget.Of(context), context.Message as CheckedCall);
 }

@@ -8,8 +8,8 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Grains.Actors;
 
 /// <summary>
-/// Sends a leader's requests to one activation on another node. The leader confirms a read-only call itself, so that the activation need not ask
-/// it. Calls still leave in the order of their arrival. This class is thread-safe.
+/// Sends a leader's requests to one activation on another node. A read waits here for its <see cref="EarlyConfirmation"/>,
+/// but calls still leave in the order of their arrival. This class is thread-safe.
 /// </summary>
 /// <param name="placed">The activation, which has its node.</param>
 /// <param name="execution">What this node knows about its planned changes, and its clock.</param>
@@ -30,31 +30,27 @@ sealed class PlacedLink(
     readonly Attachment _host = placed.Host ?? throw new ArgumentException("The activation has no node.", nameof(placed));
     readonly string _id = placed.Activation.Address.Id;
 
-    /// <summary>A version says nothing about the fields of an in-memory grain.</summary>
-    readonly bool _isDurable = !hosts.IsInMemory(placed.Activation.Kind);
-
     /// <summary>The reads that wait for their confirmation, and the calls behind them. Its lock orders all sends.</summary>
     readonly Queue<Attempt> _unsent = new();
 
     /// <summary>The calls that planned changes wait for. A slow handler outlasts several attempts. The same lock protects them.</summary>
     readonly Dictionary<CallKey, RunningCall> _running = [];
 
-    public void Forward(GrainCall call, ReplyTarget caller)
+    public void Forward(GrainCall call, ReplyTarget caller, CheckedCall? routed)
     {
         _activation.Used(execution.NowMs);
         var isRead = hosts.Catalog.Find(_activation.Kind)?.Find(call.MessageType) is { IsReadOnly: true };
-
-        // The activation must look up a retry's earlier reply, and a transaction confirms its reads when it commits.
-        var confirmsFirst = isRead && _isDurable && call.IsFirstOrdinaryAttempt;
         var patience = call.TimeLeftMs > 0 ? TimeSpan.FromMilliseconds(call.TimeLeftMs) : execution.Options.RequestTimeout;
-        var attempt = new Attempt(call, caller, execution.NowMs + (long)patience.TotalMilliseconds, isRead) { IsReady = !confirmsFirst };
+        var endsMs = execution.NowMs + (long)patience.TotalMilliseconds;
+        var attempt = new Attempt(call, caller, endsMs, isRead) { IsReady = routed?.Confirmation is null };
+        if (routed?.ConfirmedVersion is { } version) attempt.Request.ConfirmedVersion = version;
         lock (_unsent)
         {
             _unsent.Enqueue(attempt);
             SendReady();
         }
 
-        if (confirmsFirst) _ = ConfirmAsync(attempt);
+        if (routed?.Confirmation is { } confirmation) _ = SendAfterAsync(confirmation, attempt);
     }
 
     /// <summary>Forwards the request, because only the hosting node knows whether the grain's turns and timers allow it to be unloaded.</summary>
@@ -67,12 +63,12 @@ sealed class PlacedLink(
         ReplyOf(await AskAsync(new PlacedGrain { Unload = unload }, execution.Options.ActivationTimeout)).Failure;
 
     /// <summary>After a failure, the activation confirms the read itself, and ends if it was superseded.</summary>
-    async Task ConfirmAsync(Attempt read)
+    async Task SendAfterAsync(Task<(ulong Version, Failure? Failure)> confirmation, Attempt read)
     {
         try
         {
-            var (confirmed, failure) = await placed.Log.ReadVersionAsync(session: null, hash: 0, execution.Deadlines.After(TimeLeftOf(read)));
-            if (failure is null) read.Request.ConfirmedVersion = confirmed.Version;
+            var (version, failure) = await confirmation;
+            if (failure is null) read.Request.ConfirmedVersion = version;
         }
         finally
         {

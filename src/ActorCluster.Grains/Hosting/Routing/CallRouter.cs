@@ -41,20 +41,30 @@ sealed class CallRouter(
         var isRemote = attempt.From is { } from && from.Address != system.Address;
         // A handler may run for longer than the request timeout, so only the caller's deadline applies.
         attempt.Deadline = _dispatcher.Deadline(TimeSpan.FromMilliseconds(attempt.TimeLeftMs));
-        if (attempt.Calls is { ConfirmsFirst: true })
+        var active = directory.Find(request.Kind, request.Identity, admission.Term);
+        var confirmsFirst = attempt.Calls is { ConfirmsFirst: true };
+        var isRemoteRead = !confirmsFirst && EarlyConfirmation.IsRemoteRead(request, active, hosts);
+        var confirmation = confirmsFirst || isRemoteRead
+            ? EarlyConfirmation.StartAsync(admission.Replica, request, continuesInline: isRemote || isRemoteRead, attempt.Deadline)
+            : default;
+
+        // A write could overtake a read that waited here.
+        if (isRemoteRead) attempt.Confirmation = confirmation.AsTask();
+        if (confirmsFirst)
         {
-            var (version, unconfirmed) = await ReadVersionAsync(admission.Replica, request, isRemote, attempt.Deadline);
+            var (version, unconfirmed) = await confirmation;
             if (unconfirmed is not null) return Fail(unconfirmed);
 
             attempt.ConfirmedVersion = version;
             // The confirmation may belong to a later term, in which the activations of this one have ended.
             admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
             if (admission.IsRejected) return Fail(admission.Failure);
+
+            active = directory.Find(request.Kind, request.Identity, admission.Term);
         }
 
         if (losses.Admit(request, out var claim) is { } suspected) return Fail(suspected);
         attempt.Claim = claim;
-        var active = directory.Find(request.Kind, request.Identity, admission.Term);
         var isReplicated = active is not null || finder.IsReplicated(request.Kind);
         attempt.Activation = active?.Pid;
         if (attempt.Activation is null && await ActivateAsync(attempt, isReplicated, admission.Term, admission.Partition) is { } rejection)
@@ -130,10 +140,6 @@ sealed class CallRouter(
         if (request.Call is not { IsFirstOrdinaryAttempt: true, Session: { } session }) return null;
         return replica.CheckSession(session.SessionId) is { } expired && !hosts.IsInMemory(request.Kind) ? expired : null;
     }
-
-    static ValueTask<(ulong Version, Failure? Failure)> ReadVersionAsync(
-        PartitionReplica replica, CallGrain request, bool continuesInline, CancellationToken deadline) => replica.ReadSharedAsync(
-            request.Identity, m => m.Part<GrainStatePart>().Find(request.Kind, request.Identity).ConfirmedVersion, continuesInline, deadline);
 
     /// <summary>Has the host find or create a local activation. Returns null if the attempt now has one, and otherwise its final reply.</summary>
     async ValueTask<GrainReply?> ActivateAsync(CallAttempt attempt, bool isReplicated, ulong term, PartitionView partition)

@@ -22,8 +22,7 @@ sealed class KindCalls(string kind, NodeContext node, GrainKinds kinds, KindHost
     /// <summary>
     /// Whether a call is confirmed before it runs instead of after. An in-memory grain cannot undo a call, and its next call need not wait then.
     /// </summary>
-    public bool ConfirmsFirst { get; } = kinds.Contains(kind) && kinds.PrototypeOf(kind) is InMemoryGrain { SkipsQuorumCheck: false }
-        && kinds.OptionsOf(kind).Placement is null;
+    public bool ConfirmsFirst { get; } = kinds.Contains(kind) && kinds.PrototypeOf(kind) is InMemoryGrain { SkipsQuorumCheck: false };
 
     /// <summary>Admits a call, or returns the reason for rejecting it.</summary>
     public Failure? Begin(GrainCall call)

@@ -64,6 +64,7 @@ static class Manifests
         Aliases = { method.Keys.Skip(1).Select(key => $"/{key.Namespace}.{key.Contract}/{key.Method}") },
         OtherKinds = { kinds.OtherKindsOf(kind, method.Shape).Order(StringComparer.Ordinal) },
         IsReadOnly = method.IsReadOnly,
+        IsGetter = kinds.FindMethod(kind, method.Key)?.IsGetter == true,
         TimeoutMs = (ulong)Math.Ceiling(kinds.FindMethod(kind, method.Key)?.Traits.Timeout?.TotalMilliseconds ?? 0),
         StartsTransaction = kinds.FindMethod(kind, method.Key)?.Traits.Transaction is TransactionOption.Create or TransactionOption.CreateOrJoin,
         TopicShards = (uint)(method.Shape.Topic?.Shards ?? 0),

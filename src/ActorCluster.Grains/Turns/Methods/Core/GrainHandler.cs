@@ -24,6 +24,11 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     /// <summary>Whether the handler changes nothing, so that it may run while another turn waits.</summary>
     public bool IsReadOnly { get => field || Traits.IsReadOnly; init; }
 
+    /// <summary>Whether the handler is one of the <see cref="PureGetters"/>. That does not affect its order among other calls.</summary>
+    public bool IsGetter { get; init; }
+
+    public bool OnlyReads => IsReadOnly || IsGetter;
+
     public bool MayAwait => Run is null && !NeverAwaits;
 
     /// <summary>Whether <see cref="RunAsync"/> is known not to use its token.</summary>

@@ -33,6 +33,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         {
             RunAsync = InterfaceCall.For(isGetter ? UncopiedState.For(call, IsScalar(typeof(TReply))) : call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
+            IsGetter = isGetter,
             IsReadOnly = method.IsReadOnly,
             IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),
             HasScalarArguments = codec.Method.Parameters.All(parameter => IsScalar(parameter.Type)),
