@@ -85,11 +85,11 @@ public static class GrainFormat
     }
 
     /// <exception cref="InvalidDataException">The bytes are not JSON of the type.</exception>
-    internal static Decoded Decode(GraphSerializer serializer, Type type, ByteString bytes)
+    internal static Decoded Decode(GraphSerializer serializer, Type type, ByteString bytes, Outline? outline = null)
     {
         try
         {
-            return serializer.Decode(type, bytes.Memory);
+            return serializer.Decode(type, bytes.Memory, outline);
         }
         catch (JsonException e)
         {

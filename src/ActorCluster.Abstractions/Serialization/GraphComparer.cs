@@ -11,6 +11,7 @@ sealed class GraphComparer(CodecCatalog catalog, WalkFindings findings)
     GraphPath _path;
     string _reason = "";
     int _trials;
+    int _nextPart;
     Type _root = typeof(object);
 
     /// <summary>The objects that have caches, by path. It is set only in the comparer that walks the previous value.</summary>
@@ -18,6 +19,9 @@ sealed class GraphComparer(CodecCatalog catalog, WalkFindings findings)
     Dictionary<string, object>? _previousOwners;
 
     public WalkFindings Findings => findings;
+
+    /// <summary>Gets the plain parts of the original, in the order of the walk.</summary>
+    public PlainPart[] Parts { get; init; } = [];
 
     /// <summary>Gets the function that returns a new copy of the value that the original replaces, or null if there is none.</summary>
     public Func<object?>? Previous { get; init; }
@@ -48,6 +52,7 @@ sealed class GraphComparer(CodecCatalog catalog, WalkFindings findings)
     /// <summary>Compares two values inside the current one. After a difference, the path stays at its location.</summary>
     public bool Same(Step step, Codec codec, object? original, object? copy)
     {
+        if (AreNextPart(codec, original, copy)) return true;
         _path.Push(step);
         if (!Same(codec, original, copy)) return false;
         _path.Pop();
@@ -99,6 +104,16 @@ sealed class GraphComparer(CodecCatalog catalog, WalkFindings findings)
         catalog.Purpose != Purpose.State || Subscriptions.FindLost(events, original, copy, findings.Seen) is not { } lost
         || Differs(lost.Name, "event handlers are not stored, and no constructor or setter attaches this one again. "
             + "Attach it in IJsonOnDeserialized.OnDeserialized too, or detach it before the turn ends.");
+
+    /// <summary>The copy is compared too, because a constructor or a setter of its owner may have changed it.</summary>
+    bool AreNextPart(Codec codec, object? original, object? copy)
+    {
+        if (_nextPart == Parts.Length || _trials > 0) return false;
+        var (part, plan, _, _) = Parts[_nextPart];
+        if (plan.Type != codec.Type || !plan.SameObject(original, part, findings)) return false;
+        _nextPart++;
+        return plan.SameObject(copy, part, WalkFindings.Untracked);
+    }
 
     object? PreviousOwner(object original)
     {

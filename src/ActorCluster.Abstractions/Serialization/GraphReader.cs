@@ -15,9 +15,16 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     Dictionary<string, JsonElement>? _notes;
     int _notesDepth;
     Origin? _origin = unknown?.Root;
+    int _unknownCount;
+
+    /// <summary>Gets what supplies plain members and elements, or null if the codecs read everything.</summary>
+    public PartReader? Parts { get; init; }
+
+    /// <inheritdoc cref="UnknownProperties.Types"/>
+    public HashSet<Type> TypesWithUnknown => field ??= unknown?.Types ?? [];
 
     /// <summary>Gets whether an object had a property that its type does not declare.</summary>
-    public bool FoundUnknown { get; private set; }
+    public bool FoundUnknown => _unknownCount > 0;
 
     /// <summary>Gets or sets the description of a property in a message that appears to have another name in this version, or null.</summary>
     public string? Renamed { get; set; }
@@ -45,7 +52,7 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     public object? ReadElement(Step step, Codec codec, JsonElement json)
     {
         _path.Push(step);
-        var value = ReadChild(step, codec, json, null);
+        var value = TryReadPart(Parts is null || unknown is not null ? null : codec.ElementPlan, json) ?? ReadChild(step, codec, json, null);
         _path.Pop();
         return value;
     }
@@ -75,8 +82,10 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
         if (json.ValueKind == JsonValueKind.Undefined && catalog.Purpose == Purpose.TableItem)
             json = member.WhenAbsent(Note(Metadata.AbsentNote), hasNotes: _notes is not null);
         var found = json.ValueKind != JsonValueKind.Undefined;
+        var hasOwnCodec = codec is null || codec == member.Codec;
         value = null;
-        if (found && member.IsIgnoredByJsonSerializer && catalog.Purpose != Purpose.Message)
+        if (found && Parts is not null && hasOwnCodec && TryReadPart(member.Plan, json) is { } part) value = part;
+        else if (found && member.IsIgnoredByJsonSerializer && catalog.Purpose != Purpose.Message)
             found = TryReadOutputOnly(step, codec ?? member.Codec, json, member.Template, out value);
         else if (found) value = ReadChild(step, codec ?? member.Codec, json, member.Template);
         else if (member.IsRequired) throw new JsonException("the required property is missing.");
@@ -97,7 +106,7 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     /// <summary>Reads a value at the current location.</summary>
     public object? Read(Codec codec, JsonElement json, object? initial)
     {
-        if (json.ValueKind != JsonValueKind.Null) return codec.Read(this, json, initial);
+        if (json.ValueKind != JsonValueKind.Null) return ReadValue(codec, json, initial);
         if (Note(Metadata.AncestorNote) is not { } note) return codec.ReadNull(this, json);
         var levels = int.Parse(note, NumberStyles.None, CultureInfo.InvariantCulture);
         var ancestor = levels < _enclosing.Count ? _enclosing[^(levels + 1)] : null;
@@ -133,7 +142,7 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     /// <summary>Keeps a property that the current object's type does not declare.</summary>
     public void KeepUnknown(JsonProperty property)
     {
-        FoundUnknown = true;
+        _unknownCount++;
         if (_origin is not null) (_origin.Unknown ??= []).Add(new(property.Name, JsonMarshal.GetRawUtf8Value(property.Value).ToArray()));
     }
 
@@ -156,6 +165,20 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
         var value = Read(codec, json, initial);
         _origin = parent;
         parent.Add(step, unknown!.Record(origin, value));
+        return value;
+    }
+
+    object? TryReadPart(Plan? plan, JsonElement json) => plan is null ? null : Parts!.TryRead(plan, json, mayParse: _notes is null);
+
+    object? ReadValue(Codec codec, JsonElement json, object? initial)
+    {
+        var before = _unknownCount;
+        var value = codec.Read(this, json, initial);
+        if (_unknownCount == before || catalog.Purpose != Purpose.State) return value;
+
+        // Another member may declare the same class through an unrelated interface.
+        TypesWithUnknown.Add(codec.Underlying.Type);
+        if (value is not null) TypesWithUnknown.Add(value.GetType());
         return value;
     }
 

@@ -16,22 +16,6 @@ enum Purpose
     TableItem,
 }
 
-/// <summary>A deserialized value, with the properties that its types do not declare (null if there are none).</summary>
-readonly record struct Decoded(object? Value, UnknownProperties? Unknown)
-{
-    /// <inheritdoc cref="GraphReader.Renamed"/>
-    public string? Renamed { get; init; }
-
-    /// <inheritdoc cref="GraphReader.Generated"/>
-    public string? Generated { get; init; }
-
-    /// <summary>Gets the plan that can copy the value, or null if the value is not plain.</summary>
-    public Plan? Plan { get; init; }
-
-    /// <summary>Gets the JSON of its innermost objects, if a plan has written it as a state.</summary>
-    public WrittenObjects? Written { get; init; }
-}
-
 /// <summary>
 /// Converts object graphs to JSON and back without loss, or throws. Names, converters and attributes come from the contracts of System.Text.Json. The
 /// JSON is what <see cref="JsonSerializer"/> writes, plus the members that it skips and the metadata that <see cref="Metadata"/> describes.
@@ -81,34 +65,31 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     {
         var catalog = Catalog;
         if (UsesPlans && unknown is null && !isOutputOnly && catalog.Plans.TryEncode(type, value) is { } planned) return planned;
-        var walk = new WalkFindings { IsOutputOnly = isOutputOnly, TracksAllObjects = unknown is not null };
-        var json = Pass(catalog, type, value, walk, null);
-        walk.ReleaseIndex();
+        var walk = new WalkFindings { IsOutputOnly = isOutputOnly, Unknown = unknown };
+        var encoded = Pass(catalog, type, value, walk, null);
+        walk.Complete(keepsObjects: true);
         walk.Views?.Report(type, walk.Seen);
+        if (encoded is not null) return encoded;
 
-        // Only a complete pass shows which objects occur twice, and which of the objects that were read still exist.
-        if (walk.Shared is not null || unknown is not null)
-        {
-            walk.IsComplete = true;
-            walk.Computed = null;
-            json = Pass(catalog, type, value, walk, unknown is null ? null : new OriginMatcher(unknown, walk.Seen));
-        }
-
-        return new Encoded(type, value, json, walk);
+        walk.Computed = null;
+        return Pass(catalog, type, value, walk, unknown is null ? null : new OriginMatcher(unknown, unknown.Among(walk.Objects)))!;
     }
 
     /// <summary>Deserializes a value and collects its unknown properties.</summary>
+    /// <param name="type">The declared type.</param>
+    /// <param name="json">The JSON.</param>
+    /// <param name="outline">Its outline, or null.</param>
     /// <exception cref="JsonException">The JSON is malformed or does not fit the type.</exception>
-    public Decoded Decode(Type type, ReadOnlyMemory<byte> json)
+    public Decoded Decode(Type type, ReadOnlyMemory<byte> json, Outline? outline = null)
     {
         if (IsPrimitive(type) && PrimitiveJson.TryRead(type, json.Span) is { } primitive) return new(primitive, null);
         var catalog = Catalog;
         using var trailer = WhitespaceTrailer.Read(json.Span);
-        if (UsesPlans && trailer is null && catalog.Plans.TryDecode(type, json.Span) is { } planned) return planned;
+        if (UsesPlans && outline is null && trailer is null && catalog.Plans.TryDecode(type, json.Span) is { } planned) return planned;
         _decoding++;
         try
         {
-            return DecodeGraph(catalog, type, json, trailer);
+            return (outline is null ? null : TryDecode(catalog, type, outline, trailer)) ?? DecodeGraph(catalog, type, json, trailer);
         }
         finally
         {
@@ -116,17 +97,34 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         }
     }
 
+    static Decoded? TryDecode(CodecCatalog catalog, Type type, Outline outline, JsonDocument? trailer)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(outline.Json, catalog.DocumentOptions);
+            var unknown = outline.HasUnknown ? new UnknownProperties() : null;
+            var reader = new GraphReader(catalog, unknown) { Parts = new PartReader(catalog, outline, unknown: null) };
+            var value = reader.ReadRoot(type, document.RootElement, trailer?.RootElement);
+            if (!reader.Parts.HasCopiedAll || reader.FoundUnknown != outline.HasUnknown) return null;
+            return new Decoded(value, unknown) { Renamed = reader.Renamed, Generated = reader.Generated, Outline = outline };
+        }
+        catch (JsonException)
+        {
+            return null; // The whole JSON decides whether that is an error.
+        }
+    }
+
     Decoded DecodeGraph(CodecCatalog catalog, Type type, ReadOnlyMemory<byte> json, JsonDocument? trailer)
     {
         using var document = JsonDocument.Parse(json, catalog.DocumentOptions);
-        var reader = new GraphReader(catalog, null);
+        var reader = NewReader(catalog, unknown: null);
         var value = reader.ReadRoot(type, document.RootElement, trailer?.RootElement);
         var decoded = new Decoded(value, null) { Renamed = reader.Renamed, Generated = reader.Generated };
         if (!reader.FoundUnknown || purpose == Purpose.Message) return decoded;
 
         // Recording where every object came from is expensive, so only documents with unknown properties pay for it.
-        var unknown = new UnknownProperties();
-        value = new GraphReader(catalog, unknown).ReadRoot(type, document.RootElement, trailer?.RootElement);
+        var unknown = new UnknownProperties { Types = reader.TypesWithUnknown };
+        value = NewReader(catalog, unknown).ReadRoot(type, document.RootElement, trailer?.RootElement);
         return decoded with { Value = value, Unknown = unknown };
     }
 
@@ -139,19 +137,21 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     public Decoded Verify(Encoded encoded, ReadOnlyMemory<byte> stored, Func<object?>? previous = null)
     {
         if (encoded.Copy is { } planned) return planned;
+        var outline = stored.Span == encoded.Json ? encoded.Outline : null;
         Decoded copy;
         try
         {
-            copy = Decode(encoded.Type, stored);
+            copy = Decode(encoded.Type, stored, outline);
         }
         catch (JsonException e)
         {
             throw new NotSupportedException($"{TypeNames.Display(encoded.Type)} cannot be read back after it was serialized. {e.Message}", e);
         }
 
-        var comparer = new GraphComparer(Catalog, encoded.Findings) { Previous = previous };
+        var comparer = new GraphComparer(Catalog, encoded.Findings) { Previous = previous, Parts = outline?.Parts ?? [] };
         comparer.Require(encoded.Type, encoded.Value, copy.Value);
-        return comparer.HasFilledCaches ? Decode(encoded.Type, stored) : copy;
+        if (comparer.HasFilledCaches) copy = Decode(encoded.Type, stored, outline);
+        return copy with { Written = encoded.Written };
     }
 
     /// <summary>Returns whether two values differ at most in private fields that no public member shows, such as a cache.</summary>
@@ -169,35 +169,19 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
 
     bool IsPrimitive(Type type) => PrimitiveJson.Covers(type) && Catalog.HasDefaultPrimitives;
 
-    static byte[] Pass(CodecCatalog catalog, Type type, object? value, WalkFindings walk, OriginMatcher? origins)
+    GraphReader NewReader(CodecCatalog catalog, UnknownProperties? unknown) =>
+        new(catalog, unknown) { Parts = UsesPlans ? new PartReader(catalog, outline: null, unknown) : null };
+
+    /// <summary>Returns null if the graph needs a second pass.</summary>
+    Encoded? Pass(CodecCatalog catalog, Type type, object? value, WalkFindings walk, OriginMatcher? origins)
     {
         using var output = JsonOutput.Rent(catalog.WriterOptions);
-        var notes = new GraphWriter(catalog, output.Json, walk, origins).WriteRoot(type, value);
+        using var parts = UsesPlans && !walk.IsOutputOnly ? new PartWriter(catalog, walk) : null;
+        var notes = new GraphWriter(catalog, output.Json, walk, origins) { Parts = parts }.WriteRoot(type, value);
+        if (walk.NeedsSecondPass) return null;
+
         output.Json.Flush();
         if (notes is not null && !walk.IsOutputOnly) output.Write(WhitespaceTrailer.Encode(notes));
-        return output.ToArray();
-    }
-}
-
-/// <summary>A value, its JSON, and what the writer learned about its graph.</summary>
-sealed record Encoded(Type Type, object? Value, byte[] Json, WalkFindings Findings)
-{
-    /// <summary>Gets the value that reading the JSON would return, if a plan has written it.</summary>
-    public Decoded? Copy { get; init; }
-
-    /// <summary>Returns the JSON without computed properties, whose values can change without the data. It is only for comparisons.</summary>
-    public byte[] StoredMembers()
-    {
-        if (Findings.Computed is null) return Json;
-        var stored = new List<byte>(Json.Length);
-        var position = 0;
-        foreach (var computed in Findings.Computed)
-        {
-            if (computed.Start.Value > position) stored.AddRange(Json.AsSpan(position..computed.Start));
-            position = computed.End.Value;
-        }
-
-        stored.AddRange(Json.AsSpan(position));
-        return [.. stored];
+        return parts?.Complete(type, value, output.Flush()) ?? new Encoded(type, value, output.ToArray(), walk);
     }
 }

@@ -14,6 +14,9 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     JsonObject? _notes;
     int _notesDepth;
 
+    /// <summary>The depth of the path at the outermost shared value that is being written. A reader skips its later occurrences.</summary>
+    int _sharedDepth = int.MaxValue;
+
     /// <summary>The name of the innermost member that is being written.</summary>
     string _member = "at the root";
 
@@ -22,7 +25,15 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     public WalkFindings Findings => findings;
 
     /// <summary>Gets the number of bytes written so far.</summary>
-    public int Position => (int)json.BytesCommitted + json.BytesPending;
+    public int Position => Offset.Position + (int)json.BytesCommitted + json.BytesPending;
+
+    public int Depth => Offset.Depth + json.CurrentDepth;
+
+    /// <summary>Gets or sets where the output will stand in that of another writer.</summary>
+    public (int Position, int Depth) Offset { get; set; }
+
+    /// <summary>Gets what writes plain members and elements, or null if the codecs write everything.</summary>
+    public PartWriter? Parts { get; init; }
 
     public Purpose Purpose => catalog.Purpose;
 
@@ -40,7 +51,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     /// <summary>Gets whether the innermost object has one of the <see cref="LibraryContracts"/>.</summary>
     public bool IsInLibraryContract => _enclosing.Count > 0 && LibraryContracts.Covers(_enclosing[^1].GetType());
 
-    public GetterSandbox Getters => field ??= new(findings);
+    public GetterSandbox Getters => field ??= new(findings, usesPlans: Parts is not null);
 
     /// <summary>Gets the source of unknown properties, or null if there are none.</summary>
     public OriginMatcher? Origins => origins;
@@ -66,7 +77,11 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     {
         _path.Push(step);
         if (originalKey is not null) Note(Metadata.KeyNote, originalKey);
-        Write(codec, value, null, origin);
+
+        // The origins of a collection's elements must be complete, because their positions count.
+        var plan = AllowsPart() && findings.Unknown is null ? codec.ElementPlan : null;
+        var comma = step is { Name: null, Index: > 0 } ? 1 : 0;
+        if (!TryWritePart(plan, value, Position + comma)) Write(codec, value, null, origin);
         _path.Pop();
     }
 
@@ -82,7 +97,8 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         if (!member.Omits(owner, value))
         {
             json.WritePropertyName(member.EncodedName);
-            Write(member.Codec, value, member.Template, origin?.Named?.GetValueOrDefault(member.Name));
+            if (!TryWritePart(AllowsPart() ? member.Plan : null, value, Position))
+                Write(member.Codec, value, member.Template, origin?.Named?.GetValueOrDefault(member.Name));
             if (_notes is null) member.FieldNote?.Write(json);
             else if (member.NotesField) Note(Metadata.FieldNote, member.FieldName!);
         }
@@ -126,14 +142,14 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     /// <summary>Checks the limits before an object or an array starts.</summary>
     public void CheckLimits()
     {
-        if (json.CurrentDepth >= catalog.MaxDepth)
+        if (Depth >= catalog.MaxDepth)
         {
             throw new NotSupportedException(
                 $"it is nested more than {catalog.MaxDepth} levels deep, or is part of a cycle. "
                 + "Keep the objects in a list and refer to them by key.");
         }
 
-        if (json.BytesCommitted > MaxBytes)
+        if (Offset.Position + json.BytesCommitted > MaxBytes)
         {
             throw new NotSupportedException(
                 $"the JSON exceeds {MaxBytes >> 20} MiB. If many objects refer to each other, keep them in a list and refer to them by key.");
@@ -160,6 +176,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
             return false;
         }
 
+        if (number > 0) _sharedDepth = Math.Min(_sharedDepth, _path.Depth);
         return true;
     }
 
@@ -198,4 +215,14 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         json.WriteEndObject();
         _enclosing.Pop();
     }
+
+    /// <summary>Returns whether the value at a new location may be a part, and notes when the pass has left a shared value.</summary>
+    bool AllowsPart()
+    {
+        if (_path.Depth > _sharedDepth) return false;
+        _sharedDepth = int.MaxValue;
+        return Parts is not null;
+    }
+
+    bool TryWritePart(Plan? plan, object? value, int start) => plan is not null && value is not null && Parts!.TryWrite(this, plan, value, start);
 }

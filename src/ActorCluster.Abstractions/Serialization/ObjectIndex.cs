@@ -21,6 +21,12 @@ struct ObjectIndex
         return true;
     }
 
+    /// <summary>Forgets all but the first objects of a list. No probe passes over a later object, so the last one can always be removed.</summary>
+    public readonly void Truncate(ReadOnlySpan<object> list, int count)
+    {
+        for (var i = list.Length - 1; _slots is not null && i >= count; i--) SlotOf(list, list[i]) = 0;
+    }
+
     public void Release()
     {
         if (_slots is not { } slots) return;

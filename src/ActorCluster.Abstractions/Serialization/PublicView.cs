@@ -24,7 +24,6 @@ static class PublicView
         using var output = JsonOutput.Rent(catalog.WriterOptions);
         var walk = new WalkFindings { IsOutputOnly = true };
         new GraphWriter(catalog, output.Json, walk, null) { IsPublicOnly = true, Computed = computed }.WriteRoot(type, value);
-        output.Json.Flush();
         return output.ToArray();
     }
 

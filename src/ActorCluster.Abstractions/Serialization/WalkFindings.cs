@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace ActorCluster.Serialization;
 
 /// <summary>What the first pass over an object graph learns, for the second pass and for the comparison.</summary>
@@ -8,25 +6,34 @@ sealed class WalkFindings
     /// <summary>Up to this number of objects, a linear search is faster than giving each a hash code.</summary>
     const int FewObjects = 64;
 
-    /// <summary>The first object, which is often the only one. The list holds the later ones.</summary>
-    object? _first;
-
-    List<object>? _later;
+    PooledList<object> _objects;
     ObjectIndex _index;
     HashSet<object>? _seen;
     Unusual? _unusual;
 
     /// <summary>Gets the findings of a walk that compares only values, and ignores which objects occur twice.</summary>
-    public static WalkFindings Untracked { get; } = new();
+    public static WalkFindings Untracked { get; } = new() { IsComplete = true };
 
     /// <summary>Gets whether the JSON is never read back as the same type.</summary>
     public bool IsOutputOnly { get; init; }
 
     /// <summary>Gets whether <see cref="Seen"/> also includes objects without an identity.</summary>
-    public bool TracksAllObjects { get; init; }
+    public bool TracksAllObjects => Unknown is not null;
 
-    /// <summary>Gets or sets whether the first pass has ended.</summary>
-    public bool IsComplete { get; set; }
+    /// <summary>Gets the unknown properties that the graph was read with, or null.</summary>
+    public UnknownProperties? Unknown { get; init; }
+
+    /// <summary>Gets the objects of <see cref="Seen"/> in the order of the walk.</summary>
+    public ReadOnlySpan<object> Objects => _objects.Items;
+
+    /// <summary>Gets whether the first pass has ended.</summary>
+    public bool IsComplete { get; private set; }
+
+    /// <summary>
+    /// Gets whether the output of this pass will be discarded. Only a complete pass shows which objects occur twice, and which of the objects that
+    /// were read still exist.
+    /// </summary>
+    public bool NeedsSecondPass => !IsComplete && (Shared is not null || Unknown is not null);
 
     /// <summary>Gets or sets whether an object refers to an object that encloses it.</summary>
     public bool HasCycles { get; set; }
@@ -54,31 +61,40 @@ sealed class WalkFindings
 
     Unusual Rare => _unusual ??= new();
 
-    /// <summary>Adds an object to <see cref="Seen"/>, and returns false if it has occurred before.</summary>
+    /// <summary>Adds an object to <see cref="Seen"/>, and returns false if it is known to occur twice.</summary>
     public bool Add(object value)
     {
-        if (this == Untracked) return true;
-        if (_seen is not null) return _seen.Add(value);
-        if (_first is null)
-        {
-            _first = value;
-            return true;
-        }
-
-        if (_first == value || !IsNew(value, _later ??= [])) return false;
-
-        // Most values have very few objects. The others skip two steps of growth.
-        if (_later.Count == 4) _later.Capacity = FewObjects / 2;
-        _later.Add(value);
+        if (IsComplete) return Shared?.ContainsKey(value) != true;
+        if (!IsNew(value)) return false;
+        _objects.Add(value);
+        _seen?.Add(value);
         return true;
     }
 
-    /// <summary>Returns the pooled memory that finds objects that occur twice. A later <see cref="Add"/> rents it again.</summary>
-    public void ReleaseIndex() => _index.Release();
-
-    bool IsNew(object value, List<object> later)
+    /// <summary>Forgets all but the first objects, so that the walk can visit the others again.</summary>
+    public void Truncate(int count)
     {
-        var earlier = CollectionsMarshal.AsSpan(later);
+        if (count == _objects.Count) return;
+        if (count < FewObjects) _index.Release();
+        else _index.Truncate(Objects, count);
+        _objects.Truncate(count);
+        _seen = null;
+    }
+
+    /// <summary>Ends the first pass, and returns its pooled memory.</summary>
+    /// <param name="keepsObjects">Whether <see cref="Seen"/> may still be needed.</param>
+    public void Complete(bool keepsObjects)
+    {
+        if (IsComplete) return;
+        IsComplete = true;
+        _index.Release();
+        if (keepsObjects) _objects.Keep();
+        else _objects.Release();
+    }
+
+    bool IsNew(object value)
+    {
+        var earlier = Objects;
         if (earlier.Length >= FewObjects) return _index.TryAppend(earlier, value);
         foreach (var other in earlier)
             if (other == value) return false;
@@ -87,10 +103,8 @@ sealed class WalkFindings
 
     HashSet<object> Collect()
     {
-        ReleaseIndex();
-        var seen = new HashSet<object>(1 + (_later?.Count ?? 0), ReferenceEqualityComparer.Instance);
-        if (_first is not null) seen.Add(_first);
-        foreach (var later in CollectionsMarshal.AsSpan(_later)) seen.Add(later);
+        var seen = new HashSet<object>(_objects.Count, ReferenceEqualityComparer.Instance);
+        foreach (var value in Objects) seen.Add(value);
         return seen;
     }
 

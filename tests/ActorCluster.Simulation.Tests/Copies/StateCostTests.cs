@@ -67,6 +67,32 @@ public sealed class StateWithLocalTime : ReceiptsState<Receipt>
     public override void Touch(IReceipts other) => Changed = new DateTime(2026, 1, 1, 12, 0, 0, DateTimeKind.Local);
 }
 
+public sealed class StateWithObject : ReceiptsState<Receipt>
+{
+    public object? Tag { get; set; } = 1;
+}
+
+public sealed class StateWithSetter : ReceiptsState<Receipt>
+{
+    public string Name { get; set => field = value.Trim(); } = "";
+}
+
+public sealed class StateWithNaN : ReceiptsState<Receipt>
+{
+    public double Average = double.NaN;
+}
+
+public sealed class StateWithShared : ReceiptsState<Receipt>
+{
+    public Receipt? Last { get; set; }
+
+    public override void Touch(IReceipts other) => Last = Receipts[^1];
+}
+
+public sealed record OptionalReceipt(Guid Id, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Sku, int Quantity);
+
+public sealed record LinkedReceipt(Guid Id, Uri Sku, int Quantity);
+
 public sealed class ReceiptsGrain<TState, TReceipt>(Func<int, TReceipt> create) : Grain<TState>, IReceipts
     where TState : ReceiptsState<TReceipt>, new()
 {
@@ -94,7 +120,8 @@ public sealed class StateCostTests : RuleTest
 {
     const int Calls = 40;
 
-    static readonly string[] Unusual = ["ignored", "derived", "reference", "local-time", "checked"];
+    static readonly string[] Unusual =
+        ["ignored", "derived", "reference", "local-time", "checked", "optional", "converted", "object", "setter", "nan", "unknown", "shared"];
 
     readonly ITestOutputHelper _output;
 
@@ -110,12 +137,19 @@ public sealed class StateCostTests : RuleTest
     public void One_everyday_member_adds_little_to_what_a_call_allocates(int records) => Run(AddKinds, async () =>
     {
         var plain = await BytesOfAsync("receipts", records);
+        List<string> expensive = [];
         foreach (var kind in Unusual)
         {
             var (write, read) = await BytesOfAsync(kind, records);
-            Assert.True(write <= 1.3 * plain.Write && read <= 1.3 * plain.Read, $"{kind} allocates {(write, read)} instead of {plain}");
+            if (write > 1.3 * plain.Write || read > 1.3 * plain.Read) expensive.Add($"{kind} allocates {(write, read)} instead of {plain}");
         }
+
+        Assert.True(expensive.Count == 0, string.Join('\n', expensive));
     });
+
+    [Fact]
+    public void Replacing_one_of_a_thousand_records_stays_within_its_budget() =>
+        Run(AddKinds, async () => Assert.InRange((await BytesOfAsync("receipts", records: 1_000)).Write, 0, 200_000));
 
     static GrainKinds AddKinds(GrainKinds kinds) => kinds
         .Add("receipts", () => new ReceiptsGrain<ReceiptsState<Receipt>, Receipt>(NewReceipt))
@@ -123,6 +157,13 @@ public sealed class StateCostTests : RuleTest
         .Add("derived", () => new ReceiptsGrain<StateWithDerived, Receipt>(NewReceipt))
         .Add("reference", () => new ReceiptsGrain<StateWithReference, Receipt>(NewReceipt))
         .Add("local-time", () => new ReceiptsGrain<StateWithLocalTime, Receipt>(NewReceipt))
+        .Add("object", () => new ReceiptsGrain<StateWithObject, Receipt>(NewReceipt))
+        .Add("setter", () => new ReceiptsGrain<StateWithSetter, Receipt>(NewReceipt))
+        .Add("nan", () => new ReceiptsGrain<StateWithNaN, Receipt>(NewReceipt))
+        .Add("shared", () => new ReceiptsGrain<StateWithShared, Receipt>(NewReceipt))
+        .Add("unknown", () => new ReceiptsGrain<StateWithUnknown, Receipt>(NewReceipt))
+        .Add("optional", () => new ReceiptsGrain<ReceiptsState<OptionalReceipt>, OptionalReceipt>(number => new(Guid.Empty, "sku-1234", number)))
+        .Add("converted", () => new ReceiptsGrain<ReceiptsState<LinkedReceipt>, LinkedReceipt>(number => new(Guid.Empty, new("urn:1234"), number)))
         .Add("checked", () => new ReceiptsGrain<ReceiptsState<CheckedReceipt>, CheckedReceipt>(number => new(Guid.Empty, "sku-1234", number)));
 
     static Receipt NewReceipt(int number) => new(Guid.Empty, "sku-1234", number);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace ActorCluster.Serialization;
@@ -5,7 +6,12 @@ namespace ActorCluster.Serialization;
 /// <summary>Writes, reads and compares the values of one declared type.</summary>
 abstract class Codec(Type type)
 {
+    StrongBox<Plan?>? _elementPlan;
+
     public Type Type => type;
+
+    /// <summary>Gets the plan for an element of this type in a collection that is not plain, or null.</summary>
+    public Plan? ElementPlan => (_elementPlan ??= new(PlanCatalog.PlanOfPart(this, initial: null))).Value;
 
     /// <summary>Gets the codec of the values other than null.</summary>
     public virtual Codec Underlying => this;

@@ -4,7 +4,7 @@ namespace ActorCluster.Serialization;
 /// Evaluates the computed properties of one graph on a clone of it, so that a getter with a side effect, such as <c>Next =&gt; ++_last</c>, does not
 /// change the value that is being written.
 /// </summary>
-sealed class GetterSandbox(WalkFindings findings)
+sealed class GetterSandbox(WalkFindings findings, bool usesPlans)
 {
     /// <summary>A getter may compare a member with a static instance by reference.</summary>
     readonly ObjectCloner _cloner = new(static (value, layout) => layout.IsStaticInstance(value));
@@ -21,10 +21,22 @@ sealed class GetterSandbox(WalkFindings findings)
 
     object? Run(ObjectContract contract, StoredMember member, object owner)
     {
+        if (usesPlans && findings.Shared is null && !_cloner.HasClone(owner)) CopyPlainMembers(contract, owner);
         var clone = _cloner.Clone(owner)!;
         var value = member.Get!(clone);
         var layout = ObjectLayout.Of(owner);
         return layout.IsLeaf && layout.HaveSameFields(owner, clone) ? value : KeepGenerated(contract, member, owner, clone, value);
+    }
+
+    /// <summary>A plan copies far faster than the cloner. If a member shares an object with another, a second pass replaces the result.</summary>
+    void CopyPlainMembers(ObjectContract contract, object owner)
+    {
+        foreach (var member in contract.Members)
+        {
+            if (member is not { Field: not null, IsStored: true, Plan: { DropsFields: false } plan }) continue;
+            if (member.Get!(owner) is not { } value || value is ValueType || _cloner.HasClone(value) || !plan.SameRoot(value, value)) continue;
+            if (plan.CopyRoot(value) is { } copy && copy.GetType() == value.GetType()) _cloner.Add(value, copy);
+        }
     }
 
     object? KeepGenerated(ObjectContract contract, StoredMember member, object owner, object clone, object? value)

@@ -49,7 +49,7 @@ static class MemberWriter
             if (value is string text) json = JsonSerializer.SerializeToUtf8Bytes(text, catalog.Options);
             else if (value is not null && member.Codec is not ScalarCodec && member.Converter is null)
                 json = Serialize(catalog, writer, member.Type, value);
-            if (json is not null && writer.Json.CurrentDepth + DepthOf(json) > catalog.MaxDepth) return;
+            if (json is not null && writer.Depth + DepthOf(json) > catalog.MaxDepth) return;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -84,7 +84,6 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         output.Json.WriteStartObject();
         WriteType(output.Json, actual, initial, origin: null);
         output.Json.WriteEndObject();
-        output.Json.Flush();
         return JsonElement.Parse(output.ToArray());
     }
 

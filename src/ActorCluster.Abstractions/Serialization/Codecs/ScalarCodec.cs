@@ -121,9 +121,15 @@ sealed class ScalarCodec<T> : ScalarCodec
         else _converter.Write(writer.Json, (T)value, _catalog.Options);
     }
 
-    public override Plan? CreatePlan(object? initial, int levels) => _isBuiltIn && !_writesNumberAsString && ScalarPlan<T>.IsExact
-        ? new ScalarPlan<T>(_converter, _catalog.Options, isNamedEnum: Type.IsEnum && !IsNumericEnum, _keepsIdentity)
-        : null;
+    public override Plan? CreatePlan(object? initial, int levels)
+    {
+        if (_isBuiltIn && !_writesNumberAsString && ScalarPlan<T>.IsExact)
+            return new ScalarPlan<T>(_converter, _catalog.Options, isNamedEnum: Type.IsEnum && !IsNumericEnum, _keepsIdentity);
+
+        // The converter alone must decide the JSON, and a plan writes null without it.
+        var isOnlyConverted = Type == typeof(T) && _quoted is null && (default(T) is not null || !_converter.HandleNull);
+        return isOnlyConverted && ConvertedPlan<T>.IsPossible ? new ConvertedPlan<T>(_catalog, _converter) : null;
+    }
 
     public override void WriteNull(GraphWriter writer)
     {

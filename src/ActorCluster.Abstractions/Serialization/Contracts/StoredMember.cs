@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -20,6 +21,7 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
     readonly JsonIgnoreCondition _ignore = source?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition ?? catalog.DefaultIgnoreCondition;
     readonly object? _default = CodecCatalog.DefaultOf(type);
     bool? _hasConstantGetter;
+    StrongBox<Plan?>? _plan;
 
     public string Name => name;
 
@@ -36,6 +38,10 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
 
     /// <summary>Gets whether every value is written and accepted.</summary>
     public bool IsUnconditional => _ignore == JsonIgnoreCondition.Never && contract?.ShouldSerialize is null && !RejectsNull && !OmitsInitial;
+
+    /// <summary>Gets whether the JSON lacks the member exactly if it has the default of its type.</summary>
+    public bool IsOptional => IsDefaultWhenAbsent && !RejectsNull && !IsGenerated && FieldName is null && FallbackName is null
+        && (_ignore == JsonIgnoreCondition.WhenWritingDefault || (_ignore == JsonIgnoreCondition.WhenWritingNull && _default is null));
 
     /// <summary>Gets the getter, or null if the member is only read from JSON.</summary>
     public Func<object, object?>? Get { get; init; }
@@ -130,6 +136,9 @@ sealed class StoredMember(CodecCatalog catalog, string name, Type type, MemberIn
         : null : contract.CustomConverter;
 
     public Codec Codec => field ??= Converter is { } converter ? catalog.For(type, converter) : catalog.For(type, NumberHandling);
+
+    /// <summary>Gets the plan for the member's value in an object that is not plain, or null.</summary>
+    public Plan? Plan => (_plan ??= new(PlanCatalog.PlanOfPart(Codec, Template))).Value;
 
     /// <summary>Gets whether a table item without this member means an empty set. Tables cannot store empty sets.</summary>
     bool IsEmptyWhenAbsent => Initial is null && Codec is CollectionCodec { IsSet: true } && TypeRules.IsSet(type)

@@ -26,6 +26,11 @@ sealed class ObjectCloner(Func<object, ObjectLayout, bool> keeps)
             if (key is not null) Pin(key);
     }
 
+    public bool HasClone(object value) => _clones.ContainsKey(value);
+
+    /// <summary>Uses an existing copy as the clone of an object and of all that it refers to.</summary>
+    public void Add(object value, object copy) => _clones.Add(value, copy);
+
     /// <summary>Returns the clone of a graph.</summary>
     public object? Clone(object? root)
     {

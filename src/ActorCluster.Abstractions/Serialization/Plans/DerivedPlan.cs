@@ -26,7 +26,7 @@ sealed class DerivedPlan<T> : Plan<T>
     /// <summary>A derived class can contain its base class, so only here does the depth of a value have no limit.</summary>
     protected override bool SameValue(T value, T plain, WalkFindings walk) =>
         value.GetType() == plain.GetType() && RuntimeHelpers.TryEnsureSufficientExecutionStack()
-        && PlanOf(value.GetType())?.SameObject(value, plain, walk) == true;
+        && PlanOf(value.GetType()) is { } plan && walk.Unknown?.MayConcern(plan) != true && plan.SameObject(value, plain, walk);
 
     protected override T CopyValue(T plain, WrittenJsonCopier? earlier)
     {

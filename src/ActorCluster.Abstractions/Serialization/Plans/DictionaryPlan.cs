@@ -16,6 +16,8 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
     /// <summary>Gets whether the next version of a state can reuse the dictionary and its JSON as a whole.</summary>
     bool IsFlat => values is { IsImmutable: true, HasGetters: false };
 
+    protected override IEnumerable<Plan> Children => [values];
+
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
         if (!collection.Describes(value) || !walk.Add(value)) return false;
@@ -53,7 +55,8 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
         foreach (var (key, entry) in EntriesOf(value))
         {
             var name = names.KeyToName(key);
-            var isExact = key is string or int or long or Guid || key.Equals(names.NameToKey(name));
+            var isExact = (names.IsBuiltIn && key is string or int or long or Guid)
+                || keys.Same(key, (TKey)names.NameToKey(name), WalkFindings.Untracked);
             writer.Json.WritePropertyName(name);
             if (!isExact || !values.TryWrite(writer, entry)) return false;
         }

@@ -35,6 +35,7 @@ abstract class MemberPlan<TOwner>
     {
         readonly FieldReference<TOwner, TValue?> _field = Accessors.Reference<TOwner, TValue?>(member.Field!);
         readonly FieldNote? _note = member.FieldNote;
+        readonly bool _isOptional = member.IsOptional;
 
         public override object? CopyOfValue(ref TOwner owner) => value.Copy(_field(ref owner), earlier: null);
 
@@ -45,15 +46,21 @@ abstract class MemberPlan<TOwner>
 
         public override bool TryWrite(GraphWriter writer, ref TOwner owner)
         {
+            // A value such as 0.00m is omitted too, and is then read as another one.
+            if (_isOptional && EqualityComparer<TValue?>.Default.Equals(_field(ref owner), default))
+                return value.Same(_field(ref owner), default, WalkFindings.Untracked);
+
             writer.Json.WritePropertyName(member.EncodedName);
             if (!value.TryWrite(writer, _field(ref owner))) return false;
             _note?.Write(writer.Json);
             return true;
         }
 
-        public override bool TryRead(ref Utf8JsonReader json, ref TOwner owner) =>
-            IsAt(ref json, member) && json.Read() && value.TryRead(ref json, out _field(ref owner)) && json.Read()
-            && _note?.TrySkip(ref json) != false;
+        public override bool TryRead(ref Utf8JsonReader json, ref TOwner owner)
+        {
+            if (!IsAt(ref json, member)) return _isOptional;
+            return json.Read() && value.TryRead(ref json, out _field(ref owner)) && json.Read() && _note?.TrySkip(ref json) != false;
+        }
     }
 
     /// <summary>A property without data of its own, which is written only for readers that do not have the class.</summary>

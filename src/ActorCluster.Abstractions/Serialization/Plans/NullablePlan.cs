@@ -15,6 +15,8 @@ sealed class NullablePlan<T> : Plan<T?>
         DropsFields = underlying.DropsFields;
     }
 
+    protected override IEnumerable<Plan> Children => [_underlying];
+
     protected override bool SameValue(T? value, T? plain, WalkFindings walk) =>
         _underlying.Same(value.GetValueOrDefault(), plain.GetValueOrDefault(), walk);
 

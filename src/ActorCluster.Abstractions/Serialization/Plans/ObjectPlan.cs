@@ -31,6 +31,7 @@ sealed class ObjectPlan<T> : Plan<T>
         var label = parts.Label?.EnumerateObject().Select(MemberPlan<T>.Create) ?? [];
         _members = [.. label, .. _contract.Members.Zip(values, MemberPlan<T>.Create)];
         _isFlat = Array.TrueForAll(values, value => value?.IsImmutable != false);
+        Children = values.OfType<Plan>();
         _hasOwnGetters = values.Contains(null);
         IsImmutable = _isFlat && !_hasUnstoredFields && (typeof(T).IsValueType || _contract.IsDeclaredImmutable);
         DropsFields = _hasUnstoredFields || Array.Exists(values, value => value?.DropsFields == true);
@@ -39,6 +40,8 @@ sealed class ObjectPlan<T> : Plan<T>
         _sharesJson = !HasGetters && !typeof(T).IsValueType && parts.Label is null;
         if (parts.Derived is { } codec && !IsImmutable) _derived = new(codec, initial: null, parts.Levels, HasGetters);
     }
+
+    protected override IEnumerable<Plan> Children { get; }
 
     Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);
 
@@ -125,9 +128,10 @@ sealed class ObjectPlan<T> : Plan<T>
         for (var i = 0; i < factory.Parameters.Length; i++) arguments[i] = members[factory.Parameters[i]].CopyOfValue(ref value);
         var constructed = (T)factory.Create(arguments);
         var walk = new WalkFindings();
-        foreach (var index in factory.Parameters)
-            if (!members[index].Same(ref constructed, ref value, walk)) return false;
-        return true;
+        var isKept = true;
+        foreach (var index in factory.Parameters) isKept = isKept && members[index].Same(ref constructed, ref value, walk);
+        walk.Complete(keepsObjects: false);
+        return isKept;
     }
 
     bool IsDerived(T value) => !typeof(T).IsValueType && !ReferenceEquals(value.GetType(), _type);

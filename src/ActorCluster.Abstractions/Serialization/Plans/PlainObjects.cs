@@ -26,6 +26,9 @@ static class PlainObjects
         if (dropsFields && (checksArguments || contract.Aliases is not null || values.Contains(null))) return null;
         if (checksArguments && Array.Exists(contract.Factory.Parameters, index => values[index] is null)) return null;
 
+        // Such a constructor may derive an omitted member from its arguments.
+        if (checksArguments && Array.Exists(contract.Members, member => member is { IsStored: true, IsOptional: true })) return null;
+
         var initializes = hasUnstored && contract.Factory is { Constructor: not null, Parameters: [] };
         var construction = checksArguments ? Construction.ChecksArguments : initializes ? Construction.Initializes : Construction.None;
         var parts = new PlainObject(contract, values, construction, hasUnstored) { Derived = derived, Levels = levels, Label = label };
@@ -43,7 +46,8 @@ static class PlainObjects
         var stored = Array.FindAll(contract.Members, member => member is not { Get: not null, Set: null, Field: null });
         var fields = MemberDiscovery.DataFields(type).ToList();
         return stored.Length == fields.Count
-            && fields.TrueForAll(field => Array.Exists(stored, member => member is { IsStored: true, IsUnconditional: true } && Is(member, field)));
+            && fields.TrueForAll(field => Array.Exists(stored, member => member.IsStored && Is(member, field)))
+            && Array.TrueForAll(stored, member => member.IsUnconditional || member.IsOptional);
     }
 
     /// <summary>

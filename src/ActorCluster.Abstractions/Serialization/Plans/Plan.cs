@@ -6,7 +6,8 @@ namespace ActorCluster.Serialization;
 
 /// <summary>
 /// Copies, compares, writes and reads the plain values of one type without boxing. A value is plain if it is a tree of objects that need no metadata
-/// but their types. It always round-trips, so a copy replaces reading it back. The codecs handle all other values.
+/// but their types. It always round-trips, so a copy replaces reading it back. The codecs handle all other values,
+/// and leave the plain parts of those to plans again (<see cref="PartWriter"/>).
 /// Invariant: a plan writes the bytes that the codecs write, and both its copy and what it reads equal what the codecs read.
 /// </summary>
 abstract class Plan
@@ -20,17 +21,35 @@ abstract class Plan
     /// <summary>Gets whether a value has fields that are not stored, so that a copy can differ from it in those.</summary>
     public virtual bool DropsFields { get; protected init; }
 
+    /// <summary>Gets the declared type.</summary>
+    public abstract Type Type { get; }
+
+    /// <summary>Gets the declared types of a value and of everything within it, apart from the members that derived classes add.</summary>
+    public Type[] Types => field ??= [.. Children.SelectMany(child => child.Types).Append(Type).Distinct()];
+
+    /// <summary>Gets the plans of the members or the elements.</summary>
+    protected virtual IEnumerable<Plan> Children => [];
+
     public static Plan Create(Type definition, Type[] types, params object?[] arguments) =>
         (Plan)Activator.CreateInstance(definition.MakeGenericType(types), arguments)!;
 
     /// <summary>Returns whether a value equals an earlier one, and has the same JSON.</summary>
     public virtual bool WritesLike(object value, in WrittenObject earlier) =>
-        earlier.Plan == this && (earlier.Value == value || SameRoot(value, earlier.Value, WalkFindings.Untracked));
+        earlier.Plan == this && (earlier.Value == value || SameObject(value, earlier.Value, WalkFindings.Untracked));
+
+    /// <summary>Like <see cref="SameObject"/>, and completes the walk, which keeps the objects only of an equal value.</summary>
+    /// <param name="value">The value.</param>
+    /// <param name="plain">The plain value.</param>
+    /// <param name="walk">A new walk, or null if the caller does not need the objects.</param>
+    public bool SameRoot(object? value, object? plain, WalkFindings? walk = null)
+    {
+        var findings = walk ?? new WalkFindings();
+        var isSame = SameObject(value, plain, findings);
+        findings.Complete(keepsObjects: isSame && walk is not null);
+        return isSame;
+    }
 
     /// <inheritdoc cref="Plan{T}.Same"/>
-    public abstract bool SameRoot(object? value, object? plain, WalkFindings walk);
-
-    /// <summary>Like <see cref="SameRoot"/>, for a part of a value, after which the walk continues.</summary>
     public abstract bool SameObject(object? value, object? plain, WalkFindings walk);
 
     /// <inheritdoc cref="Plan{T}.Copy"/>
@@ -46,6 +65,8 @@ abstract class Plan
 /// <inheritdoc cref="Plan"/>
 abstract class Plan<T> : Plan
 {
+    public sealed override Type Type => typeof(T);
+
     /// <summary>
     /// Returns whether a value equals a plain one, and adds its mutable objects to the walk. The result is false if one of those objects occurs
     /// twice or has a class without a plan, so comparing a value with itself shows whether it can be copied.
@@ -76,13 +97,6 @@ abstract class Plan<T> : Plan
     {
         value = default;
         return json.TokenType == JsonTokenType.Null ? value is null : TryReadValue(ref json, ref value);
-    }
-
-    public sealed override bool SameRoot(object? value, object? plain, WalkFindings walk)
-    {
-        var isSame = SameObject(value, plain, walk);
-        walk.ReleaseIndex();
-        return isSame;
     }
 
     public sealed override bool SameObject(object? value, object? plain, WalkFindings walk) => value is T typed && Same(typed, (T?)plain, walk);

@@ -23,6 +23,8 @@ sealed class SequencePlan<T, TElement> : Plan<T>
         DropsFields = element.DropsFields;
     }
 
+    protected override IEnumerable<Plan> Children => [_element];
+
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
         if (!IsPlain(value) || (_codec.IdentifyingObjectOf(value) is { } key && !walk.Add(key))) return false;

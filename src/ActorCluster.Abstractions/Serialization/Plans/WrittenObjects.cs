@@ -8,14 +8,17 @@ namespace ActorCluster.Serialization;
 /// </summary>
 /// <param name="Options">The options that the JSON was written with.</param>
 /// <param name="Json">The JSON.</param>
-/// <param name="Entries">The objects, in the order of the JSON. The list must not change.</param>
-sealed record WrittenObjects(JsonSerializerOptions Options, byte[] Json, List<WrittenObject> Entries)
+/// <param name="Entries">The objects, in the order of the JSON. The array must not change.</param>
+sealed record WrittenObjects(JsonSerializerOptions Options, byte[] Json, WrittenObject[] Entries)
 {
     [ThreadStatic]
     static WrittenObjects? _current;
 
     /// <summary>Gets the objects that this thread's writers can copy, or null.</summary>
     public static WrittenObjects? Current => _current;
+
+    /// <summary>Gets the state itself if its class alone determines the whole JSON, and otherwise null.</summary>
+    public object? Root { get; init; }
 
     /// <summary>Sets <see cref="Current"/> until the scope is disposed. A <see cref="GrainFormat{T}"/> has no parameter for it.</summary>
     public static Scope Use(WrittenObjects? objects)
@@ -32,4 +35,21 @@ sealed record WrittenObjects(JsonSerializerOptions Options, byte[] Json, List<Wr
 }
 
 /// <summary>An object of exactly its declared type, the plan that has written it, and the position of its JSON.</summary>
-readonly record struct WrittenObject(object Value, Plan Plan, int Depth, int Start, int Length);
+/// <remarks>Every write allocates one for each object of the state, so the depth and the length share four bytes.</remarks>
+readonly struct WrittenObject(object value, Plan plan, int depth, int start, int length)
+{
+    public const int MaxDepth = byte.MaxValue;
+    public const int MaxLength = int.MaxValue >> 8;
+
+    readonly int _lengthAndDepth = (length << 8) | depth;
+
+    public object Value => value;
+
+    public Plan Plan => plan;
+
+    public int Start => start;
+
+    public int Length => _lengthAndDepth >> 8;
+
+    public int Depth => _lengthAndDepth & MaxDepth;
+}

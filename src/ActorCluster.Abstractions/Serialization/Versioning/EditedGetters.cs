@@ -67,7 +67,6 @@ sealed class EditedGetters(ObjectContract contract, CodecCatalog catalog, Stored
         output.Json.WriteStartObject();
         new GraphWriter(catalog, output.Json, new WalkFindings { IsOutputOnly = true }, null).WriteComputed(property, CloneOf(instance));
         output.Json.WriteEndObject();
-        output.Json.Flush();
         return JsonElement.Parse(output.ToArray()).TryGetProperty(property.Name, out var computed) && JsonElement.DeepEquals(computed, stored);
     }
 

@@ -7,7 +7,7 @@ namespace ActorCluster.Serialization;
 /// has moved. A new object inherits those of the object that it was copied from or that it replaces.
 /// </summary>
 /// <param name="unknown">What was read.</param>
-/// <param name="live">The objects of the graph that is written.</param>
+/// <param name="live">The objects that were read, and that the written graph still has.</param>
 sealed class OriginMatcher(UnknownProperties unknown, HashSet<object> live)
 {
     static readonly string[] KeySuffixes = ["Id", "Key", "Number", "Code", "Index"];

@@ -25,8 +25,8 @@ sealed class Origin
 }
 
 /// <summary>
-/// The properties that another version of the application stored and that this version does not declare, with the origin of every object of the same
-/// document. It does not change after the document was read.
+/// The properties that another version of the application stored and that this version does not declare, with the origin of every object that may
+/// have or inherit some. It does not change after the document was read.
 /// </summary>
 sealed class UnknownProperties
 {
@@ -36,6 +36,33 @@ sealed class UnknownProperties
     readonly Dictionary<object, Origin?> _holders = new(ReferenceEqualityComparer.Instance);
 
     public Origin Root { get; } = new();
+
+    /// <summary>Gets the declared types of the values that have unknown properties, and of all values that enclose those.</summary>
+    public HashSet<Type> Types { get; init; } = [];
+
+    /// <summary>
+    /// Returns whether a plan's values need origins, which only the codecs track. Properties pass only between objects of one class, so no other
+    /// value can gain or lose any. A copy shares an immutable value, which then would not identify its holder.
+    /// </summary>
+    public bool MayConcern(Plan plan)
+    {
+        foreach (var type in Types)
+        {
+            foreach (var other in plan.Types)
+                if (type.IsAssignableTo(other) || other.IsAssignableTo(type)) return true;
+        }
+
+        return plan.IsImmutable;
+    }
+
+    /// <summary>Returns those of some objects that were read.</summary>
+    public HashSet<object> Among(ReadOnlySpan<object> objects)
+    {
+        var known = new HashSet<object>(ReferenceEqualityComparer.Instance);
+        foreach (var value in objects)
+            if (_objects.ContainsKey(value)) known.Add(value);
+        return known;
+    }
 
     /// <summary>Returns whether a member value is a reference that only a copy of its holder is likely to share.</summary>
     public static bool IsEvidence([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] object? value) =>

@@ -17,7 +17,7 @@ readonly record struct Revision(ByteString State, int OtherChanges);
 sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly = false)
 {
     WorkingCopy? _state;
-    PlainOriginal? _peeked;
+    SpareState? _peeked;
 
     /// <summary>The state that an earlier call of the transaction has left, or null.</summary>
     ByteString? _releasedState;
@@ -275,7 +275,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     public CollectionBasis? WriteCollections() => DeletesState ? basis.Collections.AfterDeletion() : _collections?.Write();
 
     /// <summary>Returns the state for code that cannot change it, or null if that code needs <see cref="State"/> too.</summary>
-    public PlainOriginal? PeekState()
+    public SpareState? PeekState()
     {
         // A filter or an earlier call of the turn may have changed the state.
         if (_state is not null || _releasedState is not null) return null;

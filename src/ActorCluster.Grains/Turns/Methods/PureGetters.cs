@@ -44,7 +44,7 @@ static class PureGetters
                 // A field of the grain could supply a comparer or a task, and so any code.
                 "ldfld" => !instruction.Member!.DeclaringType!.IsAssignableTo(typeof(ReplicatedGrain)),
                 "call" or "callvirt" => instruction.Member is MethodInfo called && IsPureCall(instruction.Code, called, ref budget),
-                "newobj" => TypeRules.Is(instruction.Member!.DeclaringType!, typeof(ValueTask<>)),
+                "newobj" => IsPureConstructor((ConstructorInfo)instruction.Member!),
                 var name => HarmlessInstructions.Contains(name),
             };
             if (!isHarmless) return false;
@@ -58,8 +58,28 @@ static class PureGetters
         var owner = called.DeclaringType!;
         if (TypeRules.Is(owner, typeof(Grain<>))) return called.Name == "get_State";
         if (code == OpCodes.Callvirt && called is { IsVirtual: true, IsFinal: false }) return false;
-        return TypeRules.IsFramework(owner) ? IsKnownToBePure(owner, called.Name) : IsPure(called, ref budget);
+        return TypeRules.IsFramework(owner) ? IsKnownToBePure(owner, called.Name) || IsArithmetic(called) : IsPure(called, ref budget);
     }
+
+    /// <summary>Accepts the constructor of a positional record, which only stores each argument in a field of the new object.</summary>
+    static bool IsPureConstructor(ConstructorInfo constructor)
+    {
+        var type = constructor.DeclaringType!;
+        if (TypeRules.Is(type, typeof(ValueTask<>)) || type == typeof(decimal)) return true;
+
+        // A finalizer would get the arguments too.
+        if (!ObjectLayout.OfType(type).CanClone) return false;
+        ReadOnlySpan<Instruction> code = [.. Instructions.Decode(constructor).Where(instruction => instruction.Code != OpCodes.Nop)];
+        while (code is [{ Argument: 0 }, { Argument: > 0 }, var store, .. var rest] && store.Code == OpCodes.Stfld) code = rest;
+        if (code is [{ Argument: 0 }, { Member: ConstructorInfo inherited }, .. var end] && inherited.DeclaringType == typeof(object)) code = end;
+        return code is [var last] && last.Code == OpCodes.Ret;
+    }
+
+    /// <summary>Such a method gets nothing that it could change.</summary>
+    static bool IsArithmetic(MethodInfo called) =>
+        called.IsStatic
+        && (called.DeclaringType == typeof(decimal) || called.DeclaringType == typeof(Math))
+        && Array.TrueForAll(called.GetParameters(), one => one.ParameterType.IsPrimitive || one.ParameterType == typeof(decimal));
 
     static bool IsKnownToBePure(Type owner, string method)
     {

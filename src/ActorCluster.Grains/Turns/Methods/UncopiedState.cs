@@ -2,9 +2,11 @@ using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains;
 
-/// <summary>Shows one of the <see cref="PureGetters"/> the object that other turns copy, so that it needs no copy and no comparison.</summary>
+/// <summary>Shows one of the <see cref="PureGetters"/> an object that outlasts its turn, so that it needs no copy and no comparison.</summary>
 static class UncopiedState
 {
+    static readonly GraphSerializer Replies = GrainJsonAttribute.SerializerOf(null);
+
     /// <summary>Such a method never awaits, so neither a filter nor any other code can see the object.</summary>
     [ThreadStatic]
     static object? _current;
@@ -23,7 +25,9 @@ static class UncopiedState
 
         // Tests and development give the getter a copy after all, so that a wrong proof fails there.
         var isVerified = grain.SearchLimit == SearchLimit.Complete;
-        var state = _current = isVerified ? original.Plan.CopyRoot(original.Value) : original.Value;
+        var state = isVerified ? original.Take().Value : original.Shown;
+        var image = isVerified && original.Plan is null ? new ObjectImage(state) : null;
+        _current = state;
         Task<TReply> reply;
         try
         {
@@ -34,23 +38,31 @@ static class UncopiedState
             _current = null;
         }
 
-        if (isVerified && !original.Plan.SameRoot(state, original.Value, new WalkFindings())) throw WrongProof(grain);
+        if (isVerified && HasChanged(state, original, image)) throw WrongProof(grain);
 
         // The getter has no effects, so it can run again on the turn's own copy.
-        return isScalar || IsWrittenWithoutUserCode(reply) ? reply : call(target, message, deadline);
+        return isScalar || IsWrittenWithoutUserCode(reply, original) ? reply : call(target, message, deadline);
     };
 
-    static PlainOriginal? Peek(ReplicatedGrain grain, bool isScalar)
+    static SpareState? Peek(ReplicatedGrain grain, bool isScalar)
     {
         // A hot reload may have replaced the code of the proof, and a filter can change a reply.
         if (HotReload.Generation > 0 || (!isScalar && grain.Filters.Count > 0)) return null;
         return grain.RunningWork?.PeekState();
     }
 
+    /// <summary>An image cannot compare arrays with several dimensions, which no pure getter can index either.</summary>
+    static bool HasChanged(object? state, SpareState original, ObjectImage? image) => image is null
+        ? !original.Plan!.SameRoot(state, original.Shown)
+        : image.ChangedObjects().Any(changed => !changed.GetType().IsVariableBoundArray);
+
     /// <summary>A computed property of the reply could change the object that it belongs to.</summary>
-    static bool IsWrittenWithoutUserCode<TReply>(Task<TReply> reply) =>
-        reply.IsCompletedSuccessfully
-        && (reply.Result is not { } value || GrainJsonAttribute.SerializerOf(null).Catalog.Plans.IsPlainWithoutGetters(typeof(TReply), value));
+    static bool IsWrittenWithoutUserCode<TReply>(Task<TReply> reply, SpareState state)
+    {
+        if (!reply.IsCompletedSuccessfully) return false;
+        using var stored = WrittenObjects.Use(state.Written);
+        return reply.Result is not { } value || Replies.Catalog.Plans.IsPlainWithoutGetters(typeof(TReply), value);
+    }
 
     static InvalidOperationException WrongProof(ReplicatedGrain grain) => new(
         $"A method of {grain.GetType().Name} has changed the state, although the runtime had found that it only reads. Report this as a bug.");

@@ -11,6 +11,10 @@ class JsonCodec(Type type, Type grain) : ValueCodec
 
     public override Decoded Decode(ByteString bytes) => GrainFormat.Decode(Serializer, type, bytes);
 
+    /// <summary>Returns the same value as <see cref="Decode(ByteString)"/>, and parses only the outline if there is one.</summary>
+    public Decoded Decode(ByteString bytes, Outline? outline) =>
+        outline is null || bytes.IsEmpty ? Decode(bytes) : GrainFormat.Decode(Serializer, type, bytes, outline);
+
     public virtual Encoded Encode(Decoded value) => Serializer.Encode(type, value.Value, value.Unknown);
 
     public override ByteString Write(Decoded value)
@@ -38,15 +42,16 @@ class JsonCodec(Type type, Type grain) : ValueCodec
         Serializer.Catalog.For(value.GetType()) is ObjectCodec objects ? objects.Contract.ValuesOf(value) : [];
 
     /// <summary>Returns the stored members of a value as this version writes them, which are empty if it cannot write the value.</summary>
-    public byte[] Normalize(ByteString bytes)
+    public StoredJson Normalize(ByteString bytes)
     {
         try
         {
-            return Encode(Decode(bytes)).StoredMembers();
+            return Encode(Decode(bytes)).Stored;
         }
         catch (NotSupportedException)
         {
-            return []; // A turn that leaves the value like this fails with the same exception. One that repairs it must succeed.
+            // A turn that leaves the value like this fails with the same exception. One that repairs it must succeed.
+            return new StoredJson([], null);
         }
     }
 
@@ -60,7 +65,7 @@ class JsonCodec(Type type, Type grain) : ValueCodec
             var first = encoded.StoredMembers();
             if (bytes.Span.SequenceEqual(first) || bytes.Span.SequenceEqual(encoded.Json)) return false;
             // A second sample can only add to the proof. It finds what a converter or a setter generates.
-            return (decoded.Generated ?? encoded.Findings.Generated) is not null || !first.SequenceEqual(Normalize(bytes));
+            return (decoded.Generated ?? encoded.Findings.Generated) is not null || !encoded.Stored.Matches(Normalize(bytes));
         }
         catch (NotSupportedException)
         {

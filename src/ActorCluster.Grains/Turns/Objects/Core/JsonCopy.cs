@@ -13,10 +13,10 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
     /// Gets or sets the result of <see cref="JsonCodec.Normalize"/> for the bytes, if it is known. The bytes can differ from it without a change:
     /// another version wrote them, a computed property has another value, or a hash table enumerates in another order.
     /// </summary>
-    public byte[]? Normalized { get; set; }
+    public StoredJson? Normalized { get; set; }
 
-    /// <summary>Gets or sets a plain value that equals the bytes and that no application code has seen, or null.</summary>
-    public PlainOriginal? Original { get; set; }
+    /// <summary>Gets or sets what is known about a state with these bytes, or null.</summary>
+    public SpareState? Original { get; set; }
 
     public override IReadOnlySet<object> Parts => (_walk ?? Encode().Findings).Seen;
 
@@ -32,7 +32,7 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
         var encoded = Encode();
         var readBack = codec.Serializer.Verify(encoded, encoded.Json, () => codec.Decode(Bytes).Value);
         if (!Matches(encoded)) Bytes = UnsafeByteOperations.UnsafeWrap(encoded.Json);
-        Normalized = encoded.Findings.HasUnstableOrder ? null : encoded.StoredMembers();
+        Normalized = encoded.Findings.HasUnstableOrder ? null : encoded.Stored;
         OnVerified(readBack);
         return Bytes;
     }
@@ -52,9 +52,9 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
 
     bool EqualsOriginal()
     {
-        if (HasGeneratedValues || Original is not { } original) return false;
+        if (HasGeneratedValues || Original is not { Plan: { } plan } original) return false;
         var walk = new WalkFindings();
-        if (!original.Plan.SameRoot(Value, original.Value, walk)) return false;
+        if (!plan.SameRoot(Value, original.Shown, walk)) return false;
         _walk = walk;
         return true;
     }
@@ -63,7 +63,7 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
     {
         if (Bytes.Span.SequenceEqual(encoded.Json)) return true;
         // Reading the bytes again may generate the same values by chance.
-        return !HasGeneratedValues && encoded.StoredMembers().SequenceEqual(Normalized ??= codec.Normalize(Bytes));
+        return !HasGeneratedValues && encoded.Stored.Matches(Normalized ??= codec.Normalize(Bytes));
     }
 
     Encoded Encode()
@@ -74,9 +74,3 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
         return encoded;
     }
 }
-
-/// <summary>A plain value that the copies of many turns are compared with.</summary>
-/// <param name="Value">The value.</param>
-/// <param name="Plan">Compares it.</param>
-/// <param name="Written">The JSON of its innermost objects, or null.</param>
-sealed record PlainOriginal(object? Value, Plan Plan, WrittenObjects? Written);

@@ -16,8 +16,8 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
     /// </summary>
     WeakReference<SpareState>? _spare;
 
-    /// <summary>The array of the last bytes that were written, if they equal their normalized form.</summary>
-    byte[]? _normalized;
+    /// <summary>The normalized form of the last bytes that were written, if it is a view of them.</summary>
+    StoredJson? _normalized;
 
     public override Type ValueType => typeof(TState);
 
@@ -28,31 +28,22 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
     public override WorkingCopy Read(ByteString bytes)
     {
         var spare = SpareOf(bytes);
-        if (spare?.TryTake() is not { } value)
+        if (spare is null)
         {
             var normalized = _normalized;
-            spare = new SpareState(bytes, Codec.Decode(bytes)) { Normalized = bytes.Span == normalized ? normalized : null };
-            value = spare.TryTake()!;
-            if (spare.IsPlain) SetSpare(bytes, spare);
+            spare = new SpareState(Codec, bytes, Codec.Decode(bytes)) { Normalized = bytes.Span == normalized?.Whole ? normalized : null };
+            if (!bytes.IsEmpty) SetSpare(bytes, spare);
         }
 
-        return new Copy(this, value, bytes)
-        {
-            Unknown = spare.State.Unknown,
-            Normalized = spare.Normalized,
-            Original = spare.Original,
-        };
+        var (value, unknown) = spare.Take();
+        return new Copy(this, value, bytes) { Unknown = unknown, Normalized = spare.Normalized, Original = spare };
     }
 
-    public override bool CopiesCheaply(ByteString bytes) => bytes.Length <= GrainLimits.CopiedStateBytes && SpareOf(bytes)?.IsPlain == true;
+    public override bool CopiesCheaply(ByteString bytes) => bytes.Length <= GrainLimits.CopiedStateBytes && SpareOf(bytes)?.Plan is not null;
 
-    public override PlainOriginal? Peek(ByteString bytes) => SpareOf(bytes)?.Original;
+    public override SpareState? Peek(ByteString bytes) => SpareOf(bytes) is { HasGeneratedValues: false } spare ? spare : null;
 
-    public override object Show(ByteString bytes)
-    {
-        var spare = SpareOf(bytes);
-        return (spare?.IsPlain == true ? spare.TryTake() : spare?.State.Value) ?? Codec.Decode(bytes).Value!;
-    }
+    public override object Show(ByteString bytes) => SpareOf(bytes)?.Inspect() ?? Codec.Decode(bytes).Value!;
 
     public override ByteString Store(object value, ByteString? replaced = null) => Codec.Write(new Decoded((TState)value, null));
 
@@ -75,12 +66,12 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
 
     void SetSpare(ByteString bytes, SpareState spare)
     {
-        spare.Committed = SpareOf(grain.Applied) is { IsPlain: true } committed ? committed : null;
+        spare.Committed = ReferenceEquals(bytes, grain.Applied) ? null : SpareOf(grain.Applied);
         spare.Committed?.Committed = null;
         if (_spare is null) _spare = new(spare);
         else _spare.SetTarget(spare);
         grain.KeepLive(bytes)?.Spare = spare;
-        if (bytes.Span == spare.Normalized) _normalized = spare.Normalized;
+        if (bytes.Span == spare.Normalized?.Whole) _normalized = spare.Normalized;
     }
 
     sealed class RootCodec(Type grain) : JsonCodec(typeof(TState), grain)
@@ -107,8 +98,8 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
     {
         protected override void OnVerified(Decoded readBack)
         {
-            var spare = new SpareState(Bytes, readBack) { Normalized = Normalized };
-            Original = spare.Original;
+            var spare = new SpareState(model.Codec, Bytes, readBack) { Normalized = Normalized };
+            Original = spare;
             model.SetSpare(Bytes, spare);
         }
     }

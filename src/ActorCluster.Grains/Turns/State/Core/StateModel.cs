@@ -26,8 +26,8 @@ abstract class StateModel
     /// <summary>Returns whether <see cref="Read"/> costs less than verifying that an earlier copy is unchanged.</summary>
     public virtual bool CopiesCheaply(ByteString bytes) => false;
 
-    /// <summary>Returns the object that <see cref="Read"/> copies, which nothing may change, or null if there is none.</summary>
-    public virtual PlainOriginal? Peek(ByteString bytes) => null;
+    /// <summary>Returns the deserialized state for code that cannot change it, or null if there is none.</summary>
+    public virtual SpareState? Peek(ByteString bytes) => null;
 
     /// <summary>Returns a state for inspection. The caller must not keep it while the grain runs.</summary>
     public virtual object Show(ByteString bytes) => Read(bytes).Value ?? throw new InvalidDataException("the stored state is null");

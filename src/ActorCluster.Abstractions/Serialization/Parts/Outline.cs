@@ -1,0 +1,61 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>A plain member or element of a value that is not plain as a whole.</summary>
+/// <param name="Value">A copy that no application code sees.</param>
+/// <param name="Plan">The plan that has written it.</param>
+/// <param name="Start">The position of its JSON.</param>
+/// <param name="Length">The length of its JSON.</param>
+readonly record struct PlainPart(object Value, Plan Plan, int Start, int Length);
+
+/// <summary>
+/// The JSON of a value, in which each plain part is reduced to its brackets. The codecs read it like the whole JSON, and get copies of those parts.
+/// So constructors, setters and converters run as they always do, but only what is unusual is parsed. It never changes.
+/// </summary>
+sealed class Outline
+{
+    const int Brackets = 2;
+
+    /// <param name="whole">The whole JSON.</param>
+    /// <param name="parts">Its parts, in order. The outline takes the array, and gives them their positions in its own JSON.</param>
+    public Outline(ReadOnlySpan<byte> whole, PlainPart[] parts)
+    {
+        Parts = parts;
+        Json = new byte[whole.Length - parts.Sum(part => part.Length - Brackets)];
+        var read = 0;
+        var written = 0;
+        foreach (ref var part in parts.AsSpan())
+        {
+            var upToBracket = whole[read..(part.Start + 1)];
+            upToBracket.CopyTo(Json.AsSpan(written));
+            written += upToBracket.Length;
+            read = part.Start + part.Length - 1;
+            part = part with { Start = written - 1, Length = Brackets };
+        }
+
+        whole[read..].CopyTo(Json.AsSpan(written));
+    }
+
+    public byte[] Json { get; }
+
+    public PlainPart[] Parts { get; }
+
+    /// <summary>Gets whether the value was written with unknown properties.</summary>
+    public bool HasUnknown { get; init; }
+
+    /// <summary>Returns the part for which a value within <see cref="Json"/> stands, or null.</summary>
+    public PlainPart? PartAt(JsonElement json)
+    {
+        var bytes = JsonMarshal.GetRawUtf8Value(json);
+        if (bytes.Length != Brackets || !Json.AsSpan().Overlaps(bytes, out var start)) return null;
+        var index = Parts.AsSpan().BinarySearch(new Position(start));
+        return index >= 0 ? Parts[index] : null;
+    }
+
+    readonly struct Position(int start) : IComparable<PlainPart>
+    {
+        public int CompareTo(PlainPart other) => start.CompareTo(other.Start);
+    }
+}
