@@ -55,7 +55,11 @@ static class GrainRows
 
     public static string KeyOf(byte[] row) => OrderedText.Read(row.AsSpan(1));
 
-    public static ByteString ValueOf(in StoredGrain grain)
+    public static ByteString ValueOf(in StoredGrain grain) =>
+        UnsafeByteOperations.UnsafeWrap(Encode(grain, static length => GC.AllocateUninitializedArray<byte>(length)));
+
+    /// <summary>Writes the value of a grain's row to an array, which a function provides with at least some length.</summary>
+    public static ArraySegment<byte> Encode(in StoredGrain grain, Func<int, byte[]> allocate)
     {
         Span<byte> header = stackalloc byte[GrainRowHeader.MaxBytes];
         header = header[..GrainRowHeader.Write(grain, header)];
@@ -66,7 +70,8 @@ static class GrainRows
         var length = known + reminders.Length + idleMark.Length;
         var indexed = grain.IndexValues.Span;
         var trailer = indexed.IsEmpty ? 0 : indexed.Length + LengthBytes;
-        var value = GC.AllocateUninitializedArray<byte>(LengthBytes + length + grain.State.Length + trailer);
+        var total = LengthBytes + length + grain.State.Length + trailer;
+        var value = new ArraySegment<byte>(allocate(total), 0, total);
         BinaryPrimitives.WriteInt32BigEndian(value, indexed.IsEmpty ? length : length | HasIndexValues);
         indexed.CopyTo(value.AsSpan(^trailer));
         if (!indexed.IsEmpty) BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(^LengthBytes), indexed.Length);
@@ -75,7 +80,7 @@ static class GrainRows
         reminders.CopyTo(value.AsSpan(LengthBytes + known));
         idleMark.CopyTo(value.AsSpan(LengthBytes + known + reminders.Length));
         grain.State.Span.CopyTo(value.AsSpan(LengthBytes + length));
-        return UnsafeByteOperations.UnsafeWrap(value);
+        return value;
     }
 
     /// <summary>Decodes the value of a grain's row without copying the state.</summary>

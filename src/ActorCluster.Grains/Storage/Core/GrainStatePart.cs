@@ -95,7 +95,7 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
     public StoredGrain Find(string kind, string identity) => _store.TryGet(KeyOf(kind, identity), out var grain) ? grain : StoredGrain.New;
 
     /// <summary>Returns the <see cref="StoredGrain.ConfirmedVersion"/> of the grain with a row key.</summary>
-    internal ulong ConfirmedVersionOf(byte[] row) => _store.Rows.TryGet(row, out var value) ? GrainRows.ConfirmedVersionOf(value) : 0;
+    internal ulong ConfirmedVersionOf(byte[] row) => _store.Rows.TryBorrow(row, out var value) ? GrainRows.ConfirmedVersionOf(value) : 0;
 
     /// <summary>Returns a grain's applied state together with its collections, for an activation on this node.</summary>
     internal StoredGrain Open(string kind, string identity) => _store.TryGet(KeyOf(kind, identity), out var grain)
@@ -123,7 +123,10 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
             return new CommandReply { Failure = rejected };
         var key = KeyOf(command.Kind, command.Identity);
         var row = GrainRows.Of(key);
-        var known = _store.TryGet(row, out var grain);
+
+        // Only effects keep parts of the previous row, such as its reminders.
+        StoredGrain grain;
+        var known = command.Effects is null ? _store.TryBorrow(row, out grain) : _store.TryGet(row, out grain);
         if (Check(command, key, grain, context) is { } failure) return new CommandReply { Failure = failure };
         if (Transactions.ResolveBaseOf(command, context)) known = _store.TryGet(row, out grain);
         var version = Write(command, key, row, grain, context);
@@ -202,7 +205,9 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
         else if (command.HasState)
         {
             var written = grain with { State = state, StateVersion = command.StateVersion, Epoch = epoch, Version = version };
-            _store.Rows.Set(row, GrainRows.ValueOf(_store.Indexes.Write(key, grain, written, command.IndexValues)));
+            written = _store.Indexes.Write(key, grain, written, command.IndexValues);
+            if (buffer is null) _store.Rows.Set(row, GrainRows.ValueOf(written));
+            else _store.Overwrite(row, written);
         }
 
         return version;

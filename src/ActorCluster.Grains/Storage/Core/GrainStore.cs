@@ -1,3 +1,4 @@
+using System.Buffers;
 using ActorCluster.Grains.Collections;
 using ActorCluster.Grains.DeadLetters;
 using ActorCluster.Grains.Effects;
@@ -39,6 +40,22 @@ sealed class GrainStore(IRowStore rows)
         var exists = Rows.TryGet(rowKey, out var row);
         grain = exists ? GrainRows.GrainOf(row!) : StoredGrain.New;
         return exists;
+    }
+
+    /// <summary>Returns a grain of which no part may be used after its next <see cref="Overwrite"/>.</summary>
+    public bool TryBorrow(byte[] rowKey, out StoredGrain grain)
+    {
+        var exists = Rows.TryBorrow(rowKey, out var row);
+        grain = exists ? GrainRows.GrainOf(row!) : StoredGrain.New;
+        return exists;
+    }
+
+    /// <summary>Writes a large row in place if possible, so that a small change of it allocates little.</summary>
+    public void Overwrite(byte[] rowKey, in StoredGrain grain)
+    {
+        var value = GrainRows.Encode(grain, static length => ArrayPool<byte>.Shared.Rent(length));
+        Rows.SetCopy(rowKey, value);
+        ArrayPool<byte>.Shared.Return(value.Array!);
     }
 
     /// <returns>The earliest due time of a new reminder.</returns>

@@ -21,6 +21,14 @@ sealed class JournaledRows(IRowStore rows, ChangeJournal journal, Func<byte, boo
         rows.Set(key, value);
     }
 
+    public void SetCopy(byte[] key, ReadOnlySpan<byte> value)
+    {
+        journal.Add(sectionOf(key[0], false), key);
+        rows.SetCopy(key, value);
+    }
+
+    public bool TryBorrow(byte[] key, [MaybeNullWhen(false)] out ByteString value) => rows.TryBorrow(key, out value);
+
     public void Remove(byte[] key)
     {
         journal.Add(sectionOf(key[0], true), key);

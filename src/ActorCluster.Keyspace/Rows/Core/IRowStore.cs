@@ -20,6 +20,12 @@ public interface IRowStore : IRowReader, IDisposable
     /// <summary>Inserts or replaces a row.</summary>
     void Set(byte[] key, ByteString value);
 
+    /// <summary>Like <see cref="Set"/>, for bytes that the caller keeps. The store may copy them over a value that was only borrowed.</summary>
+    internal void SetCopy(byte[] key, ReadOnlySpan<byte> value) => Set(key, ByteString.CopyFrom(value));
+
+    /// <summary>Like <see cref="IRowReader.TryGet"/>, but the value is valid only until the row's next <see cref="SetCopy"/>.</summary>
+    internal bool TryBorrow(byte[] key, [MaybeNullWhen(false)] out ByteString value) => TryGet(key, out value);
+
     /// <summary>Removes a row if it exists.</summary>
     void Remove(byte[] key);
 

@@ -1,0 +1,51 @@
+using ActorCluster.Keyspace.Rows;
+using Google.Protobuf;
+
+namespace ActorCluster.Grains.Tests.FastPaths;
+
+/// <summary>A store overwrites a row in place only if nothing else can have its value.</summary>
+public sealed class OverwrittenRowTests
+{
+    static readonly byte[] Key = [1];
+
+    [Theory]
+    [InlineData("get")]
+    [InlineData("range")]
+    [InlineData("view")]
+    public void A_value_that_was_read_never_changes(string access)
+    {
+        using IRowStore rows = new MemoryRowStore();
+        rows.SetCopy(Key, "first"u8);
+        var value = access switch
+        {
+            "get" => ValueIn(rows),
+            "range" => rows.Read([], null).Single().Value,
+            _ => ValueIn(rows.Capture()),
+        };
+
+        rows.SetCopy(Key, "later"u8);
+
+        Assert.Equal(("first", "later"), (value.ToStringUtf8(), ValueIn(rows).ToStringUtf8()));
+    }
+
+    [Theory]
+    [InlineData(500, false)]
+    [InlineData(990, true)]
+    [InlineData(1_010, true)]
+    [InlineData(1_100, false)]
+    public void A_borrowed_value_of_a_similar_length_is_overwritten(int length, bool isInPlace)
+    {
+        using IRowStore rows = new MemoryRowStore();
+        rows.SetCopy(Key, new byte[1_000]);
+        Assert.True(rows.TryBorrow(Key, out var borrowed));
+        var before = rows.Bytes;
+        var next = Enumerable.Repeat<byte>(7, length).ToArray();
+
+        rows.SetCopy(Key, next);
+
+        Assert.Equal(next, ValueIn(rows).ToByteArray());
+        Assert.Equal((isInPlace, before + length - 1_000), (borrowed[0] == 7, rows.Bytes));
+    }
+
+    static ByteString ValueIn(IRowReader rows) => rows.TryGet(Key, out var value) ? value : throw new KeyNotFoundException();
+}
