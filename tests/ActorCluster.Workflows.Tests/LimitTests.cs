@@ -74,6 +74,18 @@ public sealed class LimitTests : WorkflowTest
     }
 
     [Fact]
+    public async Task Text_counts_with_its_size_in_UTF8()
+    {
+        var text = new string('я', Largest.Length / 2);
+        Code = (flow, input) => flow.Step("echo", _ => Task.FromResult(input));
+
+        await Run.StartAsync(text);
+        await Run.StartAsync(text);
+
+        Assert.Equal(text, await Run.GetResultAsync());
+    }
+
+    [Fact]
     public async Task An_input_and_signals_beyond_their_limits_are_rejected()
     {
         var error = await Assert.ThrowsAsync<ArgumentException>(() => Run.StartAsync(Largest + "x"));

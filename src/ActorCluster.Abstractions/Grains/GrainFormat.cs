@@ -36,10 +36,7 @@ public static class GrainFormat
     public static GrainFormat<T> Json<T>(Type? contract = null)
     {
         var serializer = GrainJsonAttribute.SerializerOf(contract);
-        return new(
-            "json",
-            value => UnsafeByteOperations.UnsafeWrap(serializer.Write(typeof(T), value)),
-            bytes => (T)Decode(serializer, typeof(T), bytes).Value!);
+        return new("json", new JsonWriter<T>(serializer, contract).Write, bytes => (T)Decode(serializer, typeof(T), bytes).Value!);
     }
 
     /// <summary>
@@ -84,6 +81,10 @@ public static class GrainFormat
         }
     }
 
+    /// <summary>Returns a function that writes the text of a reply as UTF-8, or null unless a format writes with <see cref="Json"/>.</summary>
+    internal static Func<T, ByteString>? Utf8WriterOf<T>(GrainFormat<T> format) =>
+        format.Write.Target is JsonWriter<T> json ? json.WriteUtf8 : null;
+
     /// <exception cref="InvalidDataException">The bytes are not JSON of the type.</exception>
     internal static Decoded Decode(GraphSerializer serializer, Type type, ByteString bytes, Outline? outline = null)
     {
@@ -96,6 +97,17 @@ public static class GrainFormat
             // Only a syntax error has a line number, and its message does not name the type.
             throw new InvalidDataException(e.LineNumber is null ? e.Message : $"Cannot deserialize {TypeNames.Display(type)}: {e.Message}", e);
         }
+    }
+
+    sealed class JsonWriter<T>(GraphSerializer serializer, Type? contract)
+    {
+        GraphSerializer Replies => field ??= GrainJsonAttribute.ReplySerializerOf(contract);
+
+        public ByteString Write(T value) => JsonEscapes.Fit(Write(serializer, value), Protocol.Limits.MaxValueBytes);
+
+        public ByteString WriteUtf8(T value) => Write(Replies, value);
+
+        static ByteString Write(GraphSerializer with, T value) => UnsafeByteOperations.UnsafeWrap(with.Write(typeof(T), value));
     }
 
     static class OfProtobuf<T> where T : class, IMessage<T>, new()

@@ -15,6 +15,7 @@ namespace ActorCluster;
 public sealed class GrainJsonAttribute(Type context) : Attribute
 {
     static readonly ConcurrentDictionary<Type, JsonSerializerOptions> Known = new();
+    static readonly ConcurrentDictionary<JsonSerializerOptions, JsonSerializerOptions> WithUtf8 = new();
     static readonly ConcurrentDictionary<(JsonSerializerOptions, Purpose), GraphSerializer> Serializers = new();
     static readonly ConcurrentDictionary<(JsonSerializerOptions Declared, JsonConverter[] Registered), JsonSerializerOptions> WithFields = new();
 
@@ -34,7 +35,16 @@ public sealed class GrainJsonAttribute(Type context) : Attribute
 
     /// <summary>Returns the serializer for the messages of an interface or the state of a class. Null: the default options apply.</summary>
     internal static GraphSerializer SerializerOf(Type? type, Purpose purpose = Purpose.Message) =>
-        Serializers.GetOrAdd((DeclaredOptions(type), purpose), static key => new GraphSerializer(key.Item1, key.Item2));
+        SerializerWith(purpose == Purpose.State ? Utf8Options(type) : DeclaredOptions(type), purpose);
+
+    /// <summary>Returns the serializer for the replies of an interface, whose text is UTF-8 like that of a state.</summary>
+    internal static GraphSerializer ReplySerializerOf(Type? type) => SerializerWith(Utf8Options(type), Purpose.Message);
+
+    static GraphSerializer SerializerWith(JsonSerializerOptions options, Purpose purpose) =>
+        Serializers.GetOrAdd((options, purpose), static key => new GraphSerializer(key.Item1, key.Item2));
+
+    static JsonSerializerOptions Utf8Options(Type? type) =>
+        WithUtf8.GetOrAdd(DeclaredOptions(type), static declared => new(declared) { Encoder = declared.Encoder ?? Utf8TextEncoder.Instance });
 
     static JsonSerializerOptions DeclaredOptions(Type? type) =>
         type?.GetCustomAttribute<GrainJsonAttribute>() is { } named ? Known.GetOrAdd(named.Context, OptionsWith) : JsonSerializerOptions.Default;

@@ -66,7 +66,8 @@ sealed class EventType
     public ByteString Write(object value) =>
         value is IMessage message
             ? ProtobufRoundTrip.Write(message)
-            : UnsafeByteOperations.UnsafeWrap((byte[])[.. _serializer.Write(Type, value), .. _discriminator]);
+            : JsonEscapes.Fit(
+                UnsafeByteOperations.UnsafeWrap((byte[])[.. _serializer.Write(Type, value), .. _discriminator]), GrainTopics.MaxEventBytes);
 
     /// <summary>
     /// Returns whether an event with one of this type's names is of this type. If the publisher's type does not exist in this process, it is taken

@@ -24,6 +24,9 @@ abstract class Payload
     /// <exception cref="NotSupportedException">The value cannot be read back unchanged.</exception>
     public string WriteValue(object? value, string what) => WorkflowLimits.CheckedValue(Serialize(value), what);
 
+    /// <summary>Like <see cref="WriteValue"/>, for a result. No hash covers that, so its text is always UTF-8.</summary>
+    public string WriteResult(object? value) => WorkflowLimits.CheckedValue(JsonEscapes.Unescape(Serialize(value)), "result");
+
     /// <summary>Verifies JSON that a user has written, and returns it as <see cref="WriteValue"/> would.</summary>
     public string Normalize(string json, string what, bool isStrict = true) => WriteValue(Parse(json, isStrict), what);
 

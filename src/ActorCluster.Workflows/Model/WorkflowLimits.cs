@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows;
 
@@ -41,8 +42,12 @@ static class WorkflowLimits
             ? name
             : throw new ArgumentException($"The {what} has {name.Length} characters; expected 1 to {NameLength} printable ones.", what);
 
-    public static string CheckedValue(string json, string what, int limit = ValueBytes) =>
-        Encoding.UTF8.GetByteCount(json) is var bytes && bytes > limit
+    public static string CheckedValue(string json, string what, int limit = ValueBytes)
+    {
+        if (Encoding.UTF8.GetByteCount(json) <= limit) return json;
+        var unescaped = JsonEscapes.Unescape(json);
+        return Encoding.UTF8.GetByteCount(unescaped) is var bytes && bytes > limit
             ? throw new ArgumentException($"The {what} has {bytes} bytes; the limit is {limit}. Store the data elsewhere, and pass its key.")
-            : json;
+            : unescaped;
+    }
 }

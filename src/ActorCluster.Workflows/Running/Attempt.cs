@@ -172,7 +172,7 @@ sealed partial class Attempt(
         var outcome = new Entry(_outcome);
         try
         {
-            if (Body.Result is { } type) outcome.Value = Payload.Of(type).WriteValue(result, "result");
+            if (Body.Result is { } type) outcome.Value = Payload.Of(type).WriteResult(result);
             if (watch is not null) await watch.Shared.CollectAsync(watch, outcome);
             return outcome;
         }

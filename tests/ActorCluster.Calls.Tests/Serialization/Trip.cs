@@ -10,7 +10,7 @@ static class Trip
     public static GraphSerializer States => GrainJsonAttribute.SerializerOf(null, Purpose.State);
 
     /// <summary>Gets a serializer that uses only the codecs, which define what a plan must do.</summary>
-    public static GraphSerializer Unplanned { get; } = new(System.Text.Json.JsonSerializerOptions.Default, Purpose.State) { UsesPlans = false };
+    public static GraphSerializer Unplanned { get; } = new(new() { Encoder = Utf8TextEncoder.Instance }, Purpose.State) { UsesPlans = false };
 
     public static string Json<T>(T value, Type? contract = null) => GrainFormat.Json<T>(contract).Write(value).ToStringUtf8();
 

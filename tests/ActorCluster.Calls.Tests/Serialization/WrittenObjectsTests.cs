@@ -11,7 +11,7 @@ public sealed class WrittenObjectsTests
     /// <summary>Makes an object long enough to be recorded. The comparisons omit it.</summary>
     const string Padding = "................................";
 
-    static readonly GraphSerializer Messages = GrainJsonAttribute.SerializerOf(null);
+    static readonly GraphSerializer Messages = GrainJsonAttribute.ReplySerializerOf(null);
 
     [Theory]
     [InlineData(1)]

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
@@ -38,7 +39,7 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
     /// <summary>The generated record has a property for each constructor parameter.</summary>
     static PropertyInfo FirstArgument => field ??= typeof(TMessage).GetProperty(typeof(TMessage).GetConstructors()[0].GetParameters()[0].Name!)!;
 
-    public ByteString Write(TMessage message) => Sign(_format.Write(message), message);
+    public ByteString Write(TMessage message) => JsonEscapes.Fit(Sign(_format.Write(message), message), Protocol.Limits.MaxValueBytes);
 
     /// <summary>Reads a call, and returns whether its caller discards a returned value.</summary>
     /// <exception cref="NotDeployedException">The call needs another version of the method.</exception>

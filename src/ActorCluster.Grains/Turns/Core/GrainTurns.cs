@@ -148,6 +148,7 @@ public sealed class GrainTurns
             using Turn.Scope? current = turn.Request.Handler.HasScalarReply ? null : Turn.Enter(turn);
             using var stored = WrittenObjects.Use(turn.Work?.Written);
             var written = turn.Request.Handler.Write(reply);
+            if (turn.Request.Call is { Nested: not null }) written = written.ForHandler();
             if (RequestValidation.CheckValue("reply", written.Bytes.Length) is { } tooLarge) return TurnResult.Of(tooLarge);
             return new TurnResult(null, reply as IMessage, written.Bytes, null)
             {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
@@ -89,6 +90,8 @@ sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICal
         var bytes = method.Message.Write(message);
         // A stored call must stay valid when its method later stops returning a value.
         if (message is not IMessage or Empty) bytes = CallSignature.WithoutReply(bytes);
+        // All attempts have the stored bytes, unless another caller repeats the key.
+        if (method.Message.Method is not null && idempotencyKey.Length == 0) bytes = JsonEscapes.Unescape(bytes);
         lock (this)
         {
             if (_isClosed)

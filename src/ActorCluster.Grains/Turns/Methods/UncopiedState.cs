@@ -5,7 +5,7 @@ namespace ActorCluster.Grains;
 /// <summary>Shows one of the <see cref="PureGetters"/> an object that outlasts its turn, so that it needs no copy and no comparison.</summary>
 static class UncopiedState
 {
-    static readonly GraphSerializer Replies = GrainJsonAttribute.SerializerOf(null);
+    static readonly GraphSerializer Replies = GrainJsonAttribute.ReplySerializerOf(null);
 
     /// <summary>Such a method never awaits, so neither a filter nor any other code can see the object.</summary>
     [ThreadStatic]

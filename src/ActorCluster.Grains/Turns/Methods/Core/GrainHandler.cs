@@ -89,4 +89,10 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
 /// <summary>A serialized reply.</summary>
 /// <param name="Type">The type of the reply (<c>GrainReply.message_type</c>).</param>
 /// <param name="Bytes">The bytes of the reply.</param>
-readonly record struct WrittenReply(string Type, ByteString Bytes);
+readonly record struct WrittenReply(string Type, ByteString Bytes)
+{
+    public bool IsUtf8Json { get; init; }
+
+    /// <summary>Returns the reply for a calling handler, whose next run compares its hash, possibly on a node of another release.</summary>
+    public WrittenReply ForHandler() => IsUtf8Json ? new(Type, JsonEscapes.Escape(Bytes, Protocol.Limits.MaxValueBytes)) : this;
+}

@@ -28,6 +28,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         var target = TargetOf(declared);
         var declarations = DeclarationsOf(declared);
         var isGetter = HasDefaultOptions && target is not null && PureGetters.IsPure(target);
+        var writeUtf8 = GrainFormat.Utf8WriterOf(method.Reply);
         KnownArguments? noArguments = null;
         add(new GrainHandler(method.Name, Read, Write)
         {
@@ -55,7 +56,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
 
         // A caller whose version of the method returns Task accepts only Empty.
         WrittenReply Write(object reply) => reply is Box<TReply> { DiscardsReply: false } box
-            ? new(method.Reply.Name, method.Reply.Write(box.Value))
+            ? new(method.Reply.Name, (writeUtf8 ?? method.Reply.Write)(box.Value)) { IsUtf8Json = writeUtf8 is not null }
             : new(Empty.Descriptor.FullName, ByteString.Empty);
     }
 
