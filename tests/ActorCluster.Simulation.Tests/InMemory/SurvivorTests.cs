@@ -50,6 +50,23 @@ public sealed class SurvivorTests
     }
 
     [Fact]
+    public void A_grain_away_from_its_leader_confirms_no_call_itself()
+    {
+        List<PlacedGrain?> requests = [];
+        GrainSimulation.Run(1, Kinds, async cluster =>
+        {
+            var match = cluster.Client().Match("a");
+            await match.Move();
+            await TransferAsync(cluster);
+            await match.Move();
+            requests.Clear();
+
+            Assert.Equal(3, (await match.Move()).Moves);
+            Assert.NotNull(Assert.Single(requests.OfType<PlacedGrain>()).Call);
+        }, Calm with { Tamper = (request, _) => requests.Add(request.PlacedGrain) });
+    }
+
+    [Fact]
     public void Collections_follow_the_grain_from_leader_to_leader() => GrainSimulation.Check(Kinds, async cluster =>
     {
         var match = cluster.Client().Match("a");

@@ -42,6 +42,8 @@ public interface IProbe : IGrain
 
     [ReadOnly]
     Task<int> Balance();
+
+    Task<int> UnmarkedBalance();
 }
 
 public sealed class Money
@@ -132,4 +134,6 @@ public sealed class ProbeGrain(IReadOnlyList<Func<ProbeGrain, Task>> scripts, Ti
     }
 
     public Task<int> Balance() => Task.FromResult(State.Cents);
+
+    public Task<int> UnmarkedBalance() => Task.FromResult(State.Cents);
 }

@@ -57,6 +57,22 @@ public sealed class RemoteGrainTests : RuleTest
     });
 
     [Fact]
+    public void An_unmarked_getter_needs_no_such_request_either_and_still_waits_for_a_turn() => RunActive(async () =>
+    {
+        var writing = Probe("a").Plain(Script(async me =>
+        {
+            await me.Delay(300);
+            me.State.Cents++;
+        }));
+        await Delay(100);
+
+        await InParallel(5, async _ => Assert.Equal(2, await Probe("a").UnmarkedBalance()));
+
+        await writing;
+        Assert.Equal((2, 0), (await Probe("a").UnmarkedBalance(), Lookups));
+    });
+
+    [Fact]
     public void No_read_misses_an_acknowledged_write_while_leaders_are_lost()
     {
         NemesisMove[] faults = [NemesisMove.IsolateLeader, NemesisMove.StallLeader, NemesisMove.TransferLeadership];
@@ -79,7 +95,8 @@ public sealed class RemoteGrainTests : RuleTest
         async Task ReadAsync(int client)
         {
             var before = acknowledged;
-            Assert.InRange(await Cluster.Client(client).Probe("a").Balance(), before, int.MaxValue);
+            var probe = Cluster.Client(client).Probe("a");
+            Assert.InRange(await (client == 1 ? probe.UnmarkedBalance() : probe.Balance()), before, int.MaxValue);
             reads++;
         }
     }
