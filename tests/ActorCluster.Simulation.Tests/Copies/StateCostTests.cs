@@ -161,7 +161,7 @@ public sealed class StateCostTests : RuleTest
         .Add("setter", () => new ReceiptsGrain<StateWithSetter, Receipt>(NewReceipt))
         .Add("nan", () => new ReceiptsGrain<StateWithNaN, Receipt>(NewReceipt))
         .Add("shared", () => new ReceiptsGrain<StateWithShared, Receipt>(NewReceipt))
-        .Add("unknown", () => new ReceiptsGrain<StateWithUnknown, Receipt>(NewReceipt))
+        .Add("unknown", () => new ReceiptsGrain<ReceiptsState<Receipt>, Receipt>(NewReceipt))
         .Add("optional", () => new ReceiptsGrain<ReceiptsState<OptionalReceipt>, OptionalReceipt>(number => new(Guid.Empty, "sku-1234", number)))
         .Add("converted", () => new ReceiptsGrain<ReceiptsState<LinkedReceipt>, LinkedReceipt>(number => new(Guid.Empty, new("urn:1234"), number)))
         .Add("checked", () => new ReceiptsGrain<ReceiptsState<CheckedReceipt>, CheckedReceipt>(number => new(Guid.Empty, "sku-1234", number)));
@@ -171,6 +171,8 @@ public sealed class StateCostTests : RuleTest
     async Task<(long Write, long Read)> BytesOfAsync(string kind, int records)
     {
         var grain = Client.GetGrain<IReceipts>("a", kind);
+        if (kind == "unknown")
+            await Cluster.Run.Client(0).Repair.ReplaceStateAsync(kind, "a", """{"Receipts":[],"Later":1}""", ifVersion: null, allowUnknown: true);
         await grain.Fill(records);
         var bytes = (await MeasureAsync(() => grain.Replace(records / 2)), await MeasureAsync(grain.Count));
         _output.WriteLine($"{kind} with {records} records: {bytes}");
