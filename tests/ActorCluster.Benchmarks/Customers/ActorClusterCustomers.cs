@@ -10,6 +10,7 @@ sealed class ActorClusterCustomers(IGrainCaller grains, StateStyle style) : Grai
         .AddSingleton<IIncomingGrainFilter, EmptyFilter>()
         .AddGrain<CustomerGrain>(options: options)
         .AddGrain<MutableCustomerGrain>()
+        .AddGrain<UnusualCustomerGrain>()
         .AddGrain<HotCustomerGrain>(options: options)
         .AddGrain<HotMutableCustomerGrain>()
         .AddGrain<FilteredCustomerGrain>()
@@ -26,6 +27,7 @@ sealed class ActorClusterCustomers(IGrainCaller grains, StateStyle style) : Grai
     public override async ValueTask<ICustomerState> GetProfileAsync(int customer)
     {
         var identity = CustomerData.IdentityOf(customer);
+        if (style == StateStyle.Unusual) return Checked(customer, await grains.UnusualCustomer(identity).GetProfile());
         return style == StateStyle.Records
             ? Checked(customer, await grains.Customer(identity).GetProfile())
             : Checked(customer, await grains.MutableCustomer(identity).GetProfile());
@@ -36,10 +38,11 @@ sealed class ActorClusterCustomers(IGrainCaller grains, StateStyle style) : Grai
         var identity = CustomerData.IdentityOf(customer);
         return (customer, style) switch
         {
-            (CustomerData.Filtered, StateStyle.Records) => grains.FilteredCustomer(identity),
+            (CustomerData.Filtered, not StateStyle.Classes) => grains.FilteredCustomer(identity),
             (CustomerData.Filtered, _) => grains.FilteredMutableCustomer(identity),
-            (CustomerData.Hot, StateStyle.Records) => grains.HotCustomer(identity),
+            (CustomerData.Hot, not StateStyle.Classes) => grains.HotCustomer(identity),
             (CustomerData.Hot, _) => grains.HotMutableCustomer(identity),
+            (_, StateStyle.Unusual) => grains.UnusualCustomer(identity),
             (_, StateStyle.Records) => grains.Customer(identity),
             _ => grains.MutableCustomer(identity),
         };

@@ -64,3 +64,34 @@ public sealed class MutableCustomerGrain(IPrices prices) : Grain<MutableCustomer
         return seller;
     }
 }
+
+/// <summary>The code of <see cref="CustomerGrain"/> with a state that has unusual members.</summary>
+public sealed class UnusualCustomerGrain(IPrices prices) : Grain<UnusualCustomerState>, IUnusualCustomer
+{
+    public Task Fill(int number)
+    {
+        State.Fill(number);
+        return Task.CompletedTask;
+    }
+
+    public async Task<long> AddPurchase(Order order)
+    {
+        var price = await prices.GetAsync(order.Sku);
+        return State.Add(order, price);
+    }
+
+    public Task<long> CountPurchases() => Task.FromResult(State.Data.PurchaseCount);
+
+    public Task<long> ReadPurchaseCount() => Task.FromResult(State.Data.PurchaseCount);
+
+    public Task<UnusualCustomerState> GetProfile() => Task.FromResult(State);
+
+    public async Task<string> Checkout(Basket basket)
+    {
+        var counts = await Task.WhenAll(basket.Sellers.Select(identity => Grains.UnusualCustomer(identity).ReadPurchaseCount()));
+        var seller = basket.ChooseSeller(counts);
+        await Grains.UnusualCustomer(seller).AddPurchase(basket.Order);
+        await AddPurchase(basket.Order);
+        return seller;
+    }
+}

@@ -5,6 +5,9 @@ enum StateStyle
 {
     Records,
     Classes,
+
+    /// <summary>Records next to unusual members. The hot grains have only the records.</summary>
+    Unusual,
 }
 
 /// <summary>The form of the customer workload.</summary>

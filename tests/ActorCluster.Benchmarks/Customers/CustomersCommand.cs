@@ -16,12 +16,13 @@ static class CustomersCommand
         var systems = Comparison.SystemsOption();
         var baseline = Comparison.BaselineOption();
         var mutable = new Option<bool>("--mutable") { Description = "use a state of mutable classes instead of immutable records" };
+        var unusual = new Option<bool>("--unusual") { Description = "add a local time, a sorted dictionary and an ignored flag to the records" };
         var endpoints = new Option<bool>("--endpoints") { Description = "call the grains from ASP.NET Core endpoints inside the servers" };
         var rate = new Option<int>("--rate") { Description = "calls per second in the latency row", DefaultValueFactory = _ => 1000 };
         var (timing, shared) = (new ScheduleOptions(), new SharedOptions());
         var command = new Command("customers", "Compares an ordinary application with Orleans on PostgreSQL.")
         {
-            rows.ListOf(names), systems, baseline, mutable, endpoints, rate.InRange(10, 100_000),
+            rows.ListOf(names), systems, baseline, mutable, unusual, endpoints, rate.InRange(10, 100_000),
         };
         timing.AddTo(command);
         shared.AddTo(command);
@@ -29,7 +30,8 @@ static class CustomersCommand
         {
             var conditions = $"{Conditions.Of(place.Root).Text}, {DiskFileSystem.Of(directory)}";
             var schedule = timing.Read(parsed);
-            var settings = new CustomerSettings(parsed.GetValue(mutable) ? StateStyle.Classes : StateStyle.Records, parsed.GetValue(endpoints));
+            var style = parsed.GetValue(unusual) ? StateStyle.Unusual : parsed.GetValue(mutable) ? StateStyle.Classes : StateStyle.Records;
+            var settings = new CustomerSettings(style, parsed.GetValue(endpoints));
             CustomerRow[] selected = [.. names.Intersect(parsed.GetValue(rows)!.Split(',')).Select(CustomerRow.Named)];
             using var benchmark = new CustomersBenchmark(settings, selected, parsed.GetValue(rate), progress)
             {

@@ -33,7 +33,12 @@ static class CustomersReport
         var sample = new CustomerState();
         sample.Fill(0);
         var bytes = Cells.Number(JsonSerializer.SerializeToUtf8Bytes(sample).Length);
-        var types = settings.Style == StateStyle.Records ? "immutable records" : "mutable classes";
+        var types = settings.Style switch
+        {
+            StateStyle.Records => "immutable records",
+            StateStyle.Classes => "mutable classes",
+            _ => "immutable records next to unusual members",
+        };
         var path = settings.UsesEndpoints ? "ASP.NET Core endpoints inside the servers" : "each system's .NET client";
         return $"{Cells.Number(CustomerData.Customers)} customers with {bytes} bytes of JSON in {types}; {CustomerLoad.Callers} callers use {path}";
     }

@@ -40,3 +40,9 @@ public interface IMutableCustomer : IShopper
 public interface IHotMutableCustomer : IBuyer;
 
 public interface IFilteredMutableCustomer : IBuyer;
+
+public interface IUnusualCustomer : IShopper
+{
+    [ReadOnly]
+    Task<UnusualCustomerState> GetProfile();
+}

@@ -39,3 +39,9 @@ public interface IOrleansMutableCustomer : IOrleansShopper
 public interface IOrleansHotMutableCustomer : IOrleansBuyer;
 
 public interface IOrleansFilteredMutableCustomer : IOrleansBuyer;
+
+public interface IOrleansUnusualCustomer : IOrleansShopper
+{
+    [global::Orleans.Concurrency.ReadOnly]
+    Task<UnusualCustomerState> GetProfile();
+}

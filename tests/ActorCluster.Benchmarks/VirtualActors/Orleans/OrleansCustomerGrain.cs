@@ -75,3 +75,6 @@ public sealed class OrleansHotMutableCustomerGrain([PersistentState("customer")]
 
 public sealed class OrleansFilteredMutableCustomerGrain([PersistentState("customer")] IPersistentState<MutableCustomerState> state, IPrices prices)
     : OrleansFilteredGrain<MutableCustomerState>(state, prices), IOrleansFilteredMutableCustomer;
+
+public sealed class OrleansUnusualCustomerGrain([PersistentState("customer")] IPersistentState<UnusualCustomerState> state, IPrices prices)
+    : OrleansShopperGrain<UnusualCustomerState, IOrleansUnusualCustomer>(state, prices), IOrleansUnusualCustomer;

@@ -17,6 +17,7 @@ sealed class OrleansCustomers(IGrainFactory grains, StateStyle style) : GrainCus
     public override async ValueTask<ICustomerState> GetProfileAsync(int customer)
     {
         var identity = CustomerData.IdentityOf(customer);
+        if (style == StateStyle.Unusual) return Checked(customer, await grains.GetGrain<IOrleansUnusualCustomer>(identity).GetProfile());
         return style == StateStyle.Records
             ? Checked(customer, await grains.GetGrain<IOrleansCustomer>(identity).GetProfile())
             : Checked(customer, await grains.GetGrain<IOrleansMutableCustomer>(identity).GetProfile());
@@ -27,10 +28,11 @@ sealed class OrleansCustomers(IGrainFactory grains, StateStyle style) : GrainCus
         var identity = CustomerData.IdentityOf(customer);
         return (customer, style) switch
         {
-            (CustomerData.Filtered, StateStyle.Records) => grains.GetGrain<IOrleansFilteredCustomer>(identity),
+            (CustomerData.Filtered, not StateStyle.Classes) => grains.GetGrain<IOrleansFilteredCustomer>(identity),
             (CustomerData.Filtered, _) => grains.GetGrain<IOrleansFilteredMutableCustomer>(identity),
-            (CustomerData.Hot, StateStyle.Records) => grains.GetGrain<IOrleansHotCustomer>(identity),
+            (CustomerData.Hot, not StateStyle.Classes) => grains.GetGrain<IOrleansHotCustomer>(identity),
             (CustomerData.Hot, _) => grains.GetGrain<IOrleansHotMutableCustomer>(identity),
+            (_, StateStyle.Unusual) => grains.GetGrain<IOrleansUnusualCustomer>(identity),
             (_, StateStyle.Records) => grains.GetGrain<IOrleansCustomer>(identity),
             _ => grains.GetGrain<IOrleansMutableCustomer>(identity),
         };
