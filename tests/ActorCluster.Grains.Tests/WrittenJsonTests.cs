@@ -26,7 +26,7 @@ public sealed class DiaryGrain : Grain<DiaryState>, IDiary
         return Task.CompletedTask;
     }
 
-    public Task<IEnumerable<int>> CountWritten() => Task.FromResult(State.Entries.Take(1).Select(_ => WrittenObjects.Current?.Entries.Count ?? 0));
+    public Task<IEnumerable<int>> CountWritten() => Task.FromResult(State.Entries.Take(1).Select(_ => WrittenObjects.Current?.Entries.Length ?? 0));
 }
 
 public sealed class WrittenJsonTests

@@ -101,7 +101,8 @@ sealed class GraphComparer(CodecCatalog catalog, WalkFindings findings)
 
     /// <summary>Verifies that the event handlers that one part of a state attached to another part exist in the copy.</summary>
     public bool SameSubscriptions(FieldInfo[] events, object original, object copy) =>
-        catalog.Purpose != Purpose.State || Subscriptions.FindLost(events, original, copy, findings.Seen) is not { } lost
+        events.Length == 0 || catalog.Purpose != Purpose.State
+        || Subscriptions.FindLost(events, original, copy, findings.Seen) is not { } lost
         || Differs(lost.Name, "event handlers are not stored, and no constructor or setter attaches this one again. "
             + "Attach it in IJsonOnDeserialized.OnDeserialized too, or detach it before the turn ends.");
 

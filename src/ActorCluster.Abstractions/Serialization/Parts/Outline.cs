@@ -50,12 +50,14 @@ sealed class Outline
     {
         var bytes = JsonMarshal.GetRawUtf8Value(json);
         if (bytes.Length != Brackets || !Json.AsSpan().Overlaps(bytes, out var start)) return null;
-        var index = Parts.AsSpan().BinarySearch(new Position(start));
-        return index >= 0 ? Parts[index] : null;
-    }
+        var (low, high) = (0, Parts.Length - 1);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            if (Parts[middle].Start < start) low = middle + 1;
+            else high = middle;
+        }
 
-    readonly struct Position(int start) : IComparable<PlainPart>
-    {
-        public int CompareTo(PlainPart other) => start.CompareTo(other.Start);
+        return Parts[low].Start == start ? Parts[low] : null;
     }
 }

@@ -18,6 +18,11 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
 
     protected override IEnumerable<Plan> Children => [values];
 
+    public override bool WritesLike(object value, in WrittenObject earlier) =>
+        earlier.Value is Written written && written.Plan == this && SameObject(value, written.Value, WalkFindings.Untracked);
+
+    public override object Mark(object value) => new Written((T)value, this);
+
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
         if (!collection.Describes(value) || !walk.Add(value)) return false;
@@ -35,7 +40,7 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
 
     protected override T CopyValue(T plain, WrittenJsonCopier? earlier)
     {
-        if (IsFlat && earlier?.FindEqual(plain, this, depth: 0) is { } equal) return (T)equal.Value;
+        if (IsFlat && earlier?.FindEqual(plain, this, depth: 0) is { } equal) return ((Written)equal.Value).Value;
 
         var entries = EntriesOf(plain);
         if (values.IsImmutable) return (T)(object)new Dictionary<TKey, TValue?>(entries, _comparer);
@@ -81,4 +86,7 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
     }
 
     static Dictionary<TKey, TValue?> EntriesOf(object value) => (Dictionary<TKey, TValue?>)value;
+
+    /// <summary>The comparer and the JSON of a dictionary depend on its member, for which the plan stands.</summary>
+    sealed record Written(T Value, Plan Plan);
 }

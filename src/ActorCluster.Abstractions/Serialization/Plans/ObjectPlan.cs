@@ -50,7 +50,7 @@ sealed class ObjectPlan<T> : Plan<T>
     /// <summary>The class alone determines the JSON of an object, so a reply can copy what the plan of a state has written.</summary>
     public override bool WritesLike(object value, in WrittenObject earlier)
     {
-        if (earlier.Plan != this && !ReferenceEquals(earlier.Value.GetType(), _type)) return false;
+        if (!ReferenceEquals(earlier.Value.GetType(), _type)) return false;
         if (earlier.Value == value) return true;
         if (_isFlat && value.GetType() == earlier.Value.GetType() && HaveSameFields(value, earlier.Value)) return true;
         return SameObject(value, earlier.Value, WalkFindings.Untracked);

@@ -63,6 +63,6 @@ sealed class WrittenJsonCopier(WrittenObjects? earlier, bool records) : IDisposa
         var length = writer.Position - start;
         if (!records || length is < ShortestBytes or > WrittenObject.MaxLength || writer.Depth > WrittenObject.MaxDepth) return;
         if (_entries.Items is [.., var last] && last.Start > start) return;
-        _entries.Add(new WrittenObject(value, plan, writer.Depth, start, length));
+        _entries.Add(new WrittenObject(plan.Mark(value), writer.Depth, start, length));
     }
 }

@@ -34,9 +34,9 @@ sealed record WrittenObjects(JsonSerializerOptions Options, byte[] Json, Written
     }
 }
 
-/// <summary>An object of exactly its declared type, the plan that has written it, and the position of its JSON.</summary>
+/// <summary>The result of <see cref="Plan.Mark"/> for an object of exactly its declared type, and the position of its JSON.</summary>
 /// <remarks>Every write allocates one for each object of the state, so the depth and the length share four bytes.</remarks>
-readonly struct WrittenObject(object value, Plan plan, int depth, int start, int length)
+readonly struct WrittenObject(object value, int depth, int start, int length)
 {
     public const int MaxDepth = byte.MaxValue;
     public const int MaxLength = int.MaxValue >> 8;
@@ -44,8 +44,6 @@ readonly struct WrittenObject(object value, Plan plan, int depth, int start, int
     readonly int _lengthAndDepth = (length << 8) | depth;
 
     public object Value => value;
-
-    public Plan Plan => plan;
 
     public int Start => start;
 
