@@ -34,8 +34,10 @@ abstract class Plan
         (Plan)Activator.CreateInstance(definition.MakeGenericType(types), arguments)!;
 
     /// <summary>Returns whether a value equals an earlier one, and has the same JSON.</summary>
-    public virtual bool WritesLike(object value, in WrittenObject earlier) =>
-        earlier.Plan == this && (earlier.Value == value || SameObject(value, earlier.Value, WalkFindings.Untracked));
+    public virtual bool WritesLike(object value, in WrittenObject earlier) => false;
+
+    /// <summary>Returns what <see cref="WritesLike"/> needs to know about a value that has been written.</summary>
+    public virtual object Mark(object value) => value;
 
     /// <summary>Like <see cref="SameObject"/>, and completes the walk, which keeps the objects only of an equal value.</summary>
     /// <param name="value">The value.</param>
