@@ -1,14 +1,21 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Calls.Queries;
-using ActorCluster.Grains.Applications;
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Indexes;
-using ActorCluster.Grains.Observers;
-using ActorCluster.Grains.Queries;
-using ActorCluster.Grains.Statistics;
-using ActorCluster.Grains.Transactions;
-using ActorCluster.Grains.Transfer;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Features.Applications;
+using ActorCluster.Grains.Features.DeadLetters;
+using ActorCluster.Grains.Features.Deliveries;
+using ActorCluster.Grains.Features.Deployments;
+using ActorCluster.Grains.Features.Expiry;
+using ActorCluster.Grains.Features.Indexes;
+using ActorCluster.Grains.Features.Queries;
+using ActorCluster.Grains.Features.Repair;
+using ActorCluster.Grains.Features.Transactions;
+using ActorCluster.Grains.Features.Transfer;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Membership;
@@ -16,7 +23,7 @@ using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains;
 
 /// <summary>What differs between the grains of a real node and those of a simulated one.</summary>
 /// <param name="Keyspace">The limits and timeouts of the keyspace.</param>

@@ -1,5 +1,8 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using Proto;

@@ -1,6 +1,6 @@
 using ActorCluster.Features;
 using ActorCluster.Grains;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Links;
 using ActorCluster.Raft.Storage;
 using Microsoft.Extensions.Logging;
@@ -45,7 +45,7 @@ public sealed record ClusterNodeSetup
     /// <summary>Gets the function that returns the application's own warnings. They may depend on the node, so it runs at the start.</summary>
     internal Func<IEnumerable<INodeWarning>> Warnings { get; init; } = static () => [];
 
-    /// <inheritdoc cref="Grains.Applications.ApplicationSettings.WhyUnready"/>
+    /// <inheritdoc cref="Grains.Features.Applications.ApplicationSettings.WhyUnready"/>
     internal Func<string?> WhyUnready { get; init; } = static () => null;
 
     /// <summary>Gets whether a developer runs the node, whose debugger kills it without any fault of its grains.</summary>

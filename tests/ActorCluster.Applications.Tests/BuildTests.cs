@@ -1,5 +1,5 @@
-using ActorCluster.Grains.Applications;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Features.Applications;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;

@@ -1,8 +1,8 @@
 using System.Collections;
 using System.Globalization;
 using ActorCluster.Grains;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Threading.Channels;
-using ActorCluster.Grains.Applications;
+using ActorCluster.Grains.Features.Applications;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
@@ -36,7 +36,7 @@ sealed class ScriptedHost : IAsyncDisposable
     public Func<Task<LinkMessage>> Respond { get; set; } = () => new TaskCompletionSource<LinkMessage>().Task;
 
     /// <summary>Returns a manifest with a kind that has the methods of a tally.</summary>
-    public static ApplicationManifest ManifestOfTallies() => Grains.Deployments.Manifests.Of(
+    public static ApplicationManifest ManifestOfTallies() => Grains.Hosting.Manifests.Of(
         new(SplitCluster.Application, "scripted"), new Grains.GrainKinds().Add<TallyGrain>("tally"));
 
     public async Task<Failure?> AttachAsync(ApplicationManifest? manifest, string name = "scripted")

@@ -1,6 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Grains;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Testing.Observers;
 using ActorCluster.Testing.Transactions;
 

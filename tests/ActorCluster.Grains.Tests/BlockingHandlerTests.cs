@@ -42,7 +42,7 @@ public sealed class BlockingHandlerTests
     [InlineData(200)]
     public async Task The_pool_stops_using_the_threads_that_replaced_blocked_ones(int blocked)
     {
-        var reserve = new Actors.ThreadPoolReserve();
+        var reserve = new Execution.ThreadPoolReserve();
         reserve.Check(blocked);
         await UntilAsync(() => !reserve.Check(heldUp: 0));
 

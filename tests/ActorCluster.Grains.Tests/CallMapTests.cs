@@ -1,4 +1,5 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Turns;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains.Tests;

@@ -1,4 +1,5 @@
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Features.Deliveries;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

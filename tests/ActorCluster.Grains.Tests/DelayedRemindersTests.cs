@@ -1,4 +1,6 @@
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Features.Deliveries;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -130,7 +132,7 @@ public class DelayedRemindersTests
         var delays = _clock.TakeDelays();
         Assert.Contains("Europe/Atlantis", Assert.Single(delays).Retry.Last.Message, StringComparison.Ordinal);
         var report = new DelayReport(0, delays, areRemindersPostponed: false, long.MaxValue);
-        var warning = Assert.Single(Actors.DeliveryConditions.Of(() => report.Summary, TimeProvider.System), c => c.Look(false) is not null);
+        var warning = Assert.Single(Features.Deliveries.DeliveryConditions.Of(() => report.Summary, TimeProvider.System), c => c.Look(false) is not null);
         Assert.Equal("time_zone_missing", warning.Name);
 
         Remind("a", 6 * Minute, new ReminderSchedule { Cron = "* * * * *", Missed = missed });

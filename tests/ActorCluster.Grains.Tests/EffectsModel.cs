@@ -60,7 +60,7 @@ sealed class EffectsModel
         Assert.Equal(
             _outbox.Select(m => (m.Key.Partition, m.Key.Sequence, m.Value)),
             part.Outbox.Messages.Select(m => (m.Message.Partition, m.Sequence, m.Message.Message.ToStringUtf8())));
-        var due = part.FindDue(25, 1000, new HashSet<Effects.TickId>(), out var next);
+        var due = part.FindDue(25, 1000, new HashSet<Storage.TickId>(), out var next);
         Assert.Equal(_reminders.Where(r => r.Value <= 25).Select(r => r.Value).Order(), due.Select(d => d.Reminder.DueMs));
         Assert.Equal(_reminders.Where(r => r.Value > 25).Select(r => r.Value).DefaultIfEmpty(ulong.MaxValue).Min(), next);
     }

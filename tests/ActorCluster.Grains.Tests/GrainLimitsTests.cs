@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Tests;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft;
 using Google.Protobuf;

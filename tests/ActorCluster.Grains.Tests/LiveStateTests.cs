@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Turns;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Grains.Tests;
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Threading.Channels;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Protocol;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;

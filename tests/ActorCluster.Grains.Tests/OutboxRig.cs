@@ -1,4 +1,6 @@
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Features.Deliveries;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

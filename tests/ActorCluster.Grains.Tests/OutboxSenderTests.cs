@@ -1,5 +1,7 @@
 using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Features.Deliveries;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Grains.Tests;
 

@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 

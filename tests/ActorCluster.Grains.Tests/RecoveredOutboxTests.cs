@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
 
 namespace ActorCluster.Grains.Tests;
 

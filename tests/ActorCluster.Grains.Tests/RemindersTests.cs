@@ -1,5 +1,7 @@
 using System.Globalization;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Features.Deliveries;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf.WellKnownTypes;

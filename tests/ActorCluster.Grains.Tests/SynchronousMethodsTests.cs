@@ -1,4 +1,5 @@
 using System.Reflection;
+using ActorCluster.Grains.Turns;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains.Tests;

@@ -25,6 +25,7 @@ public sealed class EngineLayerTests
     /// <summary>Each layer may use only the layers before it.</summary>
     static readonly string[] Layers = ["Model", "Diagnostics", "Storage", "Turns", "BuiltIn", "Execution", "Hosting", "Features", Root];
 
+    static readonly Lazy<List<SyntaxTree>> Trees = new(Parse);
     static readonly Lazy<List<Dependency>> Dependencies = new(FindDependencies);
 
     [Fact]
@@ -34,6 +35,15 @@ public sealed class EngineLayerTests
         var upward = Dependencies.Value.Where(dependency => LayerOf(dependency.To) > LayerOf(dependency.From)).ToList();
         Assert.True(upward.Count == 0, string.Join('\n', upward));
     }
+
+    [Fact]
+    public void A_file_without_public_types_has_the_namespace_of_its_layer_or_feature() => Assert.Empty(
+        from tree in Trees.Value
+        from declared in tree.GetCompilationUnitRoot().Members.OfType<FileScopedNamespaceDeclarationSyntax>()
+        where !declared.Members.Any(type => type.Modifiers.Any(SyntaxKind.PublicKeyword))
+        let folder = FolderOf(tree.FilePath)
+        where declared.Name.ToString() != (folder == Root ? Assembly : $"{Assembly}.{folder.Replace('/', '.')}")
+        select tree.FilePath);
 
     [Fact]
     public void The_folders_have_no_cycle()
@@ -47,16 +57,21 @@ public sealed class EngineLayerTests
         }
     }
 
-    static List<Dependency> FindDependencies()
+    static List<SyntaxTree> Parse()
     {
         var project = Path.Combine(ArchitectureTests.Root, "src", Assembly);
-        List<SyntaxTree> trees =
+        return
         [
             .. from path in Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories)
                let file = Path.GetRelativePath(project, path)
                where FolderOf(file) is not ("obj" or "bin")
                select CSharpSyntaxTree.ParseText(File.ReadAllText(path), path: file),
         ];
+    }
+
+    static List<Dependency> FindDependencies()
+    {
+        var trees = Trees.Value;
         var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(path => Path.GetFileNameWithoutExtension(path) != Assembly)
             .Select(path => MetadataReference.CreateFromFile(path));

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>
 /// The built-in kind <c>signalr</c>: a short log of opaque entries, which all servers of a hub append to and read. It stores nothing about its

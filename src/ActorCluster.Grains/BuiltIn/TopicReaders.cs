@@ -1,7 +1,8 @@
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>
 /// Holds the requests of a topic's readers until an event is available for them. Readers see only committed state, and share one copy of it.

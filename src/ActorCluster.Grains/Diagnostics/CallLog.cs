@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>Logs each step of a call at the debug level, under the call's session and sequence number. It allocates nothing otherwise.</summary>
 sealed partial class CallLog(ILogger logger)

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>
 /// The per-kind grain metrics (meter <c>ActorCluster.Grains</c>), aggregated over all nodes in the process. Only kinds that a node hosts are
@@ -129,7 +129,7 @@ static class GrainMetrics
         public void End(TimeSpan? took, Failure? failure)
         {
             Interlocked.Decrement(ref _calls);
-            if (Statistics.KindStatistics.IsRedirect(failure)) return;
+            if (KindStatistics.IsRedirect(failure)) return;
             if (took is { } latency) Duration.Record(latency.TotalSeconds, Tag);
             if (failure is not null) Failures.Add(1, Tag, new("code", failure.Code.ToString()));
         }

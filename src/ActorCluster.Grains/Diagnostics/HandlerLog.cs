@@ -2,12 +2,13 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Serialization;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>
 /// Logs the faults of application code on one node. A fault that recurs for the same kind and method is logged once per

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>
 /// Estimates which grains of a kind were called most often in the current window and the one before it. The first calls of a window are counted

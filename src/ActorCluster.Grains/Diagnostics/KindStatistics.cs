@@ -1,11 +1,10 @@
 using System.Collections.Concurrent;
-using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>Records the calls of one kind on one node, by method. This class is thread-safe.</summary>
 /// <param name="kind">The grain kind.</param>

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Figures;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>
 /// Remembers the latest faults of application code on one node, by grain and by cause. The two have separate budgets, so that one bug that hits

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>
 /// Joins the attempts of calls that take longer than one attempt. Without it, a call that succeeds after three seconds would count as two

@@ -4,7 +4,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft.Actors;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>
 /// Keeps the last committed state of the topic shards that this node leads, for metrics and warnings. A shard with events commits at least once a

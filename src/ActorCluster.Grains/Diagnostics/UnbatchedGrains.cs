@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Figures;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>Remembers why the calls of a kind's busy grains have recently committed one by one. This class is thread-safe.</summary>
 sealed class UnbatchedGrains(TimeProvider time)

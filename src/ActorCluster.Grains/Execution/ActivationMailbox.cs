@@ -1,6 +1,6 @@
 using Proto.Mailbox;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The mailbox of an activation, with the queues that show whether a message may bypass it.</summary>
 readonly struct ActivationMailbox

@@ -1,7 +1,9 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The actor of an activation, as the parts that run its calls see it.</summary>
 interface IActivationActor : IActivationInbox

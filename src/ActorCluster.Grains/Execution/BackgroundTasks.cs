@@ -1,11 +1,14 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Runs the background work of one activation. That code shares neither the threads of handlers nor the activation's queue, so it delays no turn

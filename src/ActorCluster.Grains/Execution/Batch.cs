@@ -1,7 +1,9 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>What a batch consists of, which determines how its log entry records its calls.</summary>
 enum BatchKind

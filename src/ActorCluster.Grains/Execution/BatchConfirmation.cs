@@ -2,7 +2,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Confirms a batch without changes on its partition's leader, and passes the result to the pipeline.</summary>
 sealed class BatchConfirmation(CommitPipeline pipeline, LocalGrainLog log, Batch batch) : KeyRead(log.Replica)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Model;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Remembers why batches have failed on this node. Such a failure ends the activation, so the next activation must not repeat it. The entries are

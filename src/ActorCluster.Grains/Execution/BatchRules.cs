@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Decides which waiting calls of an activation may share a commit. It runs in the mailbox.</summary>
 readonly struct BatchRules(CallDispatcher calls)

@@ -1,6 +1,8 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Links;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>How late a call is.</summary>
 enum Lateness

@@ -1,7 +1,8 @@
-using ActorCluster.Grains.InMemory;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Takes the calls of one activation through their stages: the scheduler admits them, the runner executes them, the pipeline commits them, and they

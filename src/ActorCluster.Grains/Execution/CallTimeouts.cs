@@ -1,6 +1,7 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Computes call timeouts, that is, how long a caller waits.</summary>
 /// <param name="DefaultTimeout">The default timeout, for messages that specify none.</param>

@@ -1,8 +1,11 @@
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol.Grains;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// A call that <see cref="GrainService"/> passes to a local activation. Its caller and its chain of waiting turns can be trusted. Any sender that

@@ -7,7 +7,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>How a batch ended.</summary>
 /// <param name="Replacement">The response that replaces the results of its calls, or null if those count.</param>

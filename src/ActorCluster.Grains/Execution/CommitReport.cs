@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The result of committing or confirming a batch in the partition's log. It is empty if the batch needed neither.</summary>
 sealed record CommitReport

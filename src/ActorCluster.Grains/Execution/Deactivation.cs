@@ -1,7 +1,8 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The end of an activation: it fails the calls, waits for the last commit, and then runs the application's cleanup.</summary>
 sealed class Deactivation

@@ -1,7 +1,8 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Fails a call that is in a cycle with the call that blocks it. One timer serves all blocked calls of an activation, and a search starts only if the

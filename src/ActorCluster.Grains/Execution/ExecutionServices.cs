@@ -1,11 +1,13 @@
-using ActorCluster.Grains.InMemory;
-using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>What the activations of one node need to run their calls.</summary>
 sealed class ExecutionServices(NodeContext node)

@@ -1,6 +1,6 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Turns;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Limits the bytes of collection values that the running turns of a node hold together. The oldest reservation may exceed the limit, so that one

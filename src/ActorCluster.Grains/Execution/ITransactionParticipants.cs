@@ -1,7 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Connects activations to the node's transactions.</summary>
 interface ITransactionParticipants

@@ -1,7 +1,8 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Admits, resumes and ends the reentrant calls of an activation. It runs in the mailbox.</summary>
 /// <remarks>It has no state of its own, so it is a struct that an idle activation does not keep.</remarks>

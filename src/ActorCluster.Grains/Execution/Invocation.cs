@@ -1,10 +1,13 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The progress of a call's handler. The actor and the activation's context race for each transition.</summary>
 enum CallPhase

@@ -1,8 +1,10 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Handles the calls of an activation that are canceled or miss their deadline. It runs in the mailbox.</summary>
 sealed class LateCalls(CallDispatcher calls)

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
+using ActorCluster.Grains.Model;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>A result that is set once, and that allocates a task only if a caller waits for it. Thread-safe. It must not be copied.</summary>
 struct LazyTask<T> where T : class

@@ -1,6 +1,7 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The consecutive messages of one sender that have arrived in one request. They wait together, so that they share a commit.</summary>
 /// <remarks>

@@ -1,9 +1,11 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>What the layers below grains provide on one node. It never changes, and gives access to no part of the grain engine.</summary>
 sealed class NodeContext(KeyspaceState state, NodeLinks links, GrainOptions options, TimeProvider time, string name)

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Tracks pending deactivation work, which activations run after they have ended. A stopping node waits for it.</summary>
 sealed class PendingDeactivations

@@ -1,8 +1,9 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Keeps a planned change of its partition or node from running a call again or interrupting it, while that call awaits.</summary>
 /// <remarks>It has no state of its own, so it is a struct that an idle activation does not keep.</remarks>

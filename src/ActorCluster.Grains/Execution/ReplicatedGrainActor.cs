@@ -1,7 +1,8 @@
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.InMemory;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -9,7 +10,7 @@ using Proto;
 using Proto.Mailbox;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// One activation of a replicated grain. The actor turns messages into calls for its <see cref="CallDispatcher"/>, and begins and ends the

@@ -1,7 +1,9 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Ends the calls of an activation. Every reply and every rejection passes through here.</summary>
 /// <remarks>It has no state of its own, so it is a struct that an idle activation does not keep.</remarks>

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -5,7 +7,7 @@ using Google.Protobuf;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The response to a message that was sent to a grain.</summary>
 /// <param name="Reply">The response to a call that came in an envelope.</param>

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Ends an activation after the calls that have started, and decides which new calls it still serves. It runs in the mailbox.</summary>
 sealed class Retirement(CallDispatcher calls, Retire request)

@@ -1,8 +1,9 @@
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The progress of a call that runs as several turns. A segment is its code from the start or an await up to the next await.</summary>
 sealed class Segments

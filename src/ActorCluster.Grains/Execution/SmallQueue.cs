@@ -1,6 +1,6 @@
 using Proto.Mailbox;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// The mailbox queue of an activation. It takes almost no memory while it is empty, as it is for nearly all of a million idle grains, whereas

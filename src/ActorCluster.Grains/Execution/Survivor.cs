@@ -1,8 +1,9 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Pauses an in-memory grain, because no leader commits its turns anymore.</summary>
 sealed class Orphaned : Proto.IIgnoreDeadLetterLogging;

@@ -1,7 +1,10 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Runs all handlers of an activation, in its context. It also serializes their replies and changes there, because that executes application code.

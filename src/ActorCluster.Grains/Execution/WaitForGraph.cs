@@ -1,9 +1,10 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Follows the turns that wait for one another across grains. This class is thread-safe.</summary>
 /// <param name="caller">Calls other partitions.</param>

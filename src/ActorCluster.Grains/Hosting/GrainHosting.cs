@@ -1,9 +1,10 @@
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace.Actors;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Assembles the hosting layer of one node. Each part receives only the parts that it uses, and no part receives this class. The folders build on

@@ -1,9 +1,10 @@
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol.Grains;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// The <c>grains</c> actor, which locates virtual actors and activates those that are not active. Its mailbox orders the work of the node's

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Counts the memory of a node's activations: their committed data, but not their fields. This class is thread-safe.</summary>
 sealed class ActivationMemory(long limit)

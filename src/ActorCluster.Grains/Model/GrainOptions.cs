@@ -83,7 +83,7 @@ public sealed record GrainOptions
     /// <summary>Gets whether in-memory grains outlast a leader. A unit test turns it off, because there a new term stands for a lost node.</summary>
     internal bool KeepsSurvivors { get; init; } = true;
 
-    internal Effects.DeliveryLimits ToDeliveryLimits() => new()
+    internal Model.DeliveryLimits ToDeliveryLimits() => new()
     {
         PatienceMs = (long)Patience.TotalMilliseconds,
         DeploymentPatienceMs = (long?)DeploymentPatience?.TotalMilliseconds ?? long.MaxValue,

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Lets a thread do the work of an idle activation's actor itself, which saves a thread switch.</summary>
 interface IActivationInbox

@@ -1,6 +1,6 @@
 using ActorCluster.Calls;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Runs one attempt of a handler's transaction block, and reports to <see cref="BlockSavepoints"/> when its code runs.</summary>
 sealed class BlockContext(Turn turn) : GrainContext, IBlockChanges

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Rolls back what an aborted attempt of a transaction block has changed in the grain that runs it. A handler can run other code while a block

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Lets read-only turns wait for their grain's next commit. This class is thread-safe.</summary>
 sealed class CommitSignal

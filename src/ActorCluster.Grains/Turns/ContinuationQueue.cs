@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// The context of a method that spans several turns: a reentrant method or an iterator. It queues each continuation until a turn runs it. This class

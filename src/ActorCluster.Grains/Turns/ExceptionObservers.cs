@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>An exception that escapes from a timer callback or a thread terminates the process, and with it the node.</summary>
 static class ExceptionObservers

@@ -1,6 +1,6 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A synchronization context in which a grain's code runs. A slice is the code that runs until it awaits or returns.</summary>
 abstract class GrainContext : SynchronizationContext

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>What a handler has returned or thrown.</summary>
 readonly record struct HandlerOutcome(object? Reply, Exception? Error)

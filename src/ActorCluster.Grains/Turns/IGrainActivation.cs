@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>What a grain's code needs from the activation that runs it.</summary>
 interface IGrainActivation

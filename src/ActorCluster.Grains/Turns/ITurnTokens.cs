@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Creates the cancellation tokens of a turn when they are first needed, which for most turns is never. Thread-safe.</summary>
 interface ITurnTokens

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -203,7 +205,7 @@ public sealed class Turn : ICallingTurn
     /// <exception cref="OperationCanceledException">The turn belongs to a reentrant call that was stopped at an await.</exception>
     internal void ThrowIfInterrupted()
     {
-        if (_isInterrupted && Actors.ExceptionObservers.WouldCatch())
+        if (_isInterrupted && ExceptionObservers.WouldCatch())
             throw new OperationCanceledException($"The reentrant call of {_request.Handler.Key} was interrupted, so it cannot use the grain.");
     }
 

@@ -1,7 +1,4 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Effects;
-
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Gives one thread the use of a turn's work. A handler can await parallel code, so everything that changes the work on its behalf, and the runtime

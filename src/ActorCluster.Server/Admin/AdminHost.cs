@@ -33,7 +33,7 @@ sealed class AdminHost(
 
     public required Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; }
 
-    public required Grains.Applications.ApplicationService Applications { get; init; }
+    public required Grains.Features.Applications.ApplicationService Applications { get; init; }
 
     public BackupMonitor? Backups { get; init; }
 

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Applications;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Features.Applications;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Membership.Actors;

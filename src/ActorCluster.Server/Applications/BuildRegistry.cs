@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Applications;
+using ActorCluster.Grains.Features.Applications;
 using ActorCluster.Membership.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;

@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Applications;
+using ActorCluster.Grains.Features.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 
 namespace ActorCluster.Hosting;
 

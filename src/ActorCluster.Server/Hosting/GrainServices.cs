@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Proto;

@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Proto;

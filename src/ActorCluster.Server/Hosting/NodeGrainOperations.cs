@@ -1,5 +1,5 @@
 using ActorCluster.Grains;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Features.Deployments;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;

@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Hosting;
 

@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Streams;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Simulation.Grains;
 

@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Applications;
+using ActorCluster.Grains.Features.Applications;
 using Google.Protobuf;
 
 namespace ActorCluster.Simulation.Grains;
@@ -20,10 +20,10 @@ abstract record NodeRole
         /// <summary>Gets the action that queues grain code, or null if that never waits for a thread.</summary>
         public Action<Action>? ScheduleCode { get; init; }
 
-        /// <inheritdoc cref="ActorCluster.Grains.Actors.CodeScheduler.IsBehind"/>
+        /// <inheritdoc cref="ActorCluster.Grains.Execution.CodeScheduler.IsBehind"/>
         public Func<bool> IsBehind { get; init; } = static () => false;
 
-        /// <inheritdoc cref="ActorCluster.Grains.Actors.CodeScheduler.PausedMs"/>
+        /// <inheritdoc cref="ActorCluster.Grains.Execution.CodeScheduler.PausedMs"/>
         public Func<long> PausedMs { get; init; } = static () => 0;
     }
 }

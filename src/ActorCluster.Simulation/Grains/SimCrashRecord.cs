@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 
 namespace ActorCluster.Simulation.Grains;
 

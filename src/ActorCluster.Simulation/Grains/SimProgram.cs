@@ -1,8 +1,9 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Observers;
-using ActorCluster.Grains.Transfer;
+using ActorCluster.Grains.Features.DeadLetters;
+using ActorCluster.Grains.Features.Transfer;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Tables.Calls;
 

@@ -1,5 +1,7 @@
 using ActorCluster.Grains;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Features.Indexes;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;

@@ -1,5 +1,6 @@
 using ActorCluster.Grains;
-using ActorCluster.Grains.Transactions;
+using ActorCluster.Grains.Features.Transactions;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Tables;

@@ -5,7 +5,7 @@ using ActorCluster.Benchmarks.Reports;
 using ActorCluster.Benchmarks.Shapes;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Client;
-using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol.Grains;

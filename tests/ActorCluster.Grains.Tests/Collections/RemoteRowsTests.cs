@@ -1,5 +1,7 @@
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

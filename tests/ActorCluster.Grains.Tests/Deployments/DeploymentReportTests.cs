@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Features.Deployments;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;

@@ -1,4 +1,4 @@
-using ActorCluster.Grains.InMemory;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;

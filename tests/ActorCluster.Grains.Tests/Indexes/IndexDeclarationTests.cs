@@ -1,5 +1,9 @@
 using System.Text.Json.Serialization;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Features.Indexes;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

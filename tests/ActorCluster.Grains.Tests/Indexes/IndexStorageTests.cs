@@ -1,5 +1,8 @@
 using System.Globalization;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Features.Indexes;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Tests.Collections;
 using ActorCluster.Indexes;
 using ActorCluster.Keyspace;

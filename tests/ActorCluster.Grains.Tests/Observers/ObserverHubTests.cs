@@ -1,5 +1,5 @@
 using ActorCluster.Calls.Observers;
-using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Observers;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

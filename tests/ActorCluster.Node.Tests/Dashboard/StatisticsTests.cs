@@ -1,6 +1,7 @@
 using ActorCluster.Grains;
-using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Features.Statistics;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Statistics;

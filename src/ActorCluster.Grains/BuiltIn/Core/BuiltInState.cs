@@ -1,7 +1,7 @@
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>Recognizes state that a built-in kind stored before an application replaced that kind with its own class.</summary>
 static class BuiltInState

@@ -1,4 +1,6 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.BuiltIn;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 

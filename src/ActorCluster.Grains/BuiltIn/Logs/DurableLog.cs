@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>What a log retains.</summary>
 /// <param name="Time">How long an entry is retained.</param>

@@ -1,7 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>The events that have left a topic's state. They let a reader catch up after a burst.</summary>
 sealed class TopicHistory(ReplicatedGrain topic, Func<TopicState> state) : DurableLog<TopicEvent>(topic, new TopicTrim())

@@ -1,4 +1,6 @@
-namespace ActorCluster.Grains;
+using ActorCluster.Grains.Model;
+
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>Bounds what one turn of a shard reads and writes for all its subscriptions, so that the turn fits into a log entry.</summary>
 sealed class DispatchBudget

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>What a shard needs to know about the nodes and their code.</summary>
 interface IShardEnvironment

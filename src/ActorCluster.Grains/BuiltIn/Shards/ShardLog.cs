@@ -1,8 +1,9 @@
 using System.Globalization;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>The events of a shard, with an index by key. Invariant: no event that a subscription needs is removed.</summary>
 sealed class ShardLog(TopicShardGrain shard) : DurableLog<TopicEvent>(shard, new TopicTrim())

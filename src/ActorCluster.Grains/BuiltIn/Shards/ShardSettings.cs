@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>
 /// Combines the settings that the publishers of a shard declare. A larger limit applies immediately. A smaller one applies only after the events that

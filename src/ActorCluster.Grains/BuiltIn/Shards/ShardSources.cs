@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>The offsets of a shard's sources. Invariant: the shard has appended each of its records before the stored offset once.</summary>
 sealed class ShardSources(ReplicatedGrain shard)

@@ -2,7 +2,7 @@ using System.Text;
 using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>
 /// Delivers a shard's events to the grains of one kind. An instance serves one turn. The cursor passes the events of keys that are busy or parked,

@@ -2,7 +2,7 @@ using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>The built-in kind <c>topic-catalog</c>. Its one grain fixes each keyed topic's number of shards, and adds up their status.</summary>
 sealed class TopicCatalogGrain : ReplicatedGrain<TopicCatalog>

@@ -1,10 +1,12 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>
 /// The built-in kind <c>topic-shard</c>, which stores a keyed topic's events for a share of the keys, and delivers them. It runs no application

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.BuiltIn;
 
 /// <summary>
 /// Remembers how far the events of each key were removed from a shard, so that the reader of a quiet key can resume. Keys share a fixed number of

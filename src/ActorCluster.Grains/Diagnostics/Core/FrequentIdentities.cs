@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>
 /// Finds the most frequent identities of a stream in constant memory. This is the Misra-Gries summary, except that a full table subtracts its

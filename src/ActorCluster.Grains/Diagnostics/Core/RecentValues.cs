@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Diagnostics;
 
 /// <summary>A map that drops the entries that were set longest ago when it exceeds a size.</summary>
 sealed class RecentValues<TKey, TValue>(long maxBytes) where TKey : notnull where TValue : class

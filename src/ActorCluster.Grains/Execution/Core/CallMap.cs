@@ -1,6 +1,4 @@
-using ActorCluster.Grains.Actors;
-
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Finds the calls of an activation by a key. Most activations have at most one call at a time, and few have many, so the map grows from a

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// The calls within one turn: its callbacks, or the calls of a transaction. They nest like local method calls.

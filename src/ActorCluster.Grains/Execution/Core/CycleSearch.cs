@@ -1,6 +1,7 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>A cycle of turns that wait for one another.</summary>
 /// <param name="Victim">The index of the blocked call whose failure breaks the cycle.</param>

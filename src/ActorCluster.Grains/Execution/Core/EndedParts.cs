@@ -1,6 +1,4 @@
-using ActorCluster.Grains.Actors;
-
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Remembers the latest calls that ran as a part of another turn. No session records such a call, so a retry that arrives after that turn

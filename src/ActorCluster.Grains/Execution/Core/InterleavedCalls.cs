@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The reentrant calls that are in progress in an activation. A suspended call holds nothing.</summary>
 sealed class InterleavedCalls

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Measures the turns of a slow queue, and decides which calls cannot finish in time. Under overload, the oldest call is always about to expire, so a

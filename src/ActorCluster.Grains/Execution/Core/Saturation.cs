@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Decides which calls a node starts during one period in which its threads cannot keep up. It limits how many run at a time, so that the threads

@@ -2,7 +2,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Builds the records by which the partition recognizes the retries of calls that share a log entry.</summary>
 static class SessionRecords

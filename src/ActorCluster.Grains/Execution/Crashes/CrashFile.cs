@@ -1,6 +1,6 @@
 using System.IO.MemoryMappedFiles;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Keeps the numbers in a memory-mapped file. The operating system has them after a crash, although a write needs no system call.</summary>
 sealed class CrashFile : ICrashRecord, IDisposable

@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Work that the runtime retries if it ends the process: a delivery, a call of another handler, or a step of an activation.</summary>
 /// <param name="Hash">Identifies the grain, the method and the arguments.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Marks the work that is in progress, and counts how many processes of this node have ended during the same work since it last finished. Work is

@@ -1,7 +1,8 @@
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Keeps work that ends its process, as a stack overflow does, from ending one node after another. One crash proves nothing. After two, half of the

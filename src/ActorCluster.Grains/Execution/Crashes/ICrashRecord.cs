@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Numbers that outlive a crash of the process, but need not outlive its machine. It is safe to use from any thread.</summary>
 interface ICrashRecord

@@ -1,4 +1,6 @@
-namespace ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Turns;
+
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>A call that the runtime retries if it ends the process, with its mark while it has a turn.</summary>
 sealed class RetriedCall(RetriedWork work)

@@ -1,7 +1,8 @@
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Handles a message, a reminder or a batch of events whose handler has failed. Its retry normally makes new calls, so this class marks the

@@ -1,10 +1,10 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.InMemory;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Recognizes the duplicates that the partition's log cannot: those of calls in progress, and those of calls that have run without a log entry.

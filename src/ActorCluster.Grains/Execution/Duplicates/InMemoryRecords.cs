@@ -1,10 +1,9 @@
-using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.InMemory;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Deduplicates the calls that handlers make to the in-memory grains of this node. A record belongs to one activation, because its effect ends with

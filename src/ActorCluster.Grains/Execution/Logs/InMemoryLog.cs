@@ -1,10 +1,10 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.InMemory;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The log of an <see cref="InMemoryGrain"/>. It uses the partition's log for sends, reminders and collections.</summary>
 /// <remarks>

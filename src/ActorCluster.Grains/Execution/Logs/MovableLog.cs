@@ -1,8 +1,9 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// The partition's log for an in-memory grain, which follows the grain from one leader to the next. A handler's changes to fields cannot be undone,

@@ -1,9 +1,10 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Gives an activation the durable collections that the leader on another node holds. Collections have a synchronous API, so a row that is not

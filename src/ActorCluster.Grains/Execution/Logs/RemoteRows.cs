@@ -1,10 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>One version of a grain's rows, which come from the cache or else from the leader. This class is thread-safe.</summary>
 /// <param name="prefix">The prefix of the grain's stored keys.</param>

@@ -1,10 +1,11 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// The rows that an activation has read from a remote leader, or has written. It is their only writer, so they stay valid until it is superseded,

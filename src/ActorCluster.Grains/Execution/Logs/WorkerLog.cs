@@ -1,9 +1,8 @@
-using ActorCluster.Grains.InMemory;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The log of a kind's workers for the sessions of one partition. It has nothing to confirm, and rejects every change.</summary>
 sealed class WorkerLog : IGrainLog

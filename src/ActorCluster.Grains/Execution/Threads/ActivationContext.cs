@@ -1,4 +1,6 @@
-namespace ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Turns;
+
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Runs the application code of one activation: its handlers and their continuations, one work item at a time. That code never runs in the

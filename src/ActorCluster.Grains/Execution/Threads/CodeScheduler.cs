@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Decides on which threads application code runs. A simulation, which has one thread, provides its own.</summary>
 /// <param name="Schedule">Queues application code, which never runs in a mailbox.</param>

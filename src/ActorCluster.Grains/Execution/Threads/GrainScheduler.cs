@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Runs the application code of all grains in the process on a limited number of thread pool threads, so that handlers that block or spin

@@ -1,6 +1,6 @@
 using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The health warning for threads that grain code does not return. Only a restart frees such a thread.</summary>
 static class HeldThreads

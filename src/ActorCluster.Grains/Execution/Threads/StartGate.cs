@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Starts new calls only as fast as others finish, once a node's threads have fallen behind. Code up to a first await is usually quick, so the node

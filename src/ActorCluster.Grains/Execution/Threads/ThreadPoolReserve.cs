@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using ActorCluster.Grains.Turns;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Keeps thread pool threads available to the runtime while application code holds others up. The pool adds only about two threads per

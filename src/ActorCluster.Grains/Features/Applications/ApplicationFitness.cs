@@ -1,8 +1,8 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Measures the inputs of an application node's <see cref="HostFitness"/>, and reports the result. This class is thread-safe.</summary>
 /// <param name="node">This node.</param>

@@ -1,8 +1,9 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Features.Deployments;
+using ActorCluster.Grains.Hosting;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>The metrics of application nodes as the storage nodes of this process see them (meter <c>ActorCluster.Applications</c>).</summary>
 static class ApplicationMetrics

@@ -1,8 +1,9 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Protocol.Deployments;
 using Proto;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>
 /// What an application node does in addition to hosting grains: it gives activations away while it is impaired or has more than its

@@ -1,7 +1,8 @@
 using ActorCluster.Calls.Observers;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -11,7 +12,7 @@ using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft.Actors;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>
 /// Serves the application nodes of a storage node: it opens their attachments, and closes those whose connection or heartbeats have ended. Each

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>What an application node needs to attach to its storage nodes.</summary>
 /// <param name="FindSeeds">Returns the addresses of some storage nodes. It is called again while the node is attached to none.</param>
@@ -16,6 +16,6 @@ sealed record ApplicationSettings(Func<Task<IReadOnlyList<string>>> FindSeeds)
     /// <summary>Gets the function that returns why the application is not ready, or null. It must not block.</summary>
     public Func<string?> WhyUnready { get; init; } = static () => null;
 
-    /// <inheritdoc cref="Actors.HandlerLog.OnOutOfMemory"/>
+    /// <inheritdoc cref="Diagnostics.HandlerLog.OnOutOfMemory"/>
     public Action? OnOutOfMemory { get; init; }
 }

@@ -1,11 +1,10 @@
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>What a storage node keeps for one attachment of an application node. The lock of <see cref="ApplicationService"/> guards it.</summary>
 sealed class AttachedNode(ulong number, Attachment attachment, ApplicationNode listed)

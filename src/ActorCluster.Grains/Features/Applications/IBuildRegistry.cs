@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Changes the <see cref="ApplicationBuildsPart"/> of the coordinator.</summary>
 interface IBuildRegistry

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Measures a recurring operation, one at a time. One that has not ended counts with its age. This class is thread-safe.</summary>
 sealed class LatencyProbe

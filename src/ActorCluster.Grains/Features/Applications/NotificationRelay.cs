@@ -1,14 +1,14 @@
 using ActorCluster.Calls.Observers;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Observers;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>
 /// Passes the notifications of an application node to one storage node, which the receiving processes poll. It sends one batch at a time, so that

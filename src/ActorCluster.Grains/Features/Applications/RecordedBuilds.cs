@@ -1,11 +1,11 @@
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Keeps the coordinator's list of builds in line with the application nodes that this storage node sees.</summary>
 sealed class RecordedBuilds(NodeContext node, KindHosts hosts, IBuildRegistry registry)

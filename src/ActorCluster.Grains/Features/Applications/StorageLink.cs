@@ -1,10 +1,11 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>What a <see cref="StorageLink"/> needs from its application node. Any thread may call it.</summary>
 interface IStorageLinkOwner

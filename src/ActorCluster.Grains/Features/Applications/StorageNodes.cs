@@ -1,5 +1,5 @@
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -8,7 +8,7 @@ using ActorCluster.Protocol.Membership;
 using ActorCluster.Raft.Actors;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>
 /// The storage nodes of an application node. It finds them through its seeds, keeps a <see cref="StorageLink"/> to each, and takes the members, the

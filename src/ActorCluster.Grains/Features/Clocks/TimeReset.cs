@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Effects;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
@@ -9,7 +8,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Clocks;
 
 /// <summary>
 /// Sets back the time of the partitions that this node leads. Only an operator starts it, because a partition that is ahead looks the same as clocks

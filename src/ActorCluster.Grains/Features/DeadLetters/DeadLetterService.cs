@@ -1,5 +1,5 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.DeadLetters;
+using ActorCluster.Grains.Actors;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -10,7 +10,7 @@ using ActorCluster.Protocol.Links;
 using Google.Protobuf;
 using Op = ActorCluster.Protocol.Grains.DeadLetterRequest.OpOneofCase;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.DeadLetters;
 
 /// <summary>
 /// Serves requests about the dead letters of the partitions that this node leads. The link has checked the caller's rights. Thread-safe.

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>What a node that runs grain code reports before it gets more background calls.</summary>
 /// <param name="Lag">How long grain code waits for a thread.</param>

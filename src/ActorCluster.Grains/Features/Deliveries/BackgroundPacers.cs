@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>Has one pacer for this node's own code, and one for each application whose code runs on other nodes. It is thread-safe.</summary>
 sealed class BackgroundPacers(NodeContext node, KindHosts hosts)

@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>The node warnings about messages and reminders that need an operator. Each node reports the partitions that it leads.</summary>
 static class DeliveryConditions

@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>Builds the attempts of one delivery, traces its messages, and interprets its response.</summary>
 sealed class DeliveryRequest(OutboxCommand.Deliver order, uint patienceMs)

@@ -1,5 +1,9 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
@@ -9,7 +13,7 @@ using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>
 /// The <c>effects</c> actor, which executes the side effects of turns for all partitions that this node leads. It delivers their outboxes and runs

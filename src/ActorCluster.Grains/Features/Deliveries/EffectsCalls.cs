@@ -1,11 +1,12 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>Sends the requests of <see cref="EffectsActor"/>: messages and channel requests to other partitions, and ticks to local grains.</summary>
 sealed class EffectsCalls(EffectsActor.Services services)

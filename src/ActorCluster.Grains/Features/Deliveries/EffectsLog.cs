@@ -1,10 +1,10 @@
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Microsoft.Extensions.Logging;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>Logs what happens to the messages and reminders of one node. It is not thread-safe.</summary>
 sealed partial class EffectsLog

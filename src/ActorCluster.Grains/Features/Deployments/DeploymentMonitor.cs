@@ -1,11 +1,12 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft.Actors;
 using Proto;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Features.Deployments;
 
 /// <summary>Reports which node runs what, and warns of stored work that no node can handle. This class is thread-safe.</summary>
 /// <param name="node">This node.</param>

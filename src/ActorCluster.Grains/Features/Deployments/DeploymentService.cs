@@ -1,4 +1,7 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
@@ -6,7 +9,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using Op = ActorCluster.Protocol.Deployments.DeploymentRequest.OpOneofCase;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Features.Deployments;
 
 /// <summary>Serves the deployment requests of other nodes. Clients cannot send them. This class is thread-safe.</summary>
 /// <param name="node">This node.</param>

@@ -1,13 +1,15 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Features.Deployments;
 
 /// <summary>
 /// Executes the grain calls of the HTTP API and the gRPC API. Only a node that has a method can translate its name and its JSON, so a call that this

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Features.Deployments;
 
 /// <summary>
 /// Keeps the <see cref="StoredInventory"/> of each partition that this node leads. Running code stores only what it can handle, so a partition is

@@ -1,11 +1,13 @@
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Expiry;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Expiry;
 
 /// <summary>
 /// Periodically applies <see cref="ExpiryRules"/> to the partitions that this node leads, with one log entry in flight. It has no timer while no kind

@@ -1,4 +1,5 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -6,7 +7,7 @@ using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Features.Indexes;
 
 /// <summary>
 /// Defines, builds and drops the indexes of one partition while this node leads it, and supplies the values of pending grains. It has one step in

@@ -1,10 +1,10 @@
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
 using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Features.Indexes;
 
 /// <summary>
 /// Runs an <see cref="IndexBuilder"/> for each partition that this node leads and that has or needs an index. This class is thread-safe.

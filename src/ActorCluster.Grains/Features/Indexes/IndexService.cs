@@ -1,5 +1,7 @@
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Links;
@@ -8,7 +10,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Features.Indexes;
 
 /// <summary>Opens indexes for queries, and computes missing values on a node that has the code for them. This class is thread-safe.</summary>
 sealed class IndexService(NodeContext node, GrainKinds kinds, KindHosts hosts)

@@ -1,7 +1,7 @@
 using ActorCluster.Calls.Queries;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Features.Indexes;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;
@@ -11,7 +11,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using static ActorCluster.Protocol.Grains.GrainQuerySpec.Types;
 
-namespace ActorCluster.Grains.Queries;
+namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>
 /// Serves a partition's share of a query from a linearizable snapshot of any replica. The snapshot is read outside the replica's actor, so a query

@@ -1,5 +1,6 @@
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Repair;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Features.Expiry;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
@@ -8,7 +9,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Repair;
 
 /// <summary>Reads a grain on its partition's leader. It neither activates the grain nor counts as a use of it.</summary>
 sealed class GrainInspector(

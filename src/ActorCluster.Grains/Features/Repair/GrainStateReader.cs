@@ -1,9 +1,10 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Repair;
 
 /// <summary>Returns a grain's committed state in human-readable form, from any node. It does not activate the grain.</summary>
 sealed class GrainStateReader(NodeContext node, GrainKinds kinds, KindHosts hosts, IGrainLocks locks, StateConversions conversions)

@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -13,7 +14,7 @@ using ActorCluster.Protocol.Links;
 using Google.Protobuf;
 using Op = ActorCluster.Protocol.Grains.RepairRequest.OpOneofCase;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Repair;
 
 /// <summary>
 /// Serves repair requests for the partitions that this node leads, and audits the changes of all APIs. The caller's rights have been checked. This

@@ -1,11 +1,12 @@
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Features.Repair;
 
 /// <summary>Runs a kind's <see cref="StateCodec"/> on a node that has the kind, because a partition's leader may lack it.</summary>
 sealed class StateConversions(NodeContext node, GrainKinds kinds, KindHosts hosts)

@@ -1,9 +1,9 @@
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol.Figures;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Features.Statistics;
 
 /// <summary>Builds this node's share of the statistics that a dashboard shows. This class is thread-safe.</summary>
 sealed class StatisticsReporter(

@@ -1,10 +1,10 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Figures;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Features.Statistics;
 
 /// <summary>
 /// Runs a <see cref="Survey"/> of the partitions that this node leads when a dashboard requests one, and shares the result. After each run it pauses

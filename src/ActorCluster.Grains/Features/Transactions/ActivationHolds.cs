@@ -1,10 +1,12 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>
 /// The transactions that hold an activation or wait for it. The holder has one long turn, which all its calls join. Conflicts follow the wound-wait

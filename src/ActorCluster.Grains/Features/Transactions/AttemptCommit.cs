@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
@@ -8,7 +9,7 @@ using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Tables;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>The request that a transaction executes. The partition of its key stores its reply together with the decision.</summary>
 sealed record CommitAnchor(string Key, SessionRef? Session, ulong Hash);

@@ -1,7 +1,7 @@
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>
 /// Collects the resolutions that no activation waits for, so that those of a partition share one command. If they are lost,

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
@@ -8,7 +10,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Tables;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>Resolves the locks that the nodes of their transactions have left behind. This class is thread-safe.</summary>
 sealed class GrainLockKeeper(NodeTransactions node) : IGrainLockKeeper, IGrainLocks

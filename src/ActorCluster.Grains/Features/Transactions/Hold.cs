@@ -1,8 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>The progress of a <see cref="Hold"/>.</summary>
 enum HoldPhase

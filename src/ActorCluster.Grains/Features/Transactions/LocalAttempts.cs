@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>The holds and the outgoing calls that attempts have on this node. This class is thread-safe.</summary>
 /// <param name="node">This node.</param>

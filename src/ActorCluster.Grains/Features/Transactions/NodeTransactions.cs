@@ -1,14 +1,16 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>Assembles the grain transactions of one node, and sends their requests. This class is thread-safe.</summary>
 sealed class NodeTransactions : ITransactionHost

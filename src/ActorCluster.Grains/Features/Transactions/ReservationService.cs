@@ -1,9 +1,10 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>Sends and executes the steps that use a leader's <see cref="ItemReservations"/>. This class is thread-safe.</summary>
 sealed class ReservationService(NodeTransactions node)

@@ -1,4 +1,6 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -6,7 +8,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>
 /// Executes the steps of the commit protocol on a partition's leader. Invariant: a sealed hold is ended only by the code that sealed it, or after

@@ -5,7 +5,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Tables;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>
 /// Creates the IDs of the transactions that this node's partitions decide. An ID has a route to its partition and a deadline by that partition's

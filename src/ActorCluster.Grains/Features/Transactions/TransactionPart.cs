@@ -1,9 +1,9 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <inheritdoc/>
 /// <param name="node">The node's transactions.</param>

@@ -5,7 +5,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>The part of an attempt that one handler or one block runs on this node. This class is thread-safe.</summary>
 sealed class TransactionScope : ITransactionScope

@@ -1,12 +1,15 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>Runs the calls that start a transaction, on the leader of the called identity's partition. This class is thread-safe.</summary>
 sealed class TransactionalCalls(NodeTransactions node, GrainKinds kinds, KindHosts hosts, GrainService grains) : ITransactionalCalls

@@ -1,6 +1,6 @@
 using ActorCluster.Keyspace.Rows;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>
 /// Keeps the views from which large grains are being exported, so that a grain can keep changing between two parts. This class is thread-safe.

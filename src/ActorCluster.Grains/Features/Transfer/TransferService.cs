@@ -1,7 +1,10 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
 using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -11,7 +14,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>
 /// Serves exports and imports for the partitions that this node leads, and converts states for leaders that lack the code of a kind. The link has

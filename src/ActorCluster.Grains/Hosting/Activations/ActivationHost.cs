@@ -1,9 +1,9 @@
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Owns all activations of a process, with one limit, one evictor and one idle sweep. It does not matter here whether an activation commits to this

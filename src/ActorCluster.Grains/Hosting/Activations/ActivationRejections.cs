@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Warns while a node rejects new activations, because too few of the present ones are idle. This class is thread-safe.</summary>
 sealed class ActivationRejections(TimeProvider time)

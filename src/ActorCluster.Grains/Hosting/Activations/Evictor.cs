@@ -1,8 +1,9 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Keeps the activations of a node within its limits. Except for <see cref="Request"/>, it runs in the host actor.</summary>
 sealed class Evictor : IDisposable

@@ -1,12 +1,15 @@
 using System.Reflection;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.BuiltIn;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Creates the grain instance of an activation and provides the services that its code may use.</summary>
 sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution, GrainKinds kinds, GrainClient client, ShardEnvironment topics)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Diagnostics;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Holds the statistics of each kind on one node. This class is thread-safe.</summary>
 sealed class GrainStatistics(GrainKinds kinds, TimeProvider time)

@@ -1,6 +1,7 @@
+using ActorCluster.Grains.Execution;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The leader that commits a guest's turns.</summary>
 /// <param name="Attachment">The channel to it.</param>

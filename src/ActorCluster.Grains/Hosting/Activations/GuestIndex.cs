@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Execution;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>What other threads may know about the guests of this node. Only <see cref="Guests"/> changes it.</summary>
 sealed class GuestIndex

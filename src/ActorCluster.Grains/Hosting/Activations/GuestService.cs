@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -5,7 +7,7 @@ using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 using What = ActorCluster.Protocol.Grains.PlacedGrain.WhatOneofCase;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Serves what leaders send to the node that runs their grains. This class is thread-safe.</summary>
 sealed class GuestService(ActorSystem system, NodeContext node, GuestIndex guests)

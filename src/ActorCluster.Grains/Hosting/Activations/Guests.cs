@@ -1,10 +1,12 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Ties the activations that other leaders have placed on this node to their attachments. Such a guest receives its calls from its leader and
@@ -67,7 +69,7 @@ sealed class Guests
         var stored = new StoredGrain(state.State, Epoch.From(state.Epoch), state.Version)
         {
             StateVersion = state.StateVersion,
-            Reminders = Effects.ReminderSet.Of(state.Reminders),
+            Reminders = Model.ReminderSet.Of(state.Reminders),
         };
         var rejection = _guests.ContainsKey(id) ? null : CheckAdmission(request, stored);
         if (rejection is not null || _guests.ContainsKey(id)) Respond(rejection);

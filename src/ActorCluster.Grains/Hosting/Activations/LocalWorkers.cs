@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Grains;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The pools of this node's stateless workers, each of which starts with its first call. This class is thread-safe.</summary>
 sealed class LocalWorkers(ActorSystem system, NodeContext node, GrainKinds kinds, ExecutionServices execution, GrainInstanceFactory factory)

@@ -1,4 +1,5 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -6,7 +7,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The log of a partition that another node leads. That node performs the activation's commits and reads.</summary>
 /// <param name="execution">What activations need to run their calls.</param>

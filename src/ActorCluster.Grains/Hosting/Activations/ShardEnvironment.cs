@@ -1,9 +1,11 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.BuiltIn;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <inheritdoc/>
 sealed class ShardEnvironment(NodeContext node, KindHosts hosts, TopicMonitor topics, MemoryShare memory) : IShardEnvironment

@@ -1,10 +1,12 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// The stateless workers of one kind on this node. A worker is an ordinary activation of one identity, and gets one call at a time. At the limit, the

@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// The attachments of one node. Between members, one lasts until a member becomes unreachable, is removed or restarts. Between a storage node and

@@ -5,7 +5,7 @@ using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Maintains the <see cref="BuildCatalog"/>. Two nodes exchange their advertisements once per incarnation, because manifests are too large for gossip

@@ -1,4 +1,5 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -6,7 +7,7 @@ using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Finds the nodes that have the code of a kind, and sends requests to them. This class is thread-safe.</summary>
 sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel application)

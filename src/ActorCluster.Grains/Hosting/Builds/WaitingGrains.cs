@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Counts the grains for which a call or a delivery has recently found no node with their code. This class is thread-safe.</summary>
 sealed class WaitingGrains(Func<long> nowMs)

@@ -1,6 +1,6 @@
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Sends requests about activations to the node's host actor. Each result is null if the host does not reply in time.</summary>
 sealed class ActivationControl(IRootContext root, PID host)

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// The active replicated grains of the partitions that this node leads. <see cref="GrainDirectory"/> maintains it, so that requests reach an

@@ -1,4 +1,6 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
@@ -6,7 +8,7 @@ using ActorCluster.Protocol.Grains;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Decides which activation each identity has in the partitions that this node leads, on whichever node that activation runs. It forwards other

@@ -1,4 +1,5 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -7,7 +8,7 @@ using Proto;
 using Proto.Cluster;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Helps a node to locate a virtual actor, or to forward the lookup to another node.</summary>
 sealed class GrainFinder(ActorSystem system, NodeContext node, GrainKinds kinds, KindHosts hosts)

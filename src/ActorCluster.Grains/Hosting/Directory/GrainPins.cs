@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The result of asking for a grain's next activation to run certain builds.</summary>
 enum PinResult

@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
@@ -7,7 +7,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Membership;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The inputs for choosing the node of one activation.</summary>
 /// <param name="Candidates">The nodes that have the code that the grain needs. A node that rejects the activation is removed.</param>

@@ -1,10 +1,12 @@
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft.Actors;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Applies the <see cref="CrashPolicy"/> to application nodes. Such a node has no disk on which to note what it ran, so the leader counts each

@@ -3,7 +3,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Resolves the locks of prepared transactions for code that needs the committed data of their grains.</summary>
 interface IGrainLocks

@@ -3,7 +3,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Commits changes to the marks from which the time to live of grains counts.</summary>
 static class IdleMarks

@@ -1,10 +1,11 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Runs on a partition's leader, and serves the durable collections of one activation on another node. A read names the header of the version that

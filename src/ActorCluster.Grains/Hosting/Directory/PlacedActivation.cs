@@ -1,4 +1,6 @@
-namespace ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>What a leader keeps for an activation on another node.</summary>
 /// <param name="activation">The activation.</param>

@@ -1,10 +1,13 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Proto;
 using Proto.Mailbox;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// A proxy on a partition's leader that forwards messages to an activation on another node. The leader commits that activation's turns only while it

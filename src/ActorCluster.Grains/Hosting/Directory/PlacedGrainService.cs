@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -6,7 +8,7 @@ using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 using What = ActorCluster.Protocol.Grains.PlacedGrain.WhatOneofCase;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Serves what the node of a remote activation sends to its leader, and passes the opposite direction to <see cref="GuestService"/>. This class is

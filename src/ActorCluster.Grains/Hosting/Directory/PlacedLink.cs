@@ -1,11 +1,13 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Sends a leader's requests to one activation on another node. A read waits here for its <see cref="EarlyConfirmation"/>,

@@ -1,9 +1,11 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using Proto;
 using Proto.Cluster;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Activates plain virtual actors of the partitions that this node leads.</summary>
 sealed class PlainActivator(NodeContext node, IActivationOutcomes outcomes)

@@ -1,6 +1,6 @@
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Supervises a plain virtual actor. An actor that fails to start is stopped and its failure is reported immediately, so that the caller gets a typed

@@ -2,7 +2,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Gates the replies of a plain virtual actor. After the handler has produced a reply, the reply waits until a majority confirms that this node leads

@@ -1,4 +1,5 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Membership;
@@ -6,7 +7,7 @@ using ActorCluster.Protocol;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Receives the outcome of activation attempts.</summary>
 interface IActivationOutcomes

@@ -1,8 +1,8 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol.Grains;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Keeps the singletons active while this node leads their partition. It runs in the host actor.</summary>
 sealed class Singletons(IContext context, NodeContext node, KindHosts hosts, ActivationTable table)

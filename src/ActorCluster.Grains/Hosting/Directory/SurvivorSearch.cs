@@ -1,4 +1,6 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -9,7 +11,7 @@ using ActorCluster.Protocol.Membership;
 using Google.Protobuf;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Finds the in-memory grains that earlier leaders of a partition have left on any node, for one term and generation. This class is thread-safe.

@@ -1,9 +1,9 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Keeps a <see cref="SurvivorSearch"/> for each partition that this node leads. It runs in the host actor.</summary>
 sealed class SurvivorSearches(NodeContext node, KindHosts hosts, Attachments attachments)

@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
@@ -7,7 +8,7 @@ using ActorCluster.Protocol.Links;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// One attempt of a call on this node, from its arrival to its reply. It is the message to the activation, the receiver of the reply, and what the

@@ -1,4 +1,7 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
@@ -8,7 +11,7 @@ using Proto;
 using Proto.Cluster;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Passes the attempts of calls to their activations or workers, and handles replies that call for another step. Thread-safe.</summary>
 sealed class CallRouter(

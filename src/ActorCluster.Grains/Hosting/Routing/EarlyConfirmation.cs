@@ -1,10 +1,11 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// The confirmation that a leader starts when a call arrives, instead of after its handler. An activation on another node then needs no round trip

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -11,7 +12,7 @@ using ActorCluster.Protocol.Links;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Serves requests to this node's grains: it checks what the caller may claim, and starts a <see cref="CallAttempt"/>. A non-leader replies with the

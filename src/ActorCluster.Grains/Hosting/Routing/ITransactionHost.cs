@@ -1,6 +1,7 @@
+using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Connects the routing of calls to the node's transactions.</summary>
 interface ITransactionHost : ITransactionParticipants

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -8,7 +11,7 @@ using Proto;
 using Proto.Cluster;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Calls grains by kind and method name with JSON or protobuf payloads, for programs in any language. This class is thread-safe.</summary>
 /// <param name="kinds">The kinds that this node hosts.</param>

@@ -1,9 +1,9 @@
-using ActorCluster.Grains.Deployments;
-using ActorCluster.Grains.Statistics;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Counts and limits the calls of one kind that are in flight on a node. This class is thread-safe.</summary>
 /// <param name="kind">The grain kind.</param>

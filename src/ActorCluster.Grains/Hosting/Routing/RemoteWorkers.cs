@@ -1,9 +1,10 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Forwards the calls of stateless workers that this node cannot execute. This class is thread-safe.</summary>
 sealed class RemoteWorkers(KindHosts hosts)

@@ -2,7 +2,7 @@ using ActorCluster.Calls;
 using Proto;
 using Proto.Cluster;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Counts a handler's <c>cluster.RequestAsync</c> as a possible write: its reply does not say whether it changed anything.</summary>
 sealed class TrackedClusterContext(IClusterContext inner) : IClusterContext

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Names what the fields of a <see cref="GrainCall"/> mean in combination.</summary>
 static class CallConditions

@@ -1,7 +1,7 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>The windows, pauses and size limits that a leader applies to the deliveries of each partition that it leads.</summary>
 sealed record DeliveryLimits

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Defines the limits of turns, reminders, collections and topics. <c>GrainLimitsTests</c> asserts their relations.</summary>
 static class GrainLimits

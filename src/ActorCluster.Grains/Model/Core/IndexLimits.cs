@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Defines the limits of grain indexes.</summary>
 static class IndexLimits

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Distinguishes a lack of memory from invalid data. Another grain may have taken the memory, so a retry can succeed.</summary>
 static class MemoryShortage

@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>
 /// An immutable set of one grain's reminders, ordered by name. The replicated state and the grain's activation apply changes by the same rules.

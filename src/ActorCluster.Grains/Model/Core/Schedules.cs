@@ -3,7 +3,7 @@ using ActorCluster.Protocol.Grains;
 using Cronos;
 using TimeZoneConverter;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Computes the due times of repeating reminders. The class is pure, except that it depends on the machine's time zone data.</summary>
 static class Schedules

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Names the grain of a batch whose state met a <see cref="MemoryShortage"/>, because that state may never fit.</summary>
 sealed class StateMemoryException(string kind, string identity, Exception shortage)

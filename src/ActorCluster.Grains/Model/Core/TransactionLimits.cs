@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>Defines the limits of grain transactions.</summary>
 static class TransactionLimits

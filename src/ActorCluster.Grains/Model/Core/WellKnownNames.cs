@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Model;
 
 /// <summary>The names by which the parts of a node, other nodes and clients find the grain engine.</summary>
 static class WellKnownNames

@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// The durable collections of a grain as a turn begins from them. Their contents never change. They are read as pending changes over the partition's

@@ -1,7 +1,7 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Publishes a replica's newest collection rows to the turns on its node, which read them on their own threads. All activations share one view, so an

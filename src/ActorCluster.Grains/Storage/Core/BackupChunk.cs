@@ -1,12 +1,10 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.DeadLetters;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using static ActorCluster.Grains.GrainStatePart;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>The contents of a chunk from a backup that belong to a hash range. They are validated before anything is written.</summary>
 sealed class BackupChunk

@@ -1,9 +1,8 @@
-using ActorCluster.Grains.Collections;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Expiry;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Decides which grains are marked as idle and which are deleted. The mark is replicated, but the time to live is not, so a changed setting applies

@@ -1,8 +1,3 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.DeadLetters;
-using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.Indexes;
-using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -11,7 +6,7 @@ using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using static ActorCluster.Grains.GrainStatePart;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Writes the snapshot chunks of a partition's grains, which splits and merges also use.</summary>
 static class GrainChunks

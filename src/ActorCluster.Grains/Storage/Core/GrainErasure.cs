@@ -1,6 +1,6 @@
 using ActorCluster.Keyspace;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Deletes a partition's grains, pending messages and dead letters before a restore replaces them. The sequence numbers of the outbox stay, because

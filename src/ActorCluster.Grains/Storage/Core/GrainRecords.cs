@@ -1,11 +1,9 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Builds the archive records of a partition's grains. A record has the key of its row, by which readers find a grain.</summary>
 static class GrainRecords

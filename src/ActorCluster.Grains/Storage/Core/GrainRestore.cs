@@ -1,14 +1,10 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.DeadLetters;
-using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.Indexes;
-using ActorCluster.Grains.Transactions;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Restores a partition's grains, their collections and their pending messages from a snapshot into rows.</summary>
 /// <param name="rows">The destination of the rows.</param>

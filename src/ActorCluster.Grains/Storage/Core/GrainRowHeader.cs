@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Reads and writes the metadata of a grain without reminders, byte for byte as protobuf does for a <c>GrainState</c> message. Every replica does

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Encodes a partition's grain data as rows of bytes. This encoding is part of the storage format and must never change.</summary>
 static class GrainRows

@@ -1,13 +1,6 @@
 using System.Buffers;
-
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.DeadLetters;
-using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.Expiry;
-using ActorCluster.Grains.Indexes;
-using ActorCluster.Grains.Repair;
-using ActorCluster.Grains.Transactions;
-using ActorCluster.Grains.Transfer;
+using ActorCluster.Grains.Features.Transactions;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;

@@ -1,13 +1,9 @@
 using System.Buffers;
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.DeadLetters;
-using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.Indexes;
-using ActorCluster.Grains.Transactions;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace.Rows;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>The structures that share the rows of a partition's grains. It keeps indexes and due reminders consistent with each grain.</summary>
 sealed class GrainStore(IRowStore rows)

@@ -5,7 +5,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>The last change of each of a grain's latest writers, newest first.</summary>
 /// <remarks>

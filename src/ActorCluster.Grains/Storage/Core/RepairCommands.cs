@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Repair;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Converts an operator's command into a turn on the applied state. The turn changes the grain's version, which fences a live activation: it can

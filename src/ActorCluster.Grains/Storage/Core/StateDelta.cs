@@ -2,7 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Describes a new state as literal bytes and ranges of the applied state, so that a small change makes a small log entry.</summary>
 static class StateDelta

@@ -1,5 +1,5 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;
@@ -20,7 +20,7 @@ public readonly record struct StoredGrain(ByteString State, Epoch Epoch, ulong V
     /// <summary>The grain's collections, if it was read for an activation on the node that holds them.</summary>
     internal CollectionBasis? Collections { get; init; }
 
-    /// <summary>The values of its state in the partition's indexes (see <see cref="Indexes.IndexValueList"/>).</summary>
+    /// <summary>The values of its state in the partition's indexes (see <see cref="Storage.IndexValueList"/>).</summary>
     internal ByteString IndexValues
     {
         get => field ?? ByteString.Empty;

@@ -4,7 +4,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>The row that names the nodes whose in-memory grains are outdated. A split copies it, and a merge keeps the fences of both.</summary>
 static class SurvivorFenceRow

@@ -1,9 +1,8 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Decides which turns a full partition or node still accepts.</summary>
 static class TurnGrowth

@@ -1,4 +1,5 @@
 using System.Collections;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;

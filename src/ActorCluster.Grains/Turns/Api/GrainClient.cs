@@ -1,7 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Calls.Queries;
-using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Grains.Turns;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;

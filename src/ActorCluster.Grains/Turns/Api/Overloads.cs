@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// The priorities of overloads that take a delegate, relative to the one that takes a task. An async lambda fits all of them, and a lambda that

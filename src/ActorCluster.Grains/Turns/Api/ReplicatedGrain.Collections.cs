@@ -1,4 +1,6 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using Google.Protobuf;
 

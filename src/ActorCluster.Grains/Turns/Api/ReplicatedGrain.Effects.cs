@@ -1,6 +1,6 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;

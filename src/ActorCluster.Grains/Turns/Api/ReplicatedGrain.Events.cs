@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Grains;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains;

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Opens one collection in the running turn. Each operation holds the turn's lock, so a handler's parallel code can use it.</summary>
 sealed class CollectionAccess(ReplicatedGrain grain, string name, string shape)

@@ -1,5 +1,5 @@
 using System.Collections;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Grains;
 

@@ -1,6 +1,6 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Grains;
 

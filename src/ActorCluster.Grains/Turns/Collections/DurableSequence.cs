@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// The storage of a list or a queue. Items have consecutive positions that begin at the head, so both ends can be changed in constant time, and no

@@ -1,8 +1,8 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A collection value that was stored without a member which an initializer generates, such as a new identifier.</summary>
 /// <param name="Collection">The collection's name.</param>

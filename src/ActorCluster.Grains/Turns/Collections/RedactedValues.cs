@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Recognizes a protobuf message that has a field with the option <c>debug_redact</c>, at any depth.</summary>
 static class RedactedValues<T>

@@ -1,8 +1,9 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// The failure of a turn that has kept changes. It is stored as an ordinary reply of a reserved type, so that the turn commits, is batched and is

@@ -1,8 +1,8 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The immutable data that a turn begins from: the committed data, or the result of the previous turn in its batch.</summary>
 /// <param name="State">The serialized state. A turn deserializes its own copy, so no reference that a handler kept can change it.</param>

@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

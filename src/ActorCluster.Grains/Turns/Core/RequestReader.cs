@@ -1,11 +1,11 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Validates and deserializes what is sent to a grain, and applies <see cref="CallRules"/> to it.</summary>
 static class RequestReader
@@ -66,7 +66,7 @@ static class RequestReader
     /// <param name="run">Runs that delegate.</param>
     /// <param name="captured">What the delegate has captured, or null if that needs no check.</param>
     /// <exception cref="ArgumentException">The delegate declares a transaction.</exception>
-    public static Actors.TimerTick TickOf(Delegate declared, Func<CancellationToken, Task> run, CapturedObjects? captured = null)
+    public static TimerTick TickOf(Delegate declared, Func<CancellationToken, Task> run, CapturedObjects? captured = null)
     {
         var traits = MethodTraits.Of(declared);
         if (traits.Transaction is not null)

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A turn cannot run now, for example because a topic is full. Its caller gets <c>Overloaded</c> and retries.</summary>
 /// <param name="message">The reason.</param>

@@ -1,6 +1,4 @@
-using ActorCluster.Grains.Collections;
-
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The copies that a turn has left, with which a later turn can continue if it begins from the same data.</summary>
 sealed record Checkpoint(GrainBasis Basis, WorkingCopy.Snapshot? State, List<CapturedValue> Values)

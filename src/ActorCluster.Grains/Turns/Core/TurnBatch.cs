@@ -1,8 +1,8 @@
-using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Combines consecutive turns of one grain into one log entry. Each turn begins from the result of the last one that succeeded.</summary>
 /// <param name="committed">The grain's committed data.</param>

@@ -1,5 +1,5 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

@@ -1,11 +1,10 @@
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Identifies the changes that a turn has made so far. Two revisions are equal if it changed nothing between them.</summary>
 readonly record struct Revision(ByteString State, int OtherChanges);

@@ -6,7 +6,7 @@ using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Records the typed calls that a delegate makes instead of executing them, so that they can be sent or scheduled. The recorder is also the

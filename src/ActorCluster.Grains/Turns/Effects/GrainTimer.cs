@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Returns the request of a timer's next tick, or the reason why it cannot run.</summary>
 delegate (GrainRequest? Request, Failure? Failure) TimerTick(GrainTurns turns);

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The timers of one activation, including those that the grain's constructor adds. This class is thread-safe.</summary>
 sealed class GrainTimers

@@ -1,8 +1,9 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Changes the subscriptions of a grain. With <see cref="GrainKindOptions.UnsubscribeOnDelete"/>, the grain stores its topics, and its deletion

@@ -1,9 +1,10 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Has the partition of a grain record the start of an <see cref="AtMostOnceAttribute"/> handler, and runs it only the first time.</summary>
 static class AtMostOnceHandler

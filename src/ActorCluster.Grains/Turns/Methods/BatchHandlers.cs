@@ -3,7 +3,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Creates the handler templates for the batches of keyed topics.</summary>
 static class BatchHandlers

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Passes one call through its incoming filters to its handler.</summary>
 sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilter> filters, Turn turn)

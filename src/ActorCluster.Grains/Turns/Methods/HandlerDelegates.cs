@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Grains.Model;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Completes a handler with the application's delegate and that delegate's attributes. The awaits in this class resume in the activation's context,

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Adapts a method of a grain interface to the form in which an activation runs handlers.</summary>
 static class InterfaceCall

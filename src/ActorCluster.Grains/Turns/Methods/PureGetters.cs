@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Reflection.Emit;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Proves from its IL that a method can neither change the state nor keep a part of it, other than by returning it. The method stores only into its

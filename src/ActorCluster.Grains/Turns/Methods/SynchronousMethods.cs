@@ -3,7 +3,7 @@ using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Determines from its IL whether a method that returns a task always completes synchronously. Reading the IL, rather than the source, also covers

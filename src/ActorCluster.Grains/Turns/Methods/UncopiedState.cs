@@ -1,6 +1,6 @@
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Shows one of the <see cref="PureGetters"/> an object that outlasts its turn, so that it needs no copy and no comparison.</summary>
 static class UncopiedState

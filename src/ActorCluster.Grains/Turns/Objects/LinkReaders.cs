@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Reflection.Emit;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Adds the references of an object to a search, or those of one item if the object is an array.</summary>
 delegate void LinkReader(ReachedObjects reached, object owner, int index);

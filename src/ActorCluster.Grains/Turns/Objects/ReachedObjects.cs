@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The size of a search from one root.</summary>
 /// <param name="Objects">The number of references that it follows.</param>

@@ -6,7 +6,7 @@ using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 
-namespace ActorCluster.Grains.Observers;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Holds the notifications of this node's grains until their processes poll for them, and detects the processes that have stopped polling. It has

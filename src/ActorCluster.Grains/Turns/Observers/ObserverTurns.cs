@@ -1,5 +1,6 @@
 using ActorCluster.Calls.Observers;
-using ActorCluster.Grains.Observers;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Observers;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

@@ -1,7 +1,7 @@
 using ActorCluster.Calls.Observers;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Observers;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The notifications that one process has not acknowledged yet. Its hub's lock guards it.</summary>
 sealed class ProcessQueue(ulong id, NotificationBudget budget, Action<Action> schedule)

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Bounds the deserialized states and the remote rows that a node keeps between turns, and releases those of idle grains. A grain beyond the budget

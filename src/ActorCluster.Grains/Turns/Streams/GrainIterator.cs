@@ -1,9 +1,10 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Streams;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Runs the iterator of a grain method over several turns. Only the activation's context uses it.

@@ -1,9 +1,9 @@
 using System.Reflection;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Streams;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Keeps the references of an iterator valid across its turns. An iterator that has changed something shares its objects with other calls, like a

@@ -1,10 +1,9 @@
 using System.Runtime.ExceptionServices;
-using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Grains;
 using static ActorCluster.Protocol.Grains.StreamBatch.Types;
 using static ActorCluster.Protocol.Grains.StreamStep.Types;
 
-namespace ActorCluster.Grains.Streams;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// The grain's side of a stream. Only the activation's context uses it.

@@ -2,7 +2,7 @@ using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using static ActorCluster.Protocol.Grains.StreamStep.Types;
 
-namespace ActorCluster.Grains.Streams;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Handles the steps of a method that returns a stream. They all have the method's key, so filters and rights apply to each.</summary>
 sealed class StreamHandler<TInterface, TMessage, TItem>(

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Streams;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The limits of the streams that grain methods return.</summary>
 static class StreamLimits

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Grains.Actors;
 
-namespace ActorCluster.Grains.Streams;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The open streams of one activation. Only the activation's context uses an instance.</summary>
 sealed class StreamTable(ReplicatedGrain grain)

@@ -2,7 +2,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Replies to the calls of handlers from the records of their earlier runs, and reports to each handler what the records contain.</summary>
 static class NestedReplies

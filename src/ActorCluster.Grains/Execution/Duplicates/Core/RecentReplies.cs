@@ -2,7 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.InMemory;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// The replies without a log entry that their callers may not have received yet. They take the place of the partition's session table.

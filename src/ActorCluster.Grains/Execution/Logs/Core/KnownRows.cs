@@ -2,7 +2,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>A range of stored keys, which includes <paramref name="From"/> and excludes <paramref name="To"/>.</summary>
 readonly record struct RowRange(byte[] From, byte[] To)

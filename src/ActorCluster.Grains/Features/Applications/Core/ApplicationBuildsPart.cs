@@ -4,7 +4,7 @@ using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>
 /// The builds of application nodes, as a part of the coordinator's replicated state. Leaders need them while no such node is attached: to keep

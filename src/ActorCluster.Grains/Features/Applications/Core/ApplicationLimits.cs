@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Defines the limits and intervals of application nodes.</summary>
 static class ApplicationLimits

@@ -1,9 +1,10 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Checks how an application node describes itself. All storage nodes act on a manifest that passes, also after they restart.</summary>
 static class AttachRules

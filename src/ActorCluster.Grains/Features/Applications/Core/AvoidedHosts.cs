@@ -1,6 +1,6 @@
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>What a storage node knows about the fitness of an application node that is not stopping.</summary>
 /// <param name="Uid">The node.</param>

@@ -1,6 +1,6 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Hosting;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>
 /// Decides when the coordinator forgets a build that no application node runs any more. The last build of an application stays, because the

@@ -1,7 +1,7 @@
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 enum ImpairmentCause { Unready, LostLink, Slowness, Operator }
 

@@ -1,6 +1,6 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Hosting;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Describes the impaired application nodes for an operator.</summary>
 static class ImpairedHosts

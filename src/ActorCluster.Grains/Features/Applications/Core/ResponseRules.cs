@@ -1,11 +1,11 @@
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
 using Content = ActorCluster.Protocol.Links.LinkMessage.ContentOneofCase;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Checks the responses of application nodes, so that the code which has sent a request can treat them like those of members.</summary>
 static class ResponseRules

@@ -1,7 +1,7 @@
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol.Deployments;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Compares the timeouts that both a grain's leader and its application node apply, so that setting one of them is not enough.</summary>
 static class SharedTimeouts

@@ -4,7 +4,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Applications;
+namespace ActorCluster.Grains.Features.Applications;
 
 /// <summary>Converts between a member's view of the cluster and the part of it that an application node needs.</summary>
 static class StorageViews

@@ -1,8 +1,10 @@
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Clocks;
 
 /// <summary>Finds the repeating reminders that have followed a wrong clock: their next tick is the first one after the time that it showed.</summary>
 static class PostponedReminders

@@ -1,11 +1,12 @@
 using System.Text.Json;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.DeadLetters;
+namespace ActorCluster.Grains.Features.DeadLetters;
 
 /// <summary>Prepares dead letters for operators.</summary>
 static class DeadLetterViews

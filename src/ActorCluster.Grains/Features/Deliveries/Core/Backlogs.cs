@@ -1,7 +1,8 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>Finds the receivers for which too much is waiting in a partition's outbox.</summary>
 /// <remarks>

@@ -1,7 +1,9 @@
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>The delivery state of a partition that this node leads, for one term.</summary>
 sealed class LedPartition(PartitionLeadership leadership, PartitionReplica replica, DeliveryLimits limits, Func<string, bool> handlesUndelivered)

@@ -1,7 +1,7 @@
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>A sequence of numbered messages to one partition, as the sending partition's leader tracks it.</summary>
 /// <param name="first">Its first pending message.</param>

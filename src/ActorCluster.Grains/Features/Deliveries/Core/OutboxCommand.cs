@@ -1,7 +1,7 @@
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>A request that the leader's shell sends for the outbox.</summary>
 /// <param name="Partition">The receiving partition.</param>

@@ -1,7 +1,8 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>Decides when a line may send its next request: within the windows of its channel, its receiver and the whole partition.</summary>
 /// <param name="limits">The windows and pauses.</param>

@@ -1,9 +1,10 @@
-using ActorCluster.Grains.DeadLetters;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>
 /// Decides when the messages in a partition's outbox are delivered, retried or dead-lettered while this node leads it. It is pure: pending messages,

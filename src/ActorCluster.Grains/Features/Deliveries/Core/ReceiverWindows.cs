@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>
 /// Limits the requests that one partition has in flight to each receiving grain. A grain runs one turn at a time, so further requests would only wait

@@ -1,8 +1,9 @@
-using ActorCluster.Grains.DeadLetters;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Features.Deliveries;
 
 /// <summary>A request to deliver a reminder's message to its grain on this node.</summary>
 /// <param name="Due">The reminder.</param>

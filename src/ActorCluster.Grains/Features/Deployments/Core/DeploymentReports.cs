@@ -1,10 +1,12 @@
 using System.Globalization;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Features.Deployments;
 
 /// <summary>Builds the report that shows operators which node runs what.</summary>
 static class DeploymentReports

@@ -1,9 +1,9 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Deployments;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Features.Deployments;
 
 /// <summary>
 /// Lists the code that the stored grains and reminders of a partition need. It finds every kind, but reads only the first grains of each kind and the

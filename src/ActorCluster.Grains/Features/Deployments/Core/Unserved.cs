@@ -1,9 +1,10 @@
 using System.Globalization;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Features.Deployments;
 
 /// <summary>Finds the stored grains, reminders and sends that no available node can handle.</summary>
 static class Unserved

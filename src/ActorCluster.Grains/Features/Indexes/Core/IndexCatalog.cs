@@ -1,7 +1,7 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Features.Indexes;
 
 /// <summary>The indexes that one version of an application declares for one of its kinds.</summary>
 /// <param name="Addresses">The available nodes that run this version.</param>

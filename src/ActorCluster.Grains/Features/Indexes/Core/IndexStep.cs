@@ -1,8 +1,10 @@
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Features.Indexes;
 
 /// <summary>A bounded run of consecutive grains that the build or the drop of an index handles in one log entry.</summary>
 /// <param name="Missing">Those of the grains that lack a value.</param>

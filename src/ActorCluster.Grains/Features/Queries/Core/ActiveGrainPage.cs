@@ -1,10 +1,11 @@
 using ActorCluster.Calls.Queries;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Queries;
+namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>Lists or counts the active grains of a partition. Their positions are those of a list of stored grains.</summary>
 static class ActiveGrainPage

@@ -1,10 +1,10 @@
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Queries;
+namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>Reads the grains in a plan's range in batches, until the range ends or the request has used up its budget of work.</summary>
 sealed class CandidateReader : IDisposable

@@ -1,9 +1,10 @@
 using ActorCluster.Calls.Queries;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Queries;
+namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>
 /// The conditions of a query on when and by whom a grain was changed. They need neither an index nor the kind's code. A condition on the writer

@@ -1,8 +1,9 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using static ActorCluster.Protocol.Grains.StateCondition.Types;
 
-namespace ActorCluster.Grains.Queries;
+namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>One way to execute a query in a partition.</summary>
 /// <param name="Index">The index to read, or null to read the grains in the order of their identities.</param>

@@ -1,6 +1,8 @@
 using System.Reflection;
 using ActorCluster.Calls;
 using ActorCluster.Calls.Queries;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -9,7 +11,7 @@ using Google.Protobuf;
 using static ActorCluster.Protocol.Grains.GrainQuerySpec.Types;
 using static ActorCluster.Protocol.Grains.StateCondition.Types;
 
-namespace ActorCluster.Grains.Queries;
+namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>
 /// Filters stored states and converts them for the caller. It reads them as an activation would, with migrations and initializers, so it runs

@@ -3,12 +3,12 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Queries;
+namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>Reads a value from a state by a path such as <c>info.labels.zone</c>. Each step is a property, a field or a dictionary key.</summary>
 sealed class StatePath

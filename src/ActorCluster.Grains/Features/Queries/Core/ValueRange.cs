@@ -3,7 +3,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using static ActorCluster.Protocol.Grains.StateCondition.Types;
 
-namespace ActorCluster.Grains.Queries;
+namespace ActorCluster.Grains.Features.Queries;
 
 /// <summary>A range of encoded values or positions. Index reads and scans both compare encoded values, so they always agree.</summary>
 /// <param name="From">The inclusive lower bound.</param>

@@ -1,11 +1,12 @@
 using System.Buffers.Text;
 using System.Globalization;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Repair;
+namespace ActorCluster.Grains.Features.Repair;
 
 /// <summary>Reads a grain's durable collections without its code. A collection's stored shape names the encodings of its keys and values.</summary>
 static class CollectionPages

@@ -1,13 +1,13 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.DeadLetters;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Features.DeadLetters;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Repair;
+namespace ActorCluster.Grains.Features.Repair;
 
 /// <summary>Describes what one view of a partition's rows holds for a grain.</summary>
 static class StoredDetails

@@ -1,10 +1,10 @@
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol.Figures;
 
-namespace ActorCluster.Grains.Statistics;
+namespace ActorCluster.Grains.Features.Statistics;
 
 /// <summary>Adds up the grains or the reminders of some partitions by kind, and ranks them. It runs no application code.</summary>
 /// <param name="nowMs">The current time, in milliseconds since 1970.</param>

@@ -1,10 +1,12 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>Collects what the calls of one handler or block have done in a transaction. It never changes a message that it was given.</summary>
 sealed class TransactionLedger

@@ -1,12 +1,10 @@
 using ActorCluster.Calls.Transfer;
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.DeadLetters;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Reads the grains of a kind from a view of a partition's rows. It runs no application code.</summary>
 sealed class ExportReader(IRowView rows, string kind)

@@ -1,8 +1,9 @@
 using ActorCluster.Calls.Transfer;
+using ActorCluster.Grains.Hosting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Converts binary states to JSON for an export. JSON replaces the bytes only if an import would restore exactly those bytes.</summary>
 static class ExportStates

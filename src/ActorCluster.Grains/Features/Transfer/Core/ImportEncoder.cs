@@ -1,11 +1,12 @@
 using ActorCluster.Calls.Transfer;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Validates the grains of one batch against the code of their kind, and converts them to the form that the log holds.</summary>
 sealed class ImportEncoder(GrainKinds kinds, string kind)

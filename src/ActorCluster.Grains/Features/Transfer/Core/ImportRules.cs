@@ -1,11 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Calls;
 using ActorCluster.Calls.Transfer;
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Holds imported reminders and collections to the limits of a turn. A violation is an <see cref="InvalidDataException"/>.</summary>
 static class ImportRules

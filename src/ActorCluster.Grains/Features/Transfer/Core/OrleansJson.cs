@@ -5,7 +5,7 @@ using ActorCluster.Calls.Transfer;
 using ActorCluster.Protocol;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>
 /// Translates the JSON of Orleans' default storage serializer, which is Json.NET with type names and object references, to the JSON of a state type.

@@ -1,7 +1,7 @@
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Turns the values of one grain that may not reach its state into warnings or into one error, as the import's options say.</summary>
 sealed class OrleansLosses(TransferGrain given, Action<string> warn)

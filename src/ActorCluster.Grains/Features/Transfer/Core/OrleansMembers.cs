@@ -2,10 +2,10 @@ using System.ComponentModel;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
-using ActorCluster.Grains.Queries;
+using ActorCluster.Grains.Features.Queries;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Relates the members of a ported class to the properties that Json.NET wrote for it. Its attributes are recognized by name.</summary>
 sealed class OrleansMembers

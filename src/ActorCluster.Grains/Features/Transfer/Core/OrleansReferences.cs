@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Translates grain references, which Orleans stores as <c>{"Id":{"Type":"cart","Key":"FF"}}</c>, to <c>kind/identity</c>.</summary>
 sealed class OrleansReferences(GrainKinds kinds, Action<string> warn)

@@ -3,7 +3,7 @@ using ActorCluster.Calls.Transfer;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>
 /// Converts what Orleans stored for a grain to a state. Orleans stores a plain state as it is, and wraps a transactional or a journaled one in a

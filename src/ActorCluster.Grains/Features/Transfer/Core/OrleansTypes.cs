@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>
 /// Finds the classes for names such as <c>Shop.Outer+Coupon, Shop</c>. They may have moved to another namespace. A name from the input never reaches

@@ -1,12 +1,11 @@
 using System.Text;
-
 using ActorCluster.Calls.Transfer;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Checks the form of a request. <see cref="ImportEncoder"/> checks the contents of its grains.</summary>
 static class TransferValidation

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Chooses the activations that make room. It frees a tenth of a limit at a time, so that each sort serves many new activations.</summary>
 static class EvictionPolicy

@@ -3,7 +3,7 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>An application node that is attached to this node. Any thread may use it.</summary>
 /// <param name="code">What it runs.</param>

@@ -1,9 +1,10 @@
 using System.Globalization;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>One version of one application. All nodes that run it share one immutable instance.</summary>
 sealed class Build(ulong id, ApplicationManifest manifest)

@@ -2,7 +2,7 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The build that an incarnation of a node has advertised.</summary>
 sealed record NodeBuild(NodeUid Uid, ulong Incarnation, ulong StartedMs, Build Build);

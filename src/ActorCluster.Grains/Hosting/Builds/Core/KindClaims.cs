@@ -1,7 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Decides which application may host a kind. All applications with a kind of the same name get a part of its grains.</summary>
 static class KindClaims

@@ -1,7 +1,7 @@
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Deployments;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The name and the version of the application that a node runs.</summary>
 sealed record ApplicationLabel(string Name, string Version)

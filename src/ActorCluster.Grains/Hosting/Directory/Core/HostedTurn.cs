@@ -1,13 +1,13 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Checks the turns that other nodes have computed, before they are proposed. An entry that passes can change only its own grain, and no replica

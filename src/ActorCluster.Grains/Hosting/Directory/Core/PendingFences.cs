@@ -1,9 +1,10 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// The fences that one leader has decided on. A member gets its own. Application nodes come and go, and a leader cannot list those that are not

@@ -1,5 +1,9 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Grains.BuiltIn;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -105,7 +109,7 @@ public sealed class GrainKinds
         if (WhyTaken(kind) is { } taken) throw new ArgumentException(taken, nameof(kind));
         var grain = first();
         _ = grain.Methods; // Throws if the class lacks required methods.
-        _ = Indexes.KindIndexes.Of(grain.GetType(), kind, stateVersion: 0); // Throws if an index is invalid.
+        _ = Turns.KindIndexes.Of(grain.GetType(), kind, stateVersion: 0); // Throws if an index is invalid.
         _files.UnionWith(grain.Files);
         var descriptor = new KindDescriptor(make, grain) { Options = OptionsOf(kind) };
         _kinds[kind] = descriptor.DeclaredOptions is null ? descriptor : Configured(kind, descriptor, descriptor.Options);

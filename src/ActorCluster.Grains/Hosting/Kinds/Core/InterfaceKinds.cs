@@ -1,4 +1,6 @@
-namespace ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
+
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Redirects the calls that use one interface of a class to the kind under which that class is hosted.</summary>
 /// <param name="Kind">The kind under which the class is hosted.</param>

@@ -1,11 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
+using ActorCluster.Grains.Turns;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// The JSON form of a method, for callers that have neither its classes nor its .proto file. Protobuf messages use protobuf's JSON mapping, and all

@@ -1,6 +1,8 @@
 using System.Reflection;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Everything that a node knows about one registered kind.</summary>
 /// <param name="Create">Creates a grain.</param>

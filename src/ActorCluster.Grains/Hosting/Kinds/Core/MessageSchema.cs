@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Builds the JSON schema of a protobuf message, following protobuf's JSON mapping.</summary>
 static class MessageSchema

@@ -1,13 +1,15 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Converts the stored states of one kind to JSON and back. Migrations, converters and property setters are application code, so whatever they throw

@@ -1,7 +1,9 @@
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Computes index values from serialized states, without an activation. This runs application code, so never call it in a mailbox.</summary>
 static class StoredStateIndexing

@@ -3,7 +3,7 @@ using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Reads the rows of durable collections for snapshots, splits and backups.</summary>
 static class CollectionChunks

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using ActorCluster.Calls.Transfer;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Encodes the row keys of durable collections. This encoding is part of the storage format and must never change. A stored key is the grain's prefix

@@ -3,7 +3,7 @@ using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Applies changes to the durable collections of a partition's grains. Dropping a collection only marks its prefix as garbage, and the rows are

@@ -3,7 +3,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>A change to a row that may not have been committed yet.</summary>
 /// <param name="Key">The relative key.</param>

@@ -1,8 +1,7 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.DeadLetters;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Applies an operator's decision about a dead letter.</summary>
 static class DeadLetterCommands

@@ -5,7 +5,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.DeadLetters;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// The dead letters of a partition: a part of its replicated state. A letter belongs to the hash of its sender, and follows that hash through splits,

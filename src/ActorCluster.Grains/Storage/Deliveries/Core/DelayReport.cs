@@ -1,8 +1,9 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Features.Deliveries;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>A reminder tick, or a message with the messages that wait behind it, that is being retried.</summary>
 /// <param name="Kind">The receiving kind.</param>

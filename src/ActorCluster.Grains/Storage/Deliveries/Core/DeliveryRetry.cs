@@ -1,10 +1,11 @@
 using System.Numerics;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>What a leader knows about its partition's dead-letter queue. The state machine decides whether a letter really fits.</summary>
 /// <param name="IsSupported">Whether the cluster's capability level allows dead letters, stored attempts and renumbering.</param>

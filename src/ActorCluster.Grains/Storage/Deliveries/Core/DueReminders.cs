@@ -1,8 +1,9 @@
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Identifies one tick of a reminder.</summary>
 /// <param name="DueMs">The due time, in milliseconds since 1970.</param>

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Describes an applied entry that brings work for the partition's leader. Receivers must not change its messages.</summary>
 /// <param name="Sent">The new messages in the outbox, in order.</param>

@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>A sending and a receiving grain. The messages of one pair are delivered in order.</summary>
 readonly record struct GrainPair(string FromKind, string FromIdentity, string ToKind, string ToIdentity)

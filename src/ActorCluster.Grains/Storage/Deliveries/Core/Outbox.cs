@@ -5,7 +5,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// The messages that a partition's grains have sent and that their receivers have not processed yet. The outbox is part of the partition's replicated

@@ -1,9 +1,8 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.DeadLetters;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Applies the part of a progress entry that is about messages. Every step is idempotent, because a leader that did not learn the outcome of an entry

@@ -1,7 +1,7 @@
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>A point-in-time view of an outbox. Any thread may read it.</summary>
 sealed class OutboxView(IRowView rows)

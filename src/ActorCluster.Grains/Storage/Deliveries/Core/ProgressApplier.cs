@@ -1,11 +1,9 @@
-using ActorCluster.Grains.DeadLetters;
-using ActorCluster.Grains.Effects;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using static ActorCluster.Grains.GrainStatePart;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Records what has become of sent messages and reminder ticks.</summary>
 sealed class ProgressApplier(GrainStore store, HashRange range, Action<EffectsApplied>? watch)

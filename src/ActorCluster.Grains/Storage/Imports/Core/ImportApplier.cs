@@ -1,11 +1,11 @@
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Applies a batch of imported grains, each of them completely or not at all. A grain gets a new version and keeps its epoch, so an activation that

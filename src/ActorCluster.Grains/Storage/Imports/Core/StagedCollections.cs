@@ -1,10 +1,10 @@
 using ActorCluster.Calls.Transfer;
-using ActorCluster.Grains.Collections;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Applies one step of the import of a grain's collections. Until the last step, they have reserved names that no turn can open. They are ordinary

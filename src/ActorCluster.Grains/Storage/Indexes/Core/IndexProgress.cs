@@ -2,7 +2,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>Measures the progress of an index. It counts on demand, because a split could not divide a stored count without a scan.</summary>
 static class IndexProgress

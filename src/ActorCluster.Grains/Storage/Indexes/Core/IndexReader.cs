@@ -2,7 +2,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>A grain in an index.</summary>
 /// <param name="Position">The encoded value followed by the identity. Positions compare by byte, also across partitions.</param>

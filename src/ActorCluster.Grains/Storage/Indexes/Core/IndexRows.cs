@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Encodes the rows of a partition's indexes. Each index has a row for its definition, an entry for each grain that has a value, and a pending row

@@ -2,7 +2,7 @@ using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Carries indexes through snapshots, splits and merges. The chunks hold the definitions, and each grain holds its values. An instance derives all

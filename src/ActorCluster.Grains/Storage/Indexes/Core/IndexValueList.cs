@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using ActorCluster.Grains.Model;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Reads the index values of one grain, as its log entries and its row hold them: for each index, the id, the length and the encoded value. Every

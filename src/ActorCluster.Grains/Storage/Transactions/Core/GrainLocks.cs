@@ -4,7 +4,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// The prepared turns of a partition's grains. Invariant: a locked grain changes only when its lock is resolved, so its turn can always be written.

@@ -1,11 +1,12 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Features.Transactions;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>
 /// Applies the steps of grain transactions to a partition. Serializability rests on these checks alone: a turn is accepted only if its grain still

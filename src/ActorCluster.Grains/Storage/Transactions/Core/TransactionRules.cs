@@ -1,6 +1,6 @@
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Storage;
 
 /// <summary>The rules that all parts of a grain transaction share.</summary>
 static class TransactionRules

@@ -1,3 +1,5 @@
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using Google.Protobuf;
 
 namespace ActorCluster.Grains;

@@ -1,8 +1,10 @@
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A value that application code may hold and change in place.</summary>
 readonly record struct TrackedValue(ValueCodec Codec, WorkingCopy Copy);

@@ -1,7 +1,7 @@
 using System.Collections;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Stores the events that an event-sourced grain has folded into its snapshot, for as long as they belong to its history.

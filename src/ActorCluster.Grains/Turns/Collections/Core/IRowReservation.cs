@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Collections;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The part of a node's memory in which one turn holds the values of its collections. Any thread may dispose it.</summary>
 interface IRowReservation : IDisposable

@@ -1,11 +1,12 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Records a turn's side effects, apart from its state and reply, and enforces their limits. They commit atomically with the turn's log entry.

@@ -1,6 +1,6 @@
 using ActorCluster.Membership;
 
-namespace ActorCluster.Grains.Effects;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The cluster information that handlers need in order to send messages and set reminders.</summary>
 /// <param name="PartitionOf">Returns the partition of an identity in the initial partition map.</param>
@@ -16,5 +16,5 @@ sealed record EffectsScope(Func<string, uint> PartitionOf, Func<string?> Missing
     public Func<string> ClusterId { get; init; } = static () => "";
 
     /// <summary>Gets the function that opens a reservation for the values that a turn holds, or null if they are unlimited.</summary>
-    public Func<Collections.IRowReservation>? ReserveRows { get; init; }
+    public Func<IRowReservation>? ReserveRows { get; init; }
 }

@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Globalization;
+using ActorCluster.Grains.Model;
 using ActorCluster.Indexes;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>An index as this version of the application declares it.</summary>
 sealed class DeclaredIndex

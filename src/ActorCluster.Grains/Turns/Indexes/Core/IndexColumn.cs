@@ -5,7 +5,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Reads one indexed property from a state.</summary>
 sealed class IndexColumn

@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The indexes that a kind's grain class and state class declare. It computes their values, on any thread.</summary>
 sealed class KindIndexes

@@ -1,7 +1,7 @@
 using System.Reflection;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Indexes;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Rejects an <see cref="IndexedAttribute"/> inside the types of a state's members, where it would have no effect.</summary>
 static class NestedIndexes

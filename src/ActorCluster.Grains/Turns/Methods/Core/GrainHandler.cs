@@ -2,7 +2,7 @@ using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A grain's handler for the messages with one key.</summary>
 /// <param name="Key">

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Determines the kind of a grain class.</summary>
 static class GrainKindName

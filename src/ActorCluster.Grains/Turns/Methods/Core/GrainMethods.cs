@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Grains;
 

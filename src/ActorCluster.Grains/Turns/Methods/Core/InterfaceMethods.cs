@@ -1,11 +1,9 @@
 using System.Reflection;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Streams;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Type = System.Type;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Registers the methods of an interface that a grain class implements.</summary>
 sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add) : IGrainMethods<TInterface> where TInterface : class

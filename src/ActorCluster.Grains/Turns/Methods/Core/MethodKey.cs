@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The parts of the name that a call gives a method: <c>/Namespace.Contract/Method</c>.</summary>
 /// <param name="Namespace">The C# namespace or protobuf package, which can be empty.</param>

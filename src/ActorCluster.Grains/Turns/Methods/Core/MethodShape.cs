@@ -2,7 +2,7 @@ using ActorCluster.Calls;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The parameter and return types of a handler.</summary>
 /// <param name="Message">The type of its message.</param>

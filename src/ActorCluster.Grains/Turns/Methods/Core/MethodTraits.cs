@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Grains.Model;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>What the attributes of a method declare. Interfaces, services, delegates and lifecycle methods are all read here.</summary>
 sealed record MethodTraits(bool IsReadOnly, bool IsReentrant, TransactionOption? Transaction, TimeSpan? Timeout)

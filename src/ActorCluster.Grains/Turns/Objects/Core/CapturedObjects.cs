@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Fails a turn of a timer or of background work that changes an old copy of stored data, which its delegate has captured.</summary>
 sealed class CapturedObjects

@@ -1,7 +1,7 @@
 using System.Reflection;
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Fails a turn that changes a copy of stored data through a field of the grain, which has kept that copy from an earlier turn.</summary>
 sealed class GrainFields

@@ -1,7 +1,7 @@
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <param name="type">The type of the values.</param>
 /// <param name="grain">The grain class, which chooses the JSON options.</param>

@@ -1,7 +1,7 @@
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A working copy that is stored as JSON. Its comparisons ignore computed properties.</summary>
 class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(value, bytes)

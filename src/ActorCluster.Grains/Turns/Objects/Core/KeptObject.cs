@@ -1,6 +1,6 @@
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A change to the copy of an earlier turn that no turn stores.</summary>
 /// <param name="Holder">The name of the field or delegate that refers to the copy.</param>

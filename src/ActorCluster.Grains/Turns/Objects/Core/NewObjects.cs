@@ -1,6 +1,6 @@
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Replaces the objects that a call has added to shared copies with clones. A service or a static field may refer to the originals, and later turns

@@ -1,6 +1,6 @@
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The field values of a stored object graph at one moment. Restoring them undoes a change, and keeps all references valid.</summary>
 sealed class ObjectImage

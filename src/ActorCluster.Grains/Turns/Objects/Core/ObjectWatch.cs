@@ -1,6 +1,6 @@
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A field or a delegate, in which application code can keep objects from one turn to the next.</summary>
 /// <param name="Name">Its name in messages.</param>

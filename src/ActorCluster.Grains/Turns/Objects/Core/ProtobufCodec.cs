@@ -2,7 +2,7 @@ using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 sealed class ProtobufCodec(MessageDescriptor descriptor) : ValueCodec
 {

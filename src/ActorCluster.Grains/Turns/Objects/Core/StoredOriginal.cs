@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The row of a collection value.</summary>
 /// <param name="Key">Its key in the grain's rows.</param>

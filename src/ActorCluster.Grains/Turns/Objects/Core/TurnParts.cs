@@ -1,6 +1,6 @@
 using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The objects of the copies that a turn has saved. It lists them only when a search needs them.</summary>
 /// <param name="copies">The copies.</param>

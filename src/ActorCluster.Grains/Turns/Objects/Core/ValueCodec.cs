@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using ActorCluster.Grains.Model;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Reads and writes the states and the collection values of one type, without loss and with their unknown properties.</summary>
 abstract class ValueCodec

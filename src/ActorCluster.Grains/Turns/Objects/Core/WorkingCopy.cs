@@ -1,7 +1,7 @@
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A deserialized state or collection value, which application code can change in place. Only its bytes are ever committed.</summary>
 abstract class WorkingCopy(object? value, ByteString bytes)

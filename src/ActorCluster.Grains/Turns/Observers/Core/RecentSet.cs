@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Observers;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A set that forgets the older half of its items when it is full.</summary>
 sealed class RecentSet<T>(int capacity)

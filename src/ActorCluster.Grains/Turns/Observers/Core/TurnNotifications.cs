@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Observers;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The notifications and the background work of a turn. They are not part of its log entry, and are dropped if it fails.</summary>
 sealed class TurnNotifications

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Limits the memory of the deserialized states and the remote rows that a node keeps between turns.</summary>
 interface ILiveStateBudget

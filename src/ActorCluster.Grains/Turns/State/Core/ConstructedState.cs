@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The state that a grain's constructor sees. It is that of a new grain, and it is never committed.</summary>
 sealed class ConstructedState

@@ -1,8 +1,7 @@
-using ActorCluster.Grains.Collections;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A turn's copy of an event-sourced state, with the events that the turn has raised and archived.</summary>
 sealed class EventCopy<TState>(EventSourcedGrain<TState> grain, EventState<TState> model, EventState<TState>.ParsedLog saved, TState state)

@@ -3,7 +3,7 @@ using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The state of one event-sourced grain, which is stored as a snapshot followed by the recent events.</summary>
 sealed class EventState<TState>(EventSourcedGrain<TState> grain) : StateModel

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using ActorCluster.Grains.Model;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The state of one grain, as an application's own class that is stored as JSON.</summary>
 sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel

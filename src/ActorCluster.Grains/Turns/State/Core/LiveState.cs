@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// The deserialized copies of a large state that a grain keeps while it is in use. Each can be rebuilt from the serialized state, so any thread may

@@ -1,7 +1,7 @@
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// A deserialized state that no handler has changed. Each turn gets a copy of a plain value. Any other value serves the first turn that takes it,

@@ -1,7 +1,7 @@
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Converts a state from one version to the next.</summary>
 /// <param name="From">The version that it converts.</param>

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Type = System.Type;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Defines how a grain's state is stored. Empty bytes are the state of a grain that has never changed it.</summary>
 abstract class StateModel

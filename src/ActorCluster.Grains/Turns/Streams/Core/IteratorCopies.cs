@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Streams;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>The copies of stored data that the variables of an iterator refer to. They are kept whole, so that it can continue with them.</summary>
 sealed class IteratorCopies
