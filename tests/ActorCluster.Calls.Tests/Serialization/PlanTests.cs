@@ -99,6 +99,14 @@ public sealed class PlanTests
     }
 
     [Fact]
+    public void A_computed_property_cannot_change_the_values_of_a_sorted_dictionary()
+    {
+        var counters = new SortedCounters();
+        Trip.States.Write(typeof(SortedCounters), counters);
+        Assert.Equal(0, counters.ById[1][0]);
+    }
+
+    [Fact]
     public void A_long_chain_of_subclasses_is_rejected_without_overflowing_the_stack()
     {
         var customer = new Customer();
@@ -352,6 +360,13 @@ public sealed class PlanTests
         public int Count { get; set; }
 
         public int Next => ++Count;
+    }
+
+    public sealed class SortedCounters
+    {
+        public SortedDictionary<int, int[]> ById { get; } = new() { [1] = [0] };
+
+        public int Next => ++ById[1][0];
     }
 
     public sealed record Recursive(string Name)

@@ -43,7 +43,11 @@ sealed class ObjectLayout
         var hasFinalizer = type.GetMethod("Finalize", BindingFlags.Instance | BindingFlags.NonPublic)?.DeclaringType != typeof(object);
         CanClone = IsData && !IsImmutable && !hasFinalizer;
         var keys = TypeRules.ArgumentsOf(type, typeof(IDictionary<,>)) ?? TypeRules.ArgumentsOf(type, typeof(ISet<>));
-        HasObjectKeys = isFramework && keys is not null && CanRefer(keys[0]);
+
+        // A sorted dictionary keeps its entries in a set, but only their keys decide the order.
+        var isTreeOfEntries = keys is [var key] && TypeRules.Is(key, typeof(KeyValuePair<,>))
+            && type.BaseType is { } inherited && TypeRules.Is(inherited, typeof(SortedSet<>));
+        HasObjectKeys = isFramework && keys is not null && !isTreeOfEntries && CanRefer(keys[0]);
     }
 
     public bool IsImmutable { get; }
