@@ -9,7 +9,6 @@ using ActorCluster.Grains.Features.Indexes;
 using ActorCluster.Grains.Features.Statistics;
 using ActorCluster.Grains.Features.Transfer;
 using ActorCluster.Grains.Hosting;
-using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;

@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Features.Deliveries;
-using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;

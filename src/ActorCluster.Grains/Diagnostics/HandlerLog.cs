@@ -3,7 +3,6 @@ using System.Reflection;
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
-using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Serialization;
 using Microsoft.Extensions.Logging;

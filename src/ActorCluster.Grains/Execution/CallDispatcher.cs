@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Model;
-using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Execution;

@@ -1,6 +1,5 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
-using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 
 namespace ActorCluster.Grains.Execution;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using ActorCluster.Calls;
 using ActorCluster.Calls.Observers;
 using ActorCluster.Grains;
-using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Rows;

@@ -1,5 +1,4 @@
 using ActorCluster.Grains;
-using ActorCluster.Grains.Features.Transactions;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;

@@ -1,4 +1,4 @@
-using ActorCluster.Grains;
+using ActorCluster.Grains.Model;
 
 namespace ActorCluster.Simulation.Tests.CallModes;
 

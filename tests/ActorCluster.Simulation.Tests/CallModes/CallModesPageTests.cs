@@ -1,4 +1,4 @@
-using ActorCluster.Grains;
+using ActorCluster.Grains.Model;
 using ActorCluster.Manual.Tests;
 using ActorCluster.Manual.Tests.Reference;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Grains;
+using ActorCluster.Grains.Model;
 using ActorCluster.Simulation.Tests.Rules;
 using Google.Protobuf.WellKnownTypes;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Grains;
 using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Simulation.Tests.Rules;
 using Google.Protobuf.WellKnownTypes;

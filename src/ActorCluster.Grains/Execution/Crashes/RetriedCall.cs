@@ -1,5 +1,3 @@
-using ActorCluster.Grains.Turns;
-
 namespace ActorCluster.Grains.Execution;
 
 /// <summary>A call that the runtime retries if it ends the process, with its mark while it has a turn.</summary>

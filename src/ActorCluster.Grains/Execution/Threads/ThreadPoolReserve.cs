@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ActorCluster.Grains.Turns;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Grains.Execution;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Execution;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;

@@ -1,5 +1,4 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;

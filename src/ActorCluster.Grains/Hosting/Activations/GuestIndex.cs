@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Grains.Execution;
 using Proto;
 
 namespace ActorCluster.Grains.Hosting;

@@ -45,17 +45,9 @@ sealed class CallRouter(
         // A handler may run for longer than the request timeout, so only the caller's deadline applies.
         attempt.Deadline = _dispatcher.Deadline(TimeSpan.FromMilliseconds(attempt.TimeLeftMs));
         var active = directory.Find(request.Kind, request.Identity, admission.Term);
-        var confirmsFirst = attempt.Calls is { ConfirmsFirst: true };
-        var isRemoteRead = !confirmsFirst && EarlyConfirmation.IsRemoteRead(request, active, hosts);
-        var confirmation = confirmsFirst || isRemoteRead
-            ? EarlyConfirmation.StartAsync(admission.Replica, request, continuesInline: isRemote || isRemoteRead, attempt.Deadline)
-            : default;
-
-        // A write could overtake a read that waited here.
-        if (isRemoteRead) attempt.Confirmation = confirmation.AsTask();
-        if (confirmsFirst)
+        if (attempt.Calls is { ConfirmsFirst: true })
         {
-            var (version, unconfirmed) = await confirmation;
+            var (version, unconfirmed) = await EarlyConfirmation.StartAsync(admission.Replica, request, isRemote, attempt.Deadline);
             if (unconfirmed is not null) return Fail(unconfirmed);
 
             attempt.ConfirmedVersion = version;
@@ -64,6 +56,11 @@ sealed class CallRouter(
             if (admission.IsRejected) return Fail(admission.Failure);
 
             active = directory.Find(request.Kind, request.Identity, admission.Term);
+        }
+        else if (EarlyConfirmation.IsRemoteRead(request, active, hosts))
+        {
+            // A write could overtake a read that waited here.
+            attempt.Confirmation = EarlyConfirmation.StartAsync(admission.Replica, request, continuesInline: true, attempt.Deadline).AsTask();
         }
 
         if (losses.Admit(request, out var claim) is { } suspected) return Fail(suspected);

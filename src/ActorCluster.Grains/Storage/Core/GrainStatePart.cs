@@ -1,5 +1,4 @@
 using System.Buffers;
-using ActorCluster.Grains.Features.Transactions;
 using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;

@@ -1,5 +1,4 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;

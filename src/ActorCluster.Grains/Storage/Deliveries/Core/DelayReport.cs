@@ -1,5 +1,4 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Features.Deliveries;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
