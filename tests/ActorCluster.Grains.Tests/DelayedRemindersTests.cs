@@ -132,7 +132,8 @@ public class DelayedRemindersTests
         var delays = _clock.TakeDelays();
         Assert.Contains("Europe/Atlantis", Assert.Single(delays).Retry.Last.Message, StringComparison.Ordinal);
         var report = new DelayReport(0, delays, areRemindersPostponed: false, long.MaxValue);
-        var warning = Assert.Single(Features.Deliveries.DeliveryConditions.Of(() => report.Summary, TimeProvider.System), c => c.Look(false) is not null);
+        var conditions = DeliveryConditions.Of(() => report.Summary, TimeProvider.System);
+        var warning = Assert.Single(conditions, c => c.Look(false) is not null);
         Assert.Equal("time_zone_missing", warning.Name);
 
         Remind("a", 6 * Minute, new ReminderSchedule { Cron = "* * * * *", Missed = missed });

@@ -22,7 +22,7 @@ static class CallConditions
         /// <summary>Gets whether it has a session in which a turn without changes leaves no record.</summary>
         public bool HasUnloggedSession => call is { UsesNumber: false, Session: not null };
 
-        /// <summary>Gets whether its handler may have run before. A message or a call with a key can be marked as repeated without that.</summary>
+        /// <summary>Gets whether its handler may have run before. A message or a call with a key can be marked as a retry without that.</summary>
         public bool MayRunAgain => call is { MayHaveRun: true } or { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true };
 
         /// <summary>Gets whether its sender retries it after a transient failure. Nothing retries a plain actor message.</summary>

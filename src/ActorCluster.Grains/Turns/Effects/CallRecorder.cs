@@ -90,7 +90,7 @@ sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICal
         var bytes = method.Message.Write(message);
         // A stored call must stay valid when its method later stops returning a value.
         if (message is not IMessage or Empty) bytes = CallSignature.WithoutReply(bytes);
-        // All attempts have the stored bytes, unless another caller repeats the key.
+        // All attempts have the stored bytes, unless another caller uses the same key.
         if (method.Message.Method is not null && idempotencyKey.Length == 0) bytes = JsonEscapes.Unescape(bytes);
         lock (this)
         {
