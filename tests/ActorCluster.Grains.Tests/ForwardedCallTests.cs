@@ -1,4 +1,6 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 
 namespace ActorCluster.Grains.Tests;
@@ -16,6 +18,6 @@ public sealed class ForwardedCallTests
     {
         var call = new ForwardedCall(new GrainCall()) { ConfirmedVersion = confirmed };
 
-        Assert.Equal(expected, call.IsConfirmed(version: 7, GrainHandler.Of<GrainCall>() with { IsReadOnly = isReadOnly }));
+        Assert.Equal(expected, call.IsConfirmed(version: 7, GrainHandler.Of<GrainCall>() with { IsReadOnly = isReadOnly }, GrainForm.Durable));
     }
 }

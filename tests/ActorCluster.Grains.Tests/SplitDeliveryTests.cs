@@ -1,4 +1,4 @@
-using ActorCluster.Grains.Effects;
+using ActorCluster.Grains.Features.Deliveries;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;

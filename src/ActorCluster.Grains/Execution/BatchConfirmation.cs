@@ -2,7 +2,7 @@ using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Confirms a batch without changes on its partition's leader, and passes the result to the pipeline.</summary>
 sealed class BatchConfirmation(CommitPipeline pipeline, LocalGrainLog log, Batch batch) : KeyRead(log.Replica)
@@ -10,6 +10,20 @@ sealed class BatchConfirmation(CommitPipeline pipeline, LocalGrainLog log, Batch
     CommitReport _report = CommitReport.Empty;
 
     public override string Key => log.Identity;
+
+    /// <summary>Does the same through any other log, which needs a task.</summary>
+    public static async Task RunAsync(CommitPipeline pipeline, IGrainLog log, Batch batch, CancellationToken deadline)
+    {
+        try
+        {
+            var read = await log.ReadVersionAsync(batch.Single?.RecordedSession, batch.Single?.Request.Hash ?? 0, deadline);
+            pipeline.Report(batch, CommitReport.Of(read));
+        }
+        catch (Exception e)
+        {
+            pipeline.Fail(batch, e);
+        }
+    }
 
     protected override void Read(PartitionStateMachine machine)
     {

@@ -1,7 +1,7 @@
-using ActorCluster.Grains.InMemory;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// Takes the calls of one activation through their stages: the scheduler admits them, the runner executes them, the pipeline commits them, and they

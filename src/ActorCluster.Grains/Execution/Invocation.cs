@@ -1,10 +1,13 @@
 using System.Diagnostics;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The progress of a call's handler. The actor and the activation's context race for each transition.</summary>
 enum CallPhase
@@ -284,7 +287,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
 
     ReplyTarget Caller => caller;
 
-    bool IsRetry => request.Call is { Repeated: true, Session: not null };
+    bool IsRetry => request.Call is { IsRetryInSession: true };
 
     /// <summary>A new leader may not have applied the record of the caller's earlier run when the call arrived.</summary>
     bool IsFromRetry => request.Session?.Nested is { IsRetry: true, Slot: not 0 };

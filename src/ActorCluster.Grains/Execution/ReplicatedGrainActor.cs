@@ -1,7 +1,8 @@
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Effects;
-using ActorCluster.Grains.InMemory;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -9,7 +10,7 @@ using Proto;
 using Proto.Mailbox;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>
 /// One activation of a replicated grain. The actor turns messages into calls for its <see cref="CallDispatcher"/>, and begins and ends the
@@ -239,7 +240,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
     {
         _hasBegun = true;
         Grain.Timers.Start(timer => timer.Start(Services.Time, due => _calls.Post(() => Tick(due))));
-        var isWorker = Grain.Options.Workers > 0;
+        var isWorker = Grain.Form == GrainForm.Worker;
         var storesState = _calls.Turns.HasGeneratedState && !isWorker;
         if (Grain.Methods.Activate is null && !storesState) return;
 
@@ -275,7 +276,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
         }
 
         if (!_hasBegun && !_calls.HasEnded && !TopicSubscriptions.IsOrphaned(_calls.Turns, message as GrainCall)) Begin();
-        if (message is GrainCall { Caller: not null, UsesNumber: true, Followers.Count: > 0 } first && TryAdmitBatch(first, caller)) return;
+        if (message is GrainCall { LeadsMessageBatch: true } first && TryAdmitBatch(first, caller)) return;
         var (request, rejection) = _calls.HasEnded ? (null, RejectAfterEnd()) : Read(message);
         if (rejection is not null)
         {
@@ -335,7 +336,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
     Invocation NewCall(GrainRequest request, ReplyTarget caller, CheckedCall? local, GrainTimer? timer = null)
     {
         var isBackground = request.Origin.IsBackground() || !caller.IsAwaited;
-        var isWorkerInTransaction = request.Mode == CallMode.JoinsTransaction && Grain.Options.Workers > 0;
+        var isWorkerInTransaction = request.Mode == CallMode.JoinsTransaction && Grain.Form == GrainForm.Worker;
         // A tick can seem not to be due because the leader has moved its reminder, which only the stored version shows.
         var checksVersion = _calls.Commits.Log.NeedsConfirmation || request.Call?.Tick is not null;
         return new Invocation(request, caller, DeadlineAfter(Services.CallTimeouts.Of(request.Call)))
@@ -343,7 +344,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
             Mode = isWorkerInTransaction ? CallMode.Turn : request.Mode,
             Transaction = isWorkerInTransaction ? Services.Transactions.NewWorkerPart() : null,
             Timeout = request.Handler.Traits.Timeout ?? (isBackground ? BackgroundTimeoutOf(request.Handler) : null),
-            NeedsConfirmation = checksVersion && local?.IsConfirmed(_calls.Turns.Version, request.Handler) != true,
+            NeedsConfirmation = checksVersion && local?.IsConfirmed(_calls.Turns.Version, request.Handler, Grain.Form) != true,
             Cancellation = (local as ForwardedCall)?.Cancellation ?? default,
             Timer = timer,
             Retried = IsRetriedByRuntime(request) ? new(new RetriedWork(request.Hash | 1, Grain.Kind, Grain.Identity, request.MessageType)) : null,
@@ -357,7 +358,7 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     /// <summary>The call of a handler may stem from a delivery. A long poll is always in progress, so it says nothing about a crash.</summary>
     static bool IsRetriedByRuntime(GrainRequest request) =>
-        request.Call is { Tick: not null } or { Caller: not null } && !request.Handler.IsLongPoll;
+        request.Call is { IsFromCluster: true } && !request.Handler.IsLongPoll;
 
     void CountMemory()
     {

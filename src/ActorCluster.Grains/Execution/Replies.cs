@@ -1,7 +1,8 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>Ends the calls of an activation. Every reply and every rejection passes through here.</summary>
 /// <remarks>It has no state of its own, so it is a struct that an idle activation does not keep.</remarks>

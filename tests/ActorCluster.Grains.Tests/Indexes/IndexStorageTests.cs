@@ -1,4 +1,7 @@
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Features.Indexes;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
 using ActorCluster.Grains.Tests.Collections;
 using ActorCluster.Indexes;
 using ActorCluster.Keyspace;

@@ -16,6 +16,13 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
     /// <summary>Gets whether the next version of a state can reuse the dictionary and its JSON as a whole.</summary>
     bool IsFlat => values is { IsImmutable: true, HasGetters: false };
 
+    protected override IEnumerable<Plan> Children => [values];
+
+    public override bool WritesLike(object value, in WrittenObject earlier) =>
+        earlier.Value is Written written && written.Plan == this && SameObject(value, written.Value, WalkFindings.Untracked);
+
+    public override object Mark(object value) => new Written((T)value, this);
+
     protected override bool SameValue(T value, T plain, WalkFindings walk)
     {
         if (!collection.Describes(value) || !walk.Add(value)) return false;
@@ -33,7 +40,7 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
 
     protected override T CopyValue(T plain, WrittenJsonCopier? earlier)
     {
-        if (IsFlat && earlier?.FindEqual(plain, this, depth: 0) is { } equal) return (T)equal.Value;
+        if (IsFlat && earlier?.FindEqual(plain, this, depth: 0) is { } equal) return ((Written)equal.Value).Value;
 
         var entries = EntriesOf(plain);
         if (values.IsImmutable) return (T)(object)new Dictionary<TKey, TValue?>(entries, _comparer);
@@ -53,7 +60,8 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
         foreach (var (key, entry) in EntriesOf(value))
         {
             var name = names.KeyToName(key);
-            var isExact = key is string or int or long or Guid || key.Equals(names.NameToKey(name));
+            var isExact = (names.IsBuiltIn && key is string or int or long or Guid)
+                || keys.Same(key, (TKey)names.NameToKey(name), WalkFindings.Untracked);
             writer.Json.WritePropertyName(name);
             if (!isExact || !values.TryWrite(writer, entry)) return false;
         }
@@ -78,4 +86,7 @@ sealed class DictionaryPlan<T, TKey, TValue>(PlainCollection collection, ScalarC
     }
 
     static Dictionary<TKey, TValue?> EntriesOf(object value) => (Dictionary<TKey, TValue?>)value;
+
+    /// <summary>The comparer and the JSON of a dictionary depend on its member, for which the plan stands.</summary>
+    sealed record Written(T Value, Plan Plan);
 }

@@ -1,4 +1,4 @@
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>A call that the runtime retries if it ends the process, with its mark while it has a turn.</summary>
 sealed class RetriedCall(RetriedWork work)

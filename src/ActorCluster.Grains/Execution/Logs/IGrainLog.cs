@@ -1,3 +1,4 @@
+using ActorCluster.Grains.Storage;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
@@ -6,7 +7,7 @@ using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The result of reading a grain's version and a call's session record from the state machine.</summary>
 /// <param name="Version">The version of the grain's state.</param>
@@ -50,6 +51,9 @@ interface IGrainLog
     /// <param name="hash">The request hash that a retry of the call must match.</param>
     /// <param name="deadline">Cancels the wait.</param>
     ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline);
+
+    /// <summary>Starts the confirmation of a batch without changes, whose result goes to the pipeline.</summary>
+    void Confirm(Batch batch, CommitPipeline pipeline, CancellationToken deadline) => _ = BatchConfirmation.RunAsync(pipeline, this, batch, deadline);
 }
 
 /// <summary>The part of a log that recognizes the duplicates among several calls.</summary>
@@ -107,6 +111,9 @@ sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IG
 
     public ValueTask<(GrainVersionRead Value, Failure? Failure)> ReadVersionAsync(SessionRef? session, ulong hash, CancellationToken deadline) =>
         replica.ReadSharedAsync(activation.Identity, machine => ReadVersion(machine, session, hash), continuesInline: true, deadline);
+
+    public void Confirm(Batch batch, CommitPipeline pipeline, CancellationToken deadline) =>
+        replica.Read(new BatchConfirmation(pipeline, this, batch), deadline);
 
     /// <summary>Does the work of a read once it is confirmed.</summary>
     public GrainVersionRead ReadVersion(PartitionStateMachine machine, SessionRef? session, ulong hash) =>

@@ -1,10 +1,10 @@
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
-namespace ActorCluster.Grains.InMemory;
+namespace ActorCluster.Grains.Execution;
 
 /// <summary>The log of an <see cref="InMemoryGrain"/>. It uses the partition's log for sends, reminders and collections.</summary>
 /// <remarks>
@@ -15,9 +15,9 @@ sealed class InMemoryLog(IGrainLog partition, InMemoryGrain grain) : IGrainLog
 {
     /// <summary>Returns the log that a grain uses.</summary>
     public static IGrainLog For(ReplicatedGrain grain, IGrainLog partition) =>
-        grain is InMemoryGrain { Options.Workers: 0 } memory ? new InMemoryLog(partition, memory) : partition;
+        grain is InMemoryGrain { Form: GrainForm.InMemory } memory ? new InMemoryLog(partition, memory) : partition;
 
-    public bool NeedsConfirmation => !grain.SkipsQuorumCheck;
+    public bool NeedsConfirmation { get; } = !grain.SkipsQuorumCheck;
 
     public void Committed(TurnEffects effects) => partition.Committed(effects);
 

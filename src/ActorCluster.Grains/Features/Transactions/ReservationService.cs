@@ -3,7 +3,7 @@ using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Transactions;
+namespace ActorCluster.Grains.Features.Transactions;
 
 /// <summary>Sends and executes the steps that use a leader's <see cref="ItemReservations"/>. This class is thread-safe.</summary>
 sealed class ReservationService(NodeTransactions node)

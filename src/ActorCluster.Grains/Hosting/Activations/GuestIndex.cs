@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>What other threads may know about the guests of this node. Only <see cref="Guests"/> changes it.</summary>
 sealed class GuestIndex

@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol.Grains;
 using Proto;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>The pools of this node's stateless workers, each of which starts with its first call. This class is thread-safe.</summary>
 sealed class LocalWorkers(ActorSystem system, NodeContext node, GrainKinds kinds, ExecutionServices execution, GrainInstanceFactory factory)
@@ -17,7 +18,7 @@ sealed class LocalWorkers(ActorSystem system, NodeContext node, GrainKinds kinds
     public int Count => Volatile.Read(ref _count);
 
     /// <summary>Returns whether a kind has stateless workers, whose calls run on the calling node.</summary>
-    public bool Has(string kind) => kinds.OptionsOf(kind).Workers > 0;
+    public bool Has(string kind) => kinds.OptionsOf(kind).IsWorker;
 
     /// <summary>Executes one attempt of a call on this node's stateless workers.</summary>
     public async ValueTask<GrainReply> CallAsync(CallGrain request, CancellationToken cancellation)

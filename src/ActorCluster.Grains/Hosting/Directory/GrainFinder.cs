@@ -1,4 +1,5 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -7,7 +8,7 @@ using Proto;
 using Proto.Cluster;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Helps a node to locate a virtual actor, or to forward the lookup to another node.</summary>
 sealed class GrainFinder(ActorSystem system, NodeContext node, GrainKinds kinds, KindHosts hosts)
@@ -35,7 +36,7 @@ sealed class GrainFinder(ActorSystem system, NodeContext node, GrainKinds kinds,
                 ErrorCode.InvalidArgument,
                 $"invalid identity '{locate.Identity}': kind '{locate.Kind}' is a singleton, "
                     + $"whose only identity is '{GrainKinds.SingletonIdentity}'");
-        if (options.Workers > 0)
+        if (options.IsWorker)
             return Failures.NotExecuted(
                 ErrorCode.InvalidArgument,
                 $"kind '{locate.Kind}' has stateless workers, which have no fixed location; call them through Grains");

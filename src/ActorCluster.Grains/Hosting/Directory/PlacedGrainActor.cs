@@ -1,10 +1,13 @@
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Proto;
 using Proto.Mailbox;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// A proxy on a partition's leader that forwards messages to an activation on another node. The leader commits that activation's turns only while it
@@ -92,9 +95,9 @@ sealed class PlacedGrainActor(
     {
         // No call may overtake one in the mailbox.
         if (message is not CheckedCall call || !mailbox.IsIdle) return false;
-        link.Forward(call.Call, new ReplyTarget(call.Reply));
+        link.Forward(call.Call, new ReplyTarget(call.Reply), call);
         return true;
     }
 
-    void Forward(IContext context, GrainCall call) => link.Forward(call, ReplyTarget.Of(context));
+    void Forward(IContext context, GrainCall call) => link.Forward(call, ReplyTarget.Of(context), context.Message as CheckedCall);
 }

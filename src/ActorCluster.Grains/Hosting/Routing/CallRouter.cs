@@ -1,4 +1,7 @@
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Diagnostics;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Protocol;
@@ -8,7 +11,7 @@ using Proto;
 using Proto.Cluster;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Passes the attempts of calls to their activations or workers, and handles replies that call for another step. Thread-safe.</summary>
 sealed class CallRouter(
@@ -31,7 +34,7 @@ sealed class CallRouter(
     public async ValueTask<GrainReply?> RouteAsync(CallAttempt attempt, CancellationToken cancellation)
     {
         var request = attempt.Request;
-        if (hosts.OptionsOf(request.Kind).Workers > 0) return await CallWorkerAsync(attempt, cancellation);
+        if (hosts.OptionsOf(request.Kind).IsWorker) return await CallWorkerAsync(attempt, cancellation);
 
         // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
         var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
@@ -41,20 +44,27 @@ sealed class CallRouter(
         var isRemote = attempt.From is { } from && from.Address != system.Address;
         // A handler may run for longer than the request timeout, so only the caller's deadline applies.
         attempt.Deadline = _dispatcher.Deadline(TimeSpan.FromMilliseconds(attempt.TimeLeftMs));
+        var active = directory.Find(request.Kind, request.Identity, admission.Term);
         if (attempt.Calls is { ConfirmsFirst: true })
         {
-            var (version, unconfirmed) = await ReadVersionAsync(admission.Replica, request, isRemote, attempt.Deadline);
+            var (version, unconfirmed) = await EarlyConfirmation.StartAsync(admission.Replica, request, isRemote, attempt.Deadline);
             if (unconfirmed is not null) return Fail(unconfirmed);
 
             attempt.ConfirmedVersion = version;
             // The confirmation may belong to a later term, in which the activations of this one have ended.
             admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
             if (admission.IsRejected) return Fail(admission.Failure);
+
+            active = directory.Find(request.Kind, request.Identity, admission.Term);
+        }
+        else if (EarlyConfirmation.IsRemoteRead(request, active, hosts))
+        {
+            // A write could overtake a read that waited here.
+            attempt.Confirmation = EarlyConfirmation.StartAsync(admission.Replica, request, continuesInline: true, attempt.Deadline).AsTask();
         }
 
         if (losses.Admit(request, out var claim) is { } suspected) return Fail(suspected);
         attempt.Claim = claim;
-        var active = directory.Find(request.Kind, request.Identity, admission.Term);
         var isReplicated = active is not null || finder.IsReplicated(request.Kind);
         attempt.Activation = active?.Pid;
         if (attempt.Activation is null && await ActivateAsync(attempt, isReplicated, admission.Term, admission.Partition) is { } rejection)
@@ -127,13 +137,9 @@ sealed class CallRouter(
     /// </summary>
     Failure? CheckSession(PartitionReplica replica, CallGrain request)
     {
-        if (request.Call is not { Repeated: false, UsesNumber: false, Transaction: null, Session: { } session }) return null;
+        if (request.Call is not { IsFirstOrdinaryAttempt: true, Session: { } session }) return null;
         return replica.CheckSession(session.SessionId) is { } expired && !hosts.IsInMemory(request.Kind) ? expired : null;
     }
-
-    static ValueTask<(ulong Version, Failure? Failure)> ReadVersionAsync(
-        PartitionReplica replica, CallGrain request, bool continuesInline, CancellationToken deadline) => replica.ReadSharedAsync(
-            request.Identity, m => m.Part<GrainStatePart>().Find(request.Kind, request.Identity).ConfirmedVersion, continuesInline, deadline);
 
     /// <summary>Has the host find or create a local activation. Returns null if the attempt now has one, and otherwise its final reply.</summary>
     async ValueTask<GrainReply?> ActivateAsync(CallAttempt attempt, bool isReplicated, ulong term, PartitionView partition)

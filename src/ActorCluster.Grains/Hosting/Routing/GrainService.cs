@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
-using ActorCluster.Grains.Deployments;
+using ActorCluster.Grains.Execution;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
@@ -11,7 +12,7 @@ using ActorCluster.Protocol.Links;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Serves requests to this node's grains: it checks what the caller may claim, and starts a <see cref="CallAttempt"/>. A non-leader replies with the
@@ -149,13 +150,13 @@ sealed class GrainService(
     {
         if (!isReplicated)
             return Fail(Failures.NotExecuted(ErrorCode.UnknownKind, $"a transaction can call only replicated grains, not kind '{request.Kind}'"));
-        if (!transaction.Abort || hosts.OptionsOf(request.Kind).Workers == 0) return null;
+        if (!transaction.Abort || !hosts.OptionsOf(request.Kind).IsWorker) return null;
         Transactions.Abort(transaction.Attempt);
         return new GrainReply();
     }
 
     bool IsRetryUnderOverload(CallGrain request) =>
-        request.Call is { Repeated: true, UsesNumber: false, Transaction: null, Session: not null }
+        request.Call is { IsOrdinary: true, IsRetryInSession: true }
         && !request.Call.IsCancellation()
         && (node.Scheduler.IsBehind()
             || directory.Find(request.Kind, request.Identity) is { HasLongQueue: true } or { AwaitsOverloaded: true });

@@ -1,9 +1,10 @@
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 
-namespace ActorCluster.Grains.Deployments;
+namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Forwards the calls of stateless workers that this node cannot execute. This class is thread-safe.</summary>
 sealed class RemoteWorkers(KindHosts hosts)
@@ -18,7 +19,7 @@ sealed class RemoteWorkers(KindHosts hosts)
     {
         var (catalog, kind, call) = (hosts.Catalog, request.Kind, request.Call);
         var timeout = TimeSpan.FromMilliseconds(call.TimeLeftMs);
-        var builds = catalog.Builds.Where(build => build != catalog.Own.Build && build.Find(kind)?.Options.Workers > 0).ToList();
+        var builds = catalog.Builds.Where(build => build != catalog.Own.Build && build.Find(kind)?.Options.IsWorker == true).ToList();
         if (call.IsCancellation())
         {
             // A cancellation does not name the method, so it is unknown which node has the call.

@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Collections;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Storage;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -119,7 +120,7 @@ public sealed class GrainTurns
     internal static void Consume(GrainRequest request, UnitOfWork work)
     {
         if (request.Call?.Tick is { } tick) work.Effects.Settle(tick);
-        work.IsAlwaysLogged |= request.Call is { UsesNumber: true, Transaction: null };
+        work.IsAlwaysLogged |= request.Call is { IsAlwaysLogged: true };
 
         // Only a stored reply lets a retry succeed.
         work.IsAlwaysLogged |= request.Handler.Traits.IsAtMostOnce && request.Session is not null;
@@ -148,6 +149,7 @@ public sealed class GrainTurns
             using Turn.Scope? current = turn.Request.Handler.HasScalarReply ? null : Turn.Enter(turn);
             using var stored = WrittenObjects.Use(turn.Work?.Written);
             var written = turn.Request.Handler.Write(reply);
+            if (turn.Request.Call is { Nested: not null }) written = written.ForHandler();
             if (RequestValidation.CheckValue("reply", written.Bytes.Length) is { } tooLarge) return TurnResult.Of(tooLarge);
             return new TurnResult(null, reply as IMessage, written.Bytes, null)
             {
@@ -168,7 +170,7 @@ public sealed class GrainTurns
         failure.WouldRepeat = turn.Nested?.HasSlots == true;
 
         // A caller that recognizes the earlier call runs this handler once more, which would repeat its changes to an in-memory grain.
-        if (_grain is not InMemoryGrain || _grain.Options.Workers > 0) failure.EarlierCall = earlierCall;
+        if (_grain.Form != GrainForm.InMemory) failure.EarlierCall = earlierCall;
         return TurnResult.Of(failure);
     }
 

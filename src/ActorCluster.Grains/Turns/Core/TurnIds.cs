@@ -2,13 +2,14 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Calls;
+using ActorCluster.Grains.Model;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Computes the IDs that all runs of a handler share. They are idempotency keys, so no caller must be able to produce another's.</summary>
 static class TurnIds
@@ -31,7 +32,7 @@ static class TurnIds
             Follows = call.Nested?.Follows ?? ByteString.Empty,
 
             // An idempotency key marks a call as repeated without evidence, and a 0.4.0 client sets no other mark.
-            IsRetry = call is { MayHaveRun: true } or { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true },
+            IsRetry = call is { MayRunAgain: true },
         };
         if (turn.Grain.Scope.Level() < Capabilities.ComparedCalls) return origin;
         origin.IsOfDelivery = turn.Request.Origin.IsDelivery() || call.Nested is { IsOfDelivery: true };

@@ -2,10 +2,11 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
-namespace ActorCluster.Grains.Actors;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Records the typed calls that a delegate makes instead of executing them, so that they can be sent or scheduled. The recorder is also the
@@ -89,6 +90,8 @@ sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICal
         var bytes = method.Message.Write(message);
         // A stored call must stay valid when its method later stops returning a value.
         if (message is not IMessage or Empty) bytes = CallSignature.WithoutReply(bytes);
+        // All attempts have the stored bytes, unless another caller uses the same key.
+        if (method.Message.Method is not null && idempotencyKey.Length == 0) bytes = JsonEscapes.Unescape(bytes);
         lock (this)
         {
             if (_isClosed)

@@ -1,9 +1,9 @@
 using ActorCluster.Calls;
-using ActorCluster.Grains.Actors;
+using ActorCluster.Grains.Model;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Streams;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Runs the iterator of a grain method over several turns. Only the activation's context uses it.

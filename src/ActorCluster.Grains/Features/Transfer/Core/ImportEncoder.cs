@@ -1,11 +1,12 @@
 using ActorCluster.Calls.Transfer;
-using ActorCluster.Grains.Indexes;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.Grains.Transfer;
+namespace ActorCluster.Grains.Features.Transfer;
 
 /// <summary>Validates the grains of one batch against the code of their kind, and converts them to the form that the log holds.</summary>
 sealed class ImportEncoder(GrainKinds kinds, string kind)
@@ -40,7 +41,7 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
 
     TransferGrain Convert(TransferGrain given)
     {
-        if (_options.Workers > 0) throw new InvalidDataException($"the grains of kind '{kind}' are stateless workers");
+        if (_options.IsWorker) throw new InvalidDataException($"the grains of kind '{kind}' are stateless workers");
         if (_options.IsSingleton && given.Identity != GrainKinds.SingletonIdentity)
             throw new InvalidDataException($"kind '{kind}' is a singleton, whose identity is '{GrainKinds.SingletonIdentity}'");
         var stored = new TransferGrain { Identity = given.Identity, Step = given.Step, Staging = given.Staging, StagedItems = given.StagedItems };

@@ -1,5 +1,9 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Grains.BuiltIn;
+using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -105,7 +109,7 @@ public sealed class GrainKinds
         if (WhyTaken(kind) is { } taken) throw new ArgumentException(taken, nameof(kind));
         var grain = first();
         _ = grain.Methods; // Throws if the class lacks required methods.
-        _ = Indexes.KindIndexes.Of(grain.GetType(), kind, stateVersion: 0); // Throws if an index is invalid.
+        _ = Turns.KindIndexes.Of(grain.GetType(), kind, stateVersion: 0); // Throws if an index is invalid.
         _files.UnionWith(grain.Files);
         var descriptor = new KindDescriptor(make, grain) { Options = OptionsOf(kind) };
         _kinds[kind] = descriptor.DeclaredOptions is null ? descriptor : Configured(kind, descriptor, descriptor.Options);
@@ -128,7 +132,7 @@ public sealed class GrainKinds
     internal System.Type? ClassOf(string kind) => IsBuiltIn(kind) ? null : Find(kind)?.Class;
 
     /// <summary>Returns whether a kind has one activation for each identity, which keeps its data in fields.</summary>
-    internal bool IsInMemory(string kind) => Find(kind) is { Prototype: InMemoryGrain, Options.Workers: 0 };
+    internal bool IsInMemory(string kind) => Find(kind) is { Form: GrainForm.InMemory };
 
     internal bool IsBuiltIn(string kind) => Find(kind)?.IsBuiltIn == true;
 
@@ -238,7 +242,7 @@ public sealed class GrainKinds
     internal IEnumerable<string> SingletonKinds => _names.Where(kind => OptionsOf(kind).IsSingleton);
 
     /// <summary>Whether any kind has stateless workers.</summary>
-    internal bool HasWorkers => _kinds.Values.Any(kind => kind.Options.Workers > 0);
+    internal bool HasWorkers => _kinds.Values.Any(kind => kind.Form == GrainForm.Worker);
 
     internal GrainKindOptions OptionsOf(string kind) => Find(kind)?.Options ?? GrainKindOptions.Default;
 

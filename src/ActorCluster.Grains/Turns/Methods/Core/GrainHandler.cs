@@ -2,7 +2,7 @@ using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>A grain's handler for the messages with one key.</summary>
 /// <param name="Key">
@@ -23,6 +23,11 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
 
     /// <summary>Whether the handler changes nothing, so that it may run while another turn waits.</summary>
     public bool IsReadOnly { get => field || Traits.IsReadOnly; init; }
+
+    /// <summary>Whether the handler is one of the <see cref="PureGetters"/>. That does not affect its order among other calls.</summary>
+    public bool IsGetter { get; init; }
+
+    public bool OnlyReads => IsReadOnly || IsGetter;
 
     public bool MayAwait => Run is null && !NeverAwaits;
 
@@ -84,4 +89,10 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
 /// <summary>A serialized reply.</summary>
 /// <param name="Type">The type of the reply (<c>GrainReply.message_type</c>).</param>
 /// <param name="Bytes">The bytes of the reply.</param>
-readonly record struct WrittenReply(string Type, ByteString Bytes);
+readonly record struct WrittenReply(string Type, ByteString Bytes)
+{
+    public bool IsUtf8Json { get; init; }
+
+    /// <summary>Returns the reply for a calling handler, whose next run compares its hash, possibly on a node of another release.</summary>
+    public WrittenReply ForHandler() => IsUtf8Json ? new(Type, JsonEscapes.Escape(Bytes, Protocol.Limits.MaxValueBytes)) : this;
+}

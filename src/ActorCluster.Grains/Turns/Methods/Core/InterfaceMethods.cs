@@ -1,11 +1,9 @@
 using System.Reflection;
-using ActorCluster.Grains.Actors;
-using ActorCluster.Grains.Streams;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Type = System.Type;
 
-namespace ActorCluster.Grains;
+namespace ActorCluster.Grains.Turns;
 
 /// <summary>Registers the methods of an interface that a grain class implements.</summary>
 sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add) : IGrainMethods<TInterface> where TInterface : class
@@ -28,11 +26,13 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         var target = TargetOf(declared);
         var declarations = DeclarationsOf(declared);
         var isGetter = HasDefaultOptions && target is not null && PureGetters.IsPure(target);
+        var writeUtf8 = GrainFormat.Utf8WriterOf(method.Reply);
         KnownArguments? noArguments = null;
         add(new GrainHandler(method.Name, Read, Write)
         {
             RunAsync = InterfaceCall.For(isGetter ? UncopiedState.For(call, IsScalar(typeof(TReply))) : call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
+            IsGetter = isGetter,
             IsReadOnly = method.IsReadOnly,
             IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),
             HasScalarArguments = codec.Method.Parameters.All(parameter => IsScalar(parameter.Type)),
@@ -54,7 +54,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
 
         // A caller whose version of the method returns Task accepts only Empty.
         WrittenReply Write(object reply) => reply is Box<TReply> { DiscardsReply: false } box
-            ? new(method.Reply.Name, method.Reply.Write(box.Value))
+            ? new(method.Reply.Name, (writeUtf8 ?? method.Reply.Write)(box.Value)) { IsUtf8Json = writeUtf8 is not null }
             : new(Empty.Descriptor.FullName, ByteString.Empty);
     }
 
