@@ -47,7 +47,7 @@ public sealed class InMemoryFileSystem(long capacityBytes = long.MaxValue) : IFi
     {
         lock (_gate)
         {
-            for (var directory = path; directory is { Length: > 0 }; directory = Path.GetDirectoryName(directory))
+            for (var directory = Normalize(path); directory.Length > 0; directory = DirectoryOf(directory))
                 _directories.TryAdd(directory, new SortedDictionary<string, InMemoryFile>(StringComparer.Ordinal));
         }
     }
@@ -55,7 +55,7 @@ public sealed class InMemoryFileSystem(long capacityBytes = long.MaxValue) : IFi
     /// <inheritdoc/>
     public IReadOnlyList<string> ListFiles(string directory)
     {
-        lock (_gate) return _directories.TryGetValue(directory, out var names) ? [.. names.Keys] : [];
+        lock (_gate) return _directories.TryGetValue(Normalize(directory), out var names) ? [.. names.Keys] : [];
     }
 
     /// <inheritdoc/>
@@ -85,7 +85,7 @@ public sealed class InMemoryFileSystem(long capacityBytes = long.MaxValue) : IFi
     {
         lock (_gate)
         {
-            if (!_directories.ContainsKey(directory)) throw new DirectoryNotFoundException($"no such directory: {directory}");
+            if (!_directories.ContainsKey(Normalize(directory))) throw new DirectoryNotFoundException($"no such directory: {directory}");
         }
     }
 
@@ -95,7 +95,7 @@ public sealed class InMemoryFileSystem(long capacityBytes = long.MaxValue) : IFi
         lock (_gate)
         {
             Names(path);
-            if (!_locks.Add(path)) throw new FileLockedException(path);
+            if (!_locks.Add(Normalize(path))) throw new FileLockedException(path);
             return new HeldLock(this, path);
         }
     }
@@ -114,7 +114,10 @@ public sealed class InMemoryFileSystem(long capacityBytes = long.MaxValue) : IFi
             ? names
             : throw new DirectoryNotFoundException($"no such directory: {DirectoryOf(path)}");
 
-    static string DirectoryOf(string path) => Path.GetDirectoryName(path) ?? "";
+    static string DirectoryOf(string path) => Normalize(Path.GetDirectoryName(path) ?? "");
+
+    /// <summary>Windows accepts both separators, and <see cref="Path"/> returns backslashes there.</summary>
+    static string Normalize(string path) => path.Replace(Path.DirectorySeparatorChar, '/');
 
     /// <summary>An open file. As on Unix, it remains readable and writable after it is deleted.</summary>
     sealed class Handle : IStorageFile
@@ -165,7 +168,7 @@ public sealed class InMemoryFileSystem(long capacityBytes = long.MaxValue) : IFi
         public void Dispose()
         {
             if (Interlocked.Exchange(ref _released, 1) != 0) return;
-            lock (disk._gate) disk._locks.Remove(path);
+            lock (disk._gate) disk._locks.Remove(Normalize(path));
         }
     }
 }

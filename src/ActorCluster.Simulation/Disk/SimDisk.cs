@@ -132,15 +132,15 @@ public sealed class SimDisk(IRandomSource random) : IFileSystem
 
     public void CreateDirectory(string path)
     {
-        for (var directory = path; directory is { Length: > 0 }; directory = Path.GetDirectoryName(directory))
+        for (var directory = Normalize(path); directory.Length > 0; directory = DirectoryName(directory))
             _directories.TryAdd(directory, new SimDirectory());
     }
 
     public IReadOnlyList<string> ListFiles(string directory) =>
-        _directories.TryGetValue(directory, out var found) ? [.. found.Names.Keys] : [];
+        _directories.TryGetValue(Normalize(directory), out var found) ? [.. found.Names.Keys] : [];
 
     public IReadOnlyList<string> ListDirectories(string directory) =>
-        [.. _directories.Keys.Where(d => Path.GetDirectoryName(d) == directory).Select(d => Path.GetFileName(d))];
+        [.. _directories.Keys.Where(d => DirectoryName(d) == Normalize(directory)).Select(d => Path.GetFileName(d))];
 
     /// <summary>Deletes a directory. The directory itself disappears immediately, and its files are deleted one by one.</summary>
     public void DeleteDirectory(string path)
@@ -148,7 +148,7 @@ public sealed class SimDisk(IRandomSource random) : IFileSystem
         foreach (var inside in ListDirectories(path)) DeleteDirectory(Path.Combine(path, inside));
         foreach (var name in ListFiles(path)) Delete(Path.Combine(path, name));
         Changing();
-        _directories.Remove(path);
+        _directories.Remove(Normalize(path));
     }
 
     public void Rename(string from, string to)
@@ -172,14 +172,15 @@ public sealed class SimDisk(IRandomSource random) : IFileSystem
     {
         Changing();
         if (SyncFails()) throw SyncFailed();
-        if (!_directories.TryGetValue(directory, out var names)) throw new DirectoryNotFoundException($"no such directory: {directory}");
+        if (!_directories.TryGetValue(Normalize(directory), out var names))
+            throw new DirectoryNotFoundException($"no such directory: {directory}");
         names.Sync();
         Syncs++;
     }
 
     public IDisposable Lock(string path)
     {
-        if (!_locks.Add(path)) throw new FileLockedException(path, new IOException("the lock is already held by this process"));
+        if (!_locks.Add(Normalize(path))) throw new FileLockedException(path, new IOException("the lock is already held by this process"));
         return new HeldLock(this, path, Life);
     }
 
@@ -228,13 +229,16 @@ public sealed class SimDisk(IRandomSource random) : IFileSystem
             ? directory
             : throw new DirectoryNotFoundException($"no such directory: {DirectoryName(path)}");
 
-    static string DirectoryName(string path) => Path.GetDirectoryName(path) ?? "";
+    static string DirectoryName(string path) => Normalize(Path.GetDirectoryName(path) ?? "");
+
+    /// <summary>Windows accepts both separators, and <see cref="Path"/> returns backslashes there.</summary>
+    static string Normalize(string path) => path.Replace(Path.DirectorySeparatorChar, '/');
 
     sealed class HeldLock(SimDisk disk, string path, int life) : IDisposable
     {
         public void Dispose()
         {
-            if (disk.Life == life) disk._locks.Remove(path);
+            if (disk.Life == life) disk._locks.Remove(Normalize(path));
         }
     }
 }

@@ -160,7 +160,8 @@ sealed class SimNode
                 files.AddRange(
                     Disk.ListFiles(directory).Where(n => !n.EndsWith(".new", StringComparison.Ordinal)).Select(n => Path.Combine(directory, n)));
             var path = files[Draw("damage", files.Count)];
-            var order = path.StartsWith(log + "/0", StringComparison.Ordinal) ? string.CompareOrdinal(Path.GetFileName(path), segment) : -1;
+            var isSegment = path.StartsWith(Path.Combine(log, "0"), StringComparison.Ordinal);
+            var order = isSegment ? string.CompareOrdinal(Path.GetFileName(path), segment) : -1;
             _wasDamaged = true;
             Disk.Damage(path, order < 0 ? long.MaxValue : order == 0 ? offset : 0);
             _simulation.Trace("damaged " + Path.GetFileName(path), this, default);

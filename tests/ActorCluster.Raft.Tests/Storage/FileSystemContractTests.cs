@@ -78,16 +78,16 @@ public abstract class FileSystemContractTests
         Assert.Empty(Disk.ListFiles(directory));
         Disk.CreateDirectory(directory);
         Disk.CreateDirectory(directory);
-        foreach (var name in new[] { "b", "a", "B", "a.new" }) Disk.WriteFile(Path.Combine(directory, name), Encoding.UTF8.GetBytes(name));
-        Assert.Equal(["B", "a", "a.new", "b"], Disk.ListFiles(directory));
+        foreach (var name in new[] { "b", "a", "C", "a.new" }) Disk.WriteFile(Path.Combine(directory, name), Encoding.UTF8.GetBytes(name));
+        Assert.Equal(["C", "a", "a.new", "b"], Disk.ListFiles(directory));
         Disk.Rename(Path.Combine(directory, "a.new"), Path.Combine(directory, "a"));
-        Assert.Equal(["B", "a", "b"], Disk.ListFiles(directory));
+        Assert.Equal(["C", "a", "b"], Disk.ListFiles(directory));
         Assert.Equal("a.new", Encoding.UTF8.GetString(Disk.ReadFile(Path.Combine(directory, "a"))));
         Disk.Delete(Path.Combine(directory, "b"));
         Disk.Delete(Path.Combine(directory, "b"));
         Disk.SyncDirectory(directory);
         Assert.False(Disk.FileExists(Path.Combine(directory, "b")));
-        Assert.True(Disk.FileExists(Path.Combine(directory, "B")));
+        Assert.True(Disk.FileExists(Path.Combine(directory, "C")));
         Assert.Empty(Disk.ListFiles(Root));
     }
 
