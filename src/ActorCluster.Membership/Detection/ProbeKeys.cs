@@ -66,9 +66,10 @@ public sealed class ProbeKeys : IDisposable
                 return HKDF.DeriveKey(
                     HashAlgorithmName.SHA256, _own.DeriveRawSecretAgreement(key), HMACSHA256.HashSizeInBytes, info: Purpose.ToArray());
         }
-        catch (CryptographicException)
+        catch (Exception e) when (e is CryptographicException or PlatformNotSupportedException)
         {
-            return null; // The key is not a point on the curve. That member gets no datagrams and is probed over its link.
+            // The key is not a point on the curve, which Windows reports as an unsupported curve. That member is probed over its link.
+            return null;
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using ActorCluster.Links;
 using ActorCluster.Membership.Storage;
 using ActorCluster.Protocol;
@@ -278,8 +279,9 @@ public sealed partial class MembershipService : IAsyncDisposable
         {
             return UdpProbes.Open(Uid, new IPEndPoint(at, port), () => clock.NowMs, message => _system.Root.Send(probe, new UdpAnswer(message)));
         }
-        catch (SocketException e)
+        catch (Exception e) when (e is SocketException or CryptographicException or PlatformNotSupportedException)
         {
+            // Datagrams need both the port and ECDH, which some platforms lack. Probes then use the links.
             LogNoUdp(e, remote.Host, port);
             UdpProblem = string.Create(CultureInfo.InvariantCulture, $"{remote.Host}:{port}: {e.Message}");
             return null;
