@@ -11,6 +11,8 @@ namespace ActorCluster.Generator.Arguments;
 /// </summary>
 sealed class RecordedAwaits(Compilation compilation, CancellationToken ct)
 {
+    readonly SourceBodies _bodies = new(compilation, ct);
+
     public static bool IsCaller(IParameterSymbol parameter) => SymbolRules.NameOf(parameter.Type) == "ActorCluster.IGrainCaller";
 
     /// <summary>Returns an await that never ends although code follows it, or null.</summary>
@@ -50,17 +52,8 @@ sealed class RecordedAwaits(Compilation compilation, CancellationToken ct)
                 yield return operation;
                 var method = (operation as IInvocationOperation)?.TargetMethod ?? (operation as IMethodReferenceOperation)?.Method;
                 if (method is null || !(method.IsAsync || Awaitables.DepthOf(method.ReturnType) > 0)) continue;
-                if (visited.Add(method.OriginalDefinition) && BodyOf(method.OriginalDefinition) is { } body) pending.Push(body);
+                if (visited.Add(method.OriginalDefinition) && _bodies.Of(method) is { } body) pending.Push(body);
             }
         }
-    }
-
-    IOperation? BodyOf(IMethodSymbol method)
-    {
-        var declaration = (method.PartialImplementationPart ?? method).DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax(ct);
-        if (declaration is null || !compilation.ContainsSyntaxTree(declaration.SyntaxTree)) return null;
-#pragma warning disable RS1030 // A helper can be in any file, and only the few that recorded lambdas call are bound.
-        return compilation.GetSemanticModel(declaration.SyntaxTree).GetOperation(declaration, ct);
-#pragma warning restore RS1030
     }
 }

@@ -1,6 +1,5 @@
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Operations;
 
 namespace ActorCluster.Generator.Misuse;
@@ -11,6 +10,7 @@ sealed class UnstableInputs(Compilation compilation, CancellationToken ct)
     public const string Clock = "the clock";
     public const string Randomness = "randomness";
 
+    readonly SourceBodies _bodies = new(compilation, ct);
     readonly HashSet<ISymbol> _visited = new(SymbolEqualityComparer.Default);
 
     /// <summary>Describes the first such input, or returns null.</summary>
@@ -50,17 +50,10 @@ sealed class UnstableInputs(Compilation compilation, CancellationToken ct)
     IEnumerable<IOperation> CodeOf(ISymbol member)
     {
         var method = member is IPropertySymbol property ? (property.PartialImplementationPart ?? property).GetMethod : member as IMethodSymbol;
-        var bodies = DeclarationsOf(method?.PartialImplementationPart ?? method);
-        var initializers = DeclarationsOf(member.IsStatic && member is not IMethodSymbol ? member : null)
-            .SelectMany(declaration => declaration.ChildNodes().OfType<EqualsValueClauseSyntax>());
-        return bodies.Concat(initializers)
-            .Select(syntax => compilation.GetSemanticModel(syntax.SyntaxTree).GetOperation(syntax, ct))
-            .OfType<IOperation>();
+        var initializers = member.IsStatic && member is not IMethodSymbol ? _bodies.InitializersIn(member) : [];
+        var body = _bodies.Of(method) ?? _bodies.OfPrimaryConstructor(method);
+        return body is null ? initializers : initializers.Prepend(body);
     }
-
-    IEnumerable<SyntaxNode> DeclarationsOf(ISymbol? symbol) => symbol is null ? [] : symbol.DeclaringSyntaxReferences
-        .Where(reference => compilation.ContainsSyntaxTree(reference.SyntaxTree))
-        .Select(reference => reference.GetSyntax(ct));
 
     static IEnumerable<ISymbol> MembersUsedBy(IOperation operation)
     {

@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Misuse;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
 

@@ -78,7 +78,7 @@ abstract partial class CodeTracer
             if (traced.Closure is not { } closure) continue;
             closure.WasInvoked = true;
             if (Memory.IsFromEarlierRun(traced)) Memory.Restore(closure);
-            if (StateChanges.ChangesCollection(closure.Function)) NoteChange(closure.Target, closure.Creation);
+            if (Mutations.ChangesCollection(closure.Function)) NoteChange(closure.Target, closure.Creation);
             result = result.Or(Inline(closure.Function, closure.Target, arguments, closure.Creation));
         }
 

@@ -1,6 +1,5 @@
 using ActorCluster.Generator.Misuse.Tracing;
 using ActorCluster.Generator.RoundTrip;
-using ActorCluster.Generator.Workflows;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
 
