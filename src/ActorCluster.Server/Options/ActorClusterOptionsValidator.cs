@@ -18,8 +18,6 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
     public const int MaxPartitions = 1024;
     public const int MaxReplicationFactor = 7;
 
-    static readonly TimeSpan LongestTime = TimeSpan.FromDays(1);
-
     public ValidateOptionsResult Validate(string? name, ActorClusterOptions options)
     {
         var problems = Check(options);
@@ -43,41 +41,10 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         problems.AddRange(NodeTls.Check(options, time ?? TimeProvider.System));
         CheckAccess(options, problems);
         if (options.Storage) CheckMember(options, problems);
-        Number(problems, nameof(options.Partitions), options.Partitions, 1, MaxPartitions);
-        Number(problems, nameof(options.ReplicationFactor), options.ReplicationFactor, 1, MaxReplicationFactor);
-        Number(problems, nameof(options.CacheMegabytes), options.CacheMegabytes, 0, 1_000_000);
-        Number(problems, nameof(options.SnapshotEntries), options.SnapshotEntries, 1, 10_000_000);
-        Number(problems, nameof(options.MaxLogMegabytes), options.MaxLogMegabytes, 512, 1_000_000);
-        if (options.ReplicaCheckInterval != TimeSpan.Zero)
-            Time(problems, nameof(options.ReplicaCheckInterval), options.ReplicaCheckInterval, TimeSpan.FromSeconds(1));
-        Number(problems, nameof(options.SnapshotMegabytesPerSecond), options.SnapshotMegabytesPerSecond, 0, 100_000);
-        Time(problems, nameof(options.GracePeriod), options.GracePeriod, TimeSpan.FromSeconds(1));
+        problems.AddRange(ActorClusterSettings.All.Select(setting => setting.CheckRange?.Invoke(options)).OfType<OptionProblem>());
         if (RemovalPolicies.Parse(options.Removal) is null) problems.Add(new(nameof(options.Removal), options.Removal, RemovalPolicies.Texts));
-        Time(problems, nameof(options.LeaveTimeout), options.LeaveTimeout, TimeSpan.FromSeconds(1));
-        Time(problems, nameof(options.LeaderBalanceAfter), options.LeaderBalanceAfter, TimeSpan.FromMilliseconds(10));
-        Number(problems, nameof(options.SplitMegabytes), options.SplitMegabytes, 0, 1_000_000);
-        Number(problems, nameof(options.SplitRequestsPerSecond), options.SplitRequestsPerSecond, 0, 10_000_000);
-        Number(problems, nameof(options.MergeMegabytes), options.MergeMegabytes, 1, 100_000);
-        if (options.MergeAfter != TimeSpan.Zero) Time(problems, nameof(options.MergeAfter), options.MergeAfter, TimeSpan.FromSeconds(1));
-        Time(problems, nameof(options.BackupInterval), options.BackupInterval, TimeSpan.FromMilliseconds(100));
-        Time(problems, nameof(options.BackupRetention), options.BackupRetention, TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650));
-        Time(problems, nameof(options.PlacementInterval), options.PlacementInterval, TimeSpan.FromMilliseconds(10));
-        Time(problems, nameof(options.Tick), options.Tick, TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(1));
-        // A leader whose log is stalled for 20 ticks steps down.
-        Time(
-            problems, nameof(options.SyncInterval), options.SyncInterval, TimeSpan.Zero, options.Tick > TimeSpan.Zero ? options.Tick : TimeSpan.Zero);
-        Number(problems, nameof(options.HeartbeatTicks), options.HeartbeatTicks, 1, 100);
+        CheckSyncInterval(options, problems);
         CheckElection(options, problems);
-        Number(problems, nameof(options.MaxClockDriftPercent), options.MaxClockDriftPercent, 1, 100);
-        Number(problems, nameof(options.LeaderPriority), options.LeaderPriority, 0, 100);
-        Time(problems, nameof(options.ProbeInterval), options.ProbeInterval, TimeSpan.FromMilliseconds(20), TimeSpan.FromMinutes(1));
-        Number(problems, nameof(options.ProbeMisses), options.ProbeMisses, 1, 100);
-        Time(problems, nameof(options.GossipInterval), options.GossipInterval, TimeSpan.FromMilliseconds(20), TimeSpan.FromMinutes(1));
-        Time(problems, nameof(options.Quarantine), options.Quarantine, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
-        Time(problems, nameof(options.RequestTimeout), options.RequestTimeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(10));
-        Time(problems, nameof(options.GrainIdle), options.GrainIdle, TimeSpan.FromSeconds(1));
-        Time(problems, nameof(options.BackgroundTimeout), options.BackgroundTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1));
-        Number(problems, nameof(options.MaxActivations), options.MaxActivations, 1, 100_000_000);
         if (options.DeploymentWait < TimeSpan.Zero)
             problems.Add(
                 new(nameof(options.DeploymentWait), ActorClusterSettings.Text(options.DeploymentWait), "a positive duration, or 0s for no limit"));
@@ -85,16 +52,17 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         if (options.Grains.MaxDeadLetterBytes <= 0)
             problems.Add(new(nameof(options.DeadLetterMegabytes), Text(options.DeadLetterMegabytes), "at least 1"));
         if (options.Grains.MaxBacklogBytes <= 0) problems.Add(new(nameof(options.BacklogMegabytes), Text(options.BacklogMegabytes), "at least 1"));
-        Time(problems, nameof(options.ShutdownTimeout), options.ShutdownTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10));
-        if (options.StopDelay != TimeSpan.Zero)
-            Time(problems, nameof(options.StopDelay), options.StopDelay, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(10));
         return problems;
     }
 
     static void CheckMember(ActorClusterOptions options, List<OptionProblem> problems)
     {
-        const string Meaning = "the number of nodes that form the initial cluster, the same on every node, ";
-        Number(problems, nameof(options.Expect), options.Expect, 1, MaxExpect, Meaning);
+        if (options.Expect is < 1 or > MaxExpect)
+        {
+            var allowed = $"the number of nodes that form the initial cluster, the same on every node, 1 to {Text(MaxExpect)}";
+            problems.Add(new(nameof(options.Expect), options.Expect == 0 ? null : Text(options.Expect), allowed));
+        }
+
         CheckDirectory(options, problems);
     }
 
@@ -241,21 +209,11 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
         }
     }
 
-    static void Number(List<OptionProblem> problems, string field, int value, int least, int most, string meaning = "")
+    static void CheckSyncInterval(ActorClusterOptions options, List<OptionProblem> problems)
     {
-        if (value >= least && value <= most) return;
-        var given = field == nameof(ActorClusterOptions.Expect) && value == 0 ? null : Text(value);
-        problems.Add(new(field, given, string.Create(CultureInfo.InvariantCulture, $"{meaning}{least} to {most}")));
-    }
-
-    static void Time(List<OptionProblem> problems, string field, TimeSpan value, TimeSpan least, TimeSpan? most = null)
-    {
-        var longest = most ?? LongestTime;
-        if (value < least || value > longest)
-            problems.Add(new(
-                field,
-                ActorClusterSettings.Text(value),
-                $"a duration from {ActorClusterSettings.Text(least)} to {ActorClusterSettings.Text(longest)}"));
+        // A leader whose log is stalled for 20 ticks steps down.
+        var range = SettingRanges.Between(TimeSpan.Zero, options.Tick > TimeSpan.Zero ? options.Tick : TimeSpan.Zero);
+        if (range(nameof(options.SyncInterval), options.SyncInterval) is { } problem) problems.Add(problem);
     }
 
     static string Text(int value) => value.ToString(CultureInfo.InvariantCulture);

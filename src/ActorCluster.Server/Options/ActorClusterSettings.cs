@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Protocol;
 using Microsoft.Extensions.Configuration;
+using static ActorCluster.SettingRanges;
 
 namespace ActorCluster;
 
@@ -24,6 +25,9 @@ public sealed record ActorClusterSetting(
 {
     /// <summary>Gets the name of the environment variable.</summary>
     public string Variable { get; } = "ACTORCLUSTER_" + Option[2..].Replace('-', '_').ToUpperInvariant();
+
+    /// <summary>Gets the check of a fixed range. <see cref="ActorClusterOptionsValidator"/> has the rules for all other settings.</summary>
+    internal Func<ActorClusterOptions, OptionProblem?>? CheckRange { get; init; }
 }
 
 /// <summary>The table of all settings, which the command line, environment variables, files, help and documentation share.</summary>
@@ -159,7 +163,9 @@ public static class ActorClusterSettings
             "ClaimsKinds", "--claims-kinds", Defaults.ClaimsKinds,
             "reject the application nodes of other applications that have a kind of this one", (o, v) => o.ClaimsKinds = v),
         String("Seeds", "--seeds", "A,B,C", "", "cluster addresses through which this node discovers the cluster", (o, v) => o.Seeds = SplitList(v)),
-        Integer("Expect", "--expect", "", "number of nodes that form the initial cluster; must be the same on every node", (o, v) => o.Expect = v),
+        Integer(
+            "Expect", "--expect", range: null, "number of nodes that form the initial cluster; must be the same on every node",
+            o => o.Expect, (o, v) => o.Expect = v) with { Default = "" },
         String(
             "DataDirectory",
             "--data",
@@ -167,34 +173,32 @@ public static class ActorClusterSettings
             "",
             "directory for this node's identity, log and snapshots; memory: keeps them in memory only",
             (o, v) => o.DataDirectory = v),
-        Integer("Partitions", "--partitions", Text(Defaults.Partitions), "initial number of partitions of the keyspace", (o, v) => o.Partitions = v),
-        Integer("ReplicationFactor", "--replication-factor", Text(Defaults.ReplicationFactor), "number of replicas of each partition", (o, v) =>
-            o.ReplicationFactor = v),
+        Integer(
+            "Partitions", "--partitions", Between(1, ActorClusterOptionsValidator.MaxPartitions), "initial number of partitions of the keyspace",
+            o => o.Partitions, (o, v) => o.Partitions = v),
+        Integer(
+            "ReplicationFactor", "--replication-factor", Between(1, ActorClusterOptionsValidator.MaxReplicationFactor),
+            "number of replicas of each partition",
+            o => o.ReplicationFactor, (o, v) => o.ReplicationFactor = v),
         Choice(
             "TablesOn", "--tables-on", Defaults.TablesOn, "where this node stores table items; without ActorCluster.RocksDb, the default is memory",
             (o, v) => o.TablesOn = v),
         Choice("KeysOn", "--keys-on", Defaults.KeysOn, "where this node stores keys and values", (o, v) => o.KeysOn = v),
         Choice("GrainsOn", "--grains-on", Defaults.GrainsOn, "where this node stores grain state", (o, v) => o.GrainsOn = v),
         Integer(
-            "CacheMegabytes",
-            "--cache-megabytes",
-            Text(Defaults.CacheMegabytes),
+            "CacheMegabytes", "--cache-megabytes", Between(0, 1_000_000),
             "size of the read cache for state on disk, in MiB; 0: one eighth of the node's memory",
-            (o, v) => o.CacheMegabytes = v),
+            o => o.CacheMegabytes, (o, v) => o.CacheMegabytes = v),
         Integer(
-            "SnapshotEntries",
-            "--snapshot-entries",
-            Text(Defaults.SnapshotEntries),
-            "number of applied entries between snapshots of a group",
-            (o, v) => o.SnapshotEntries = v),
-        Integer("MaxLogMegabytes", "--max-log-megabytes", Text(Defaults.MaxLogMegabytes), "size limit of this node's log, in MiB", (o, v) =>
-            o.MaxLogMegabytes = v),
+            "SnapshotEntries", "--snapshot-entries", Between(1, 10_000_000), "number of applied entries between snapshots of a group",
+            o => o.SnapshotEntries, (o, v) => o.SnapshotEntries = v),
+        Integer(
+            "MaxLogMegabytes", "--max-log-megabytes", Between(512, 1_000_000), "size limit of this node's log, in MiB",
+            o => o.MaxLogMegabytes, (o, v) => o.MaxLogMegabytes = v),
         Duration(
-            "SyncInterval",
-            "--sync-interval",
-            Defaults.SyncInterval,
+            "SyncInterval", "--sync-interval", range: null,
             "minimum interval between log syncs while writes arrive concurrently; writes wait for the sync",
-            (o, v) => o.SyncInterval = v),
+            o => o.SyncInterval, (o, v) => o.SyncInterval = v),
         Flag(
             "BackgroundCollections",
             "--background-collections",
@@ -202,67 +206,53 @@ public static class ActorClusterSettings
             "under load, run a full background garbage collection every 18 s, so that no blocking collection pauses the process",
             (o, v) => o.BackgroundCollections = v),
         Duration(
-            "ReplicaCheckInterval",
-            "--replica-check-interval",
-            Defaults.ReplicaCheckInterval,
+            "ReplicaCheckInterval", "--replica-check-interval", ZeroOrBetween("1s", "1d"),
             "interval between comparisons of a group's replicas; 0s: never",
-            (o, v) => o.ReplicaCheckInterval = v),
+            o => o.ReplicaCheckInterval, (o, v) => o.ReplicaCheckInterval = v),
         Duration(
-            "LeaveTimeout",
-            "--leave-timeout",
-            Defaults.LeaveTimeout,
+            "LeaveTimeout", "--leave-timeout", Between("1s", "1d"),
             "with OnStop = leave: how long a stopping node waits until no group needs it; after that it stops and remains a member",
-            (o, v) => o.LeaveTimeout = v),
+            o => o.LeaveTimeout, (o, v) => o.LeaveTimeout = v),
         Duration(
-            "LeaderBalanceAfter",
-            "--leader-balance-after",
-            Defaults.LeaderBalanceAfter,
+            "LeaderBalanceAfter", "--leader-balance-after", Between("10ms", "1d"),
             "how long a node must be healthy before partition leadership is rebalanced to it",
-            (o, v) => o.LeaderBalanceAfter = v),
+            o => o.LeaderBalanceAfter, (o, v) => o.LeaderBalanceAfter = v),
         Integer(
-            "SplitMegabytes",
-            "--split-megabytes",
-            Text(Defaults.SplitMegabytes),
+            "SplitMegabytes", "--split-megabytes", Between(0, 1_000_000),
             "state size, in MiB, at which a partition is split in two; 0: never split by size",
-            (o, v) => o.SplitMegabytes = v),
+            o => o.SplitMegabytes, (o, v) => o.SplitMegabytes = v),
         Integer(
-            "SplitRequestsPerSecond",
-            "--split-requests-per-second",
-            Text(Defaults.SplitRequestsPerSecond),
+            "SplitRequestsPerSecond", "--split-requests-per-second", Between(0, 10_000_000),
             "requests per second that, sustained for ten seconds, cause a partition to be split; 0: never split by load",
-            (o, v) => o.SplitRequestsPerSecond = v),
+            o => o.SplitRequestsPerSecond, (o, v) => o.SplitRequestsPerSecond = v),
         Integer(
-            "MergeMegabytes",
-            "--merge-megabytes",
-            Text(Defaults.MergeMegabytes),
+            "MergeMegabytes", "--merge-megabytes", Between(1, 100_000),
             "maximum combined state size, in MiB, of two partitions that are merged; capped at half of SplitMegabytes",
-            (o, v) => o.MergeMegabytes = v),
+            o => o.MergeMegabytes, (o, v) => o.MergeMegabytes = v),
         Duration(
-            "MergeAfter",
-            "--merge-after",
-            Defaults.MergeAfter,
+            "MergeAfter", "--merge-after", ZeroOrBetween("1s", "1d"),
             "idle time after which partitions that resulted from a split are merged again; 0s: never",
-            (o, v) => o.MergeAfter = v),
+            o => o.MergeAfter, (o, v) => o.MergeAfter = v),
         String("BackupTo", "--backup-to", "PLACE", "none", "shared folder, or S3 or Azure URL, of the continuous backup", (o, v) =>
             o.BackupTo = v),
-        Duration("BackupInterval", "--backup-interval", Defaults.BackupInterval, "time between restorable points", (o, v) => o.BackupInterval = v),
-        Duration("BackupRetention", "--backup-retention", Defaults.BackupRetention, "how far back the continuous backup can be restored", (o, v) =>
-            o.BackupRetention = v),
+        Duration(
+            "BackupInterval", "--backup-interval", Between("100ms", "1d"), "time between restorable points",
+            o => o.BackupInterval, (o, v) => o.BackupInterval = v),
+        Duration(
+            "BackupRetention", "--backup-retention", Between("1s", "3650d"), "how far back the continuous backup can be restored",
+            o => o.BackupRetention, (o, v) => o.BackupRetention = v),
         Flag("BackupTokens", "--backup-tokens", Defaults.BackupTokens, "include the hashes of tokens in the backup", (o, v) => o.BackupTokens = v),
         Integer(
-            "SnapshotMegabytesPerSecond",
-            "--snapshot-megabytes-per-second",
-            Text(Defaults.SnapshotMegabytesPerSecond),
+            "SnapshotMegabytesPerSecond", "--snapshot-megabytes-per-second", Between(0, 100_000),
             "rate limit on the snapshots that this node sends, in MiB per second; 0: no limit",
-            (o, v) => o.SnapshotMegabytesPerSecond = v),
+            o => o.SnapshotMegabytesPerSecond, (o, v) => o.SnapshotMegabytesPerSecond = v),
         Duration(
-            "PlacementInterval",
-            "--placement-interval",
-            Defaults.PlacementInterval,
+            "PlacementInterval", "--placement-interval", Between("10ms", "1d"),
             "how often the coordinator checks whether partitions need different replicas",
-            (o, v) => o.PlacementInterval = v),
-        Duration("GracePeriod", "--grace-period", Defaults.GracePeriod, "how long a member stays Unreachable before it is Removed", (o, v) =>
-            o.GracePeriod = v),
+            o => o.PlacementInterval, (o, v) => o.PlacementInterval = v),
+        Duration(
+            "GracePeriod", "--grace-period", Between("1s", "1d"), "how long a member stays Unreachable before it is Removed",
+            o => o.GracePeriod, (o, v) => o.GracePeriod = v),
         String(
             "Removal",
             "--removal",
@@ -270,15 +260,15 @@ public static class ActorClusterSettings
             Defaults.Removal,
             "removal policy for unreachable members: grace-period, static-quorum:N or manual; takes effect once all members have the same policy",
             (o, v) => o.Removal = v),
-        Duration("Tick", "--tick", Defaults.Tick, "duration of a tick, the unit of Raft's timers", (o, v) => o.Tick = v),
-        Integer("HeartbeatTicks", "--heartbeat-ticks", Text(Defaults.HeartbeatTicks), "ticks between a leader's heartbeats", (o, v) =>
-            o.HeartbeatTicks = v),
+        Duration(
+            "Tick", "--tick", Between("5ms", "1s"), "duration of a tick, the unit of Raft's timers",
+            o => o.Tick, (o, v) => o.Tick = v),
         Integer(
-            "ElectionTicksMin",
-            "--election-ticks-min",
-            Text(Defaults.ElectionTicksMin),
-            "minimum election timeout in ticks; the maximum is twice as long",
-            (o, v) => o.ElectionTicksMin = v),
+            "HeartbeatTicks", "--heartbeat-ticks", Between(1, 100), "ticks between a leader's heartbeats",
+            o => o.HeartbeatTicks, (o, v) => o.HeartbeatTicks = v),
+        Integer(
+            "ElectionTicksMin", "--election-ticks-min", range: null, "minimum election timeout in ticks; the maximum is twice as long",
+            o => o.ElectionTicksMin, (o, v) => o.ElectionTicksMin = v),
         Flag(
             "LeaseReads",
             "--lease-reads",
@@ -286,53 +276,61 @@ public static class ActorClusterSettings
             "let partition leaders serve reads under a lease, which depends on bounded clock drift",
             (o, v) => o.LeaseReads = v),
         Integer(
-            "MaxClockDriftPercent",
-            "--max-clock-drift-percent",
-            Text(Defaults.MaxClockDriftPercent),
+            "MaxClockDriftPercent", "--max-clock-drift-percent", Between(1, 100),
             "with lease reads: maximum difference between the clock rates of two nodes, in percent",
-            (o, v) => o.MaxClockDriftPercent = v),
+            o => o.MaxClockDriftPercent, (o, v) => o.MaxClockDriftPercent = v),
         Integer(
-            "LeaderPriority",
-            "--leader-priority",
-            Text(Defaults.LeaderPriority),
+            "LeaderPriority", "--leader-priority", Between(0, 100),
             "nodes with a higher priority are preferred as leaders; 0: lead only if no other node can",
-            (o, v) => o.LeaderPriority = v),
-        Duration("ProbeInterval", "--probe-interval", Defaults.ProbeInterval, "interval between probes of a node", (o, v) => o.ProbeInterval = v),
+            o => o.LeaderPriority, (o, v) => o.LeaderPriority = v),
+        Duration(
+            "ProbeInterval", "--probe-interval", Between("20ms", "1m"), "interval between probes of a node",
+            o => o.ProbeInterval, (o, v) => o.ProbeInterval = v),
         Integer(
-            "ProbeMisses",
-            "--probe-misses",
-            Text(Defaults.ProbeMisses),
-            "minimum number of consecutive missed probes that make a node Unreachable",
-            (o, v) => o.ProbeMisses = v),
-        Duration("GossipInterval", "--gossip-interval", Defaults.GossipInterval, "interval between gossip rounds", (o, v) => o.GossipInterval = v),
-        Duration("Quarantine", "--quarantine", Defaults.Quarantine, "how long this node quarantines a node that belongs to another cluster", (o, v) =>
-            o.Quarantine = v),
+            "ProbeMisses", "--probe-misses", Between(1, 100), "minimum number of consecutive missed probes that make a node Unreachable",
+            o => o.ProbeMisses, (o, v) => o.ProbeMisses = v),
+        Duration(
+            "GossipInterval", "--gossip-interval", Between("20ms", "1m"), "interval between gossip rounds",
+            o => o.GossipInterval, (o, v) => o.GossipInterval = v),
+        Duration(
+            "Quarantine", "--quarantine", Between("1s", "1h"), "how long this node quarantines a node that belongs to another cluster",
+            o => o.Quarantine, (o, v) => o.Quarantine = v),
         Flag("Metrics", "--metrics", Defaults.Metrics, "collect metrics and serve them at /metrics", (o, v) => o.Metrics = v),
-        Duration("RequestTimeout", "--request-timeout", Defaults.RequestTimeout, "timeout of a request that does not specify one", (o, v) =>
-            o.RequestTimeout = v),
-        Duration("GrainIdle", "--grain-idle", Defaults.GrainIdle, "idle time after which a grain is deactivated", (o, v) => o.GrainIdle = v),
+        Duration(
+            "RequestTimeout", "--request-timeout", Between("1ms", "10m"), "timeout of a request that does not specify one",
+            o => o.RequestTimeout, (o, v) => o.RequestTimeout = v),
+        Duration(
+            "GrainIdle", "--grain-idle", Between("1s", "1d"), "idle time after which a grain is deactivated",
+            o => o.GrainIdle, (o, v) => o.GrainIdle = v),
         Integer(
-            "MaxActivations",
-            "--max-activations",
-            Text(Defaults.MaxActivations),
-            "maximum number of active virtual actors on this node",
-            (o, v) => o.MaxActivations = v),
-        Duration("BackgroundTimeout", "--background-timeout", Defaults.BackgroundTimeout,
-            "how long the handler of a reminder, a timer, a sent message or a one-way call may run", (o, v) => o.BackgroundTimeout = v),
+            "MaxActivations", "--max-activations", Between(1, 100_000_000), "maximum number of active virtual actors on this node",
+            o => o.MaxActivations, (o, v) => o.MaxActivations = v),
+        Duration(
+            "BackgroundTimeout", "--background-timeout", Between("1s", "1d"),
+            "how long the handler of a reminder, a timer, a sent message or a one-way call may run",
+            o => o.BackgroundTimeout, (o, v) => o.BackgroundTimeout = v),
         Flag("OriginalExceptions", "--original-exceptions", Defaults.OriginalExceptions,
             "whether this node's grain calls throw framework exceptions and cancellation as themselves", (o, v) => o.OriginalExceptions = v),
         Flag("StrictJson", "--strict-json", Defaults.StrictJson,
             "reject JSON input that lacks a constructor parameter of a value type, instead of using zero or false", (o, v) => o.StrictJson = v),
-        Duration("DeadLetterAfter", "--dead-letter-after", Defaults.DeadLetterAfter,
-            "how long a message or a reminder whose handler fails is retried before it becomes a dead letter", (o, v) => o.DeadLetterAfter = v),
-        Duration("DeploymentWait", "--deployment-wait", Defaults.DeploymentWait,
-            "how long a message or a reminder waits for a deployment before it becomes a dead letter; 0s: no limit", (o, v) => o.DeploymentWait = v),
-        Integer("DeadLetterMegabytes", "--dead-letter-megabytes", Text(Defaults.DeadLetterMegabytes),
-            "MiB of dead letters that one partition stores", (o, v) => o.DeadLetterMegabytes = v),
-        Integer("BacklogMegabytes", "--backlog-megabytes", Text(Defaults.BacklogMegabytes),
-            "MiB of delayed messages for one kind in one partition, beyond which turns that send more fail", (o, v) => o.BacklogMegabytes = v),
-        Duration("ShutdownTimeout", "--shutdown-timeout", Defaults.ShutdownTimeout, "maximum duration of a graceful shutdown", (o, v) =>
-            o.ShutdownTimeout = v),
+        Duration(
+            "DeadLetterAfter", "--dead-letter-after", range: null,
+            "how long a message or a reminder whose handler fails is retried before it becomes a dead letter",
+            o => o.DeadLetterAfter, (o, v) => o.DeadLetterAfter = v),
+        Duration(
+            "DeploymentWait", "--deployment-wait", range: null,
+            "how long a message or a reminder waits for a deployment before it becomes a dead letter; 0s: no limit",
+            o => o.DeploymentWait, (o, v) => o.DeploymentWait = v),
+        Integer(
+            "DeadLetterMegabytes", "--dead-letter-megabytes", range: null, "MiB of dead letters that one partition stores",
+            o => o.DeadLetterMegabytes, (o, v) => o.DeadLetterMegabytes = v),
+        Integer(
+            "BacklogMegabytes", "--backlog-megabytes", range: null,
+            "MiB of delayed messages for one kind in one partition, beyond which turns that send more fail",
+            o => o.BacklogMegabytes, (o, v) => o.BacklogMegabytes = v),
+        Duration(
+            "ShutdownTimeout", "--shutdown-timeout", Between("100ms", "10m"), "maximum duration of a graceful shutdown",
+            o => o.ShutdownTimeout, (o, v) => o.ShutdownTimeout = v),
         Choice(
             "OnStop",
             "--on-stop",
@@ -340,11 +338,9 @@ public static class ActorClusterSettings
             "behavior on SIGTERM; restart: the node remains a member; leave: it first leaves the cluster permanently",
             (o, v) => o.OnStop = v),
         Duration(
-            "StopDelay",
-            "--stop-delay",
-            Defaults.StopDelay,
+            "StopDelay", "--stop-delay", ZeroOrBetween("1ms", "10m"),
             "how long the node continues to serve after /health starts to return 503, so that load balancers can react",
-            (o, v) => o.StopDelay = v),
+            o => o.StopDelay, (o, v) => o.StopDelay = v),
         Flag(
             "ExitAfterLeave",
             "--exit-after-leave",
@@ -462,13 +458,18 @@ public static class ActorClusterSettings
         string field, string option, string placeholder, string byDefault, string meaning, Action<ActorClusterOptions, string> set) =>
         new(field, option, placeholder, byDefault, meaning, (o, text) => { set(o, text); return true; }, "text");
 
-    static ActorClusterSetting Integer(string field, string option, string byDefault, string meaning, Action<ActorClusterOptions, int> set) =>
-        new(field, option, "N", byDefault, meaning, (o, text) =>
+    static ActorClusterSetting Integer(
+        string field, string option, SettingRange<int>? range, string meaning,
+        Func<ActorClusterOptions, int> get, Action<ActorClusterOptions, int> set) =>
+        new(field, option, "N", Text(get(Defaults)), meaning, (o, text) =>
         {
             if (!int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)) return false;
             set(o, value);
             return true;
-        }, Whole);
+        }, Whole)
+        {
+            CheckRange = o => range?.Invoke(field, get(o)),
+        };
 
     static ActorClusterSetting Flag(string field, string option, bool byDefault, string meaning, Action<ActorClusterOptions, bool> set) =>
         new(field, option, "true|false", byDefault ? "true" : "false", meaning, (o, text) =>
@@ -498,11 +499,16 @@ public static class ActorClusterSettings
         }, string.Join(" or ", names));
     }
 
-    static ActorClusterSetting Duration(string field, string option, TimeSpan byDefault, string meaning, Action<ActorClusterOptions, TimeSpan> set) =>
-        new(field, option, "TIME", Text(byDefault), meaning, (o, text) =>
+    static ActorClusterSetting Duration(
+        string field, string option, SettingRange<TimeSpan>? range, string meaning,
+        Func<ActorClusterOptions, TimeSpan> get, Action<ActorClusterOptions, TimeSpan> set) =>
+        new(field, option, "TIME", Text(get(Defaults)), meaning, (o, text) =>
         {
             if (!TryTime(text, out var value)) return false;
             set(o, value);
             return true;
-        }, TimeText.Shape);
+        }, TimeText.Shape)
+        {
+            CheckRange = o => range?.Invoke(field, get(o)),
+        };
 }
