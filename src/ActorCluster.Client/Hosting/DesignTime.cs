@@ -14,5 +14,11 @@ static class DesignTime
     /// <summary>The tool behind <c>dotnet ef</c>. It builds the host and resolves services, but does not start it.</summary>
     const string EntityFrameworkTool = "ef";
 
-    public static bool IsActive => Assembly.GetEntryAssembly()?.GetName().Name is OpenApiTool or EntityFrameworkTool;
+    /// <summary>The tool behind <c>swagger tofile</c>.</summary>
+    const string SwashbuckleTool = "dotnet-swagger";
+
+    /// <summary>The tool behind <c>nswag run</c>.</summary>
+    const string NSwagTool = "NSwag.AspNetCore.Launcher";
+
+    public static bool IsActive => Assembly.GetEntryAssembly()?.GetName().Name is OpenApiTool or EntityFrameworkTool or SwashbuckleTool or NSwagTool;
 }

@@ -62,6 +62,8 @@ public sealed class DesignTimeTests : IDisposable
     [Theory]
     [InlineData(OpenApiTool)]
     [InlineData("ef")]
+    [InlineData("dotnet-swagger")]
+    [InlineData("NSwag.AspNetCore.Launcher")]
     public async Task A_client_needs_no_connection_string(string tool)
     {
         var builder = RunBy(tool, Environments.Production);
