@@ -148,7 +148,7 @@ public sealed class CancellationTests : WorkflowTest
 
             async Task<string> SendAsync()
             {
-                await semaphore.WaitAsync();
+                await new ValueTask(semaphore.WaitAsync()); // The wrapper keeps runtime async on this thread.
                 try
                 {
                     return await flow.Step("mail", async step =>

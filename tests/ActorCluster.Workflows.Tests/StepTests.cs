@@ -187,7 +187,7 @@ public sealed class StepTests : WorkflowTest
             using var semaphore = new SemaphoreSlim(2);
             var ids = await Task.WhenAll(Enumerable.Range(0, 5).Select(async _ =>
             {
-                await semaphore.WaitAsync();
+                await new ValueTask(semaphore.WaitAsync()); // The wrapper keeps runtime async on this thread.
                 var id = flow.NewGuid().ToString();
                 await Note(flow, id);
                 await flow.Delay(Day);

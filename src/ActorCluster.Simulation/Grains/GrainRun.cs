@@ -487,7 +487,7 @@ sealed partial class GrainRun : GroupSimulation
         Volatile.Write(
             ref _violation,
             "code of a grain or of the scenario continued on another thread: in a simulation, it may await only grains and virtual time, "
-                + "not Task.Run, I/O or real time");
+                + "not Task.Run, I/O or real time" + RuntimeAsync.Advice);
         _leftThread.Set();
         return false;
     }

@@ -10,7 +10,8 @@ namespace ActorCluster.Workflows;
 /// </summary>
 sealed partial class Execution
 {
-    const string ForeignAwait = "the code awaits something other than an operation of its WorkflowContext; move that into a step";
+    static readonly string ForeignAwait =
+        "the code awaits something other than an operation of its WorkflowContext; move that into a step" + RuntimeAsync.Advice;
 
     readonly Func<Workflow> _create;
     readonly InstanceState _state;

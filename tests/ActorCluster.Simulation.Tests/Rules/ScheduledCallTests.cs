@@ -26,7 +26,7 @@ public sealed class ScheduledCallTests : RuleTest
         using var semaphore = new SemaphoreSlim(1);
         var guarded = Script(async me =>
         {
-            await semaphore.WaitAsync();
+            await new ValueTask(semaphore.WaitAsync()); // The wrapper keeps runtime async on this thread.
             await me.Delay(1_500);
             me.State.Cents++;
             semaphore.Release();

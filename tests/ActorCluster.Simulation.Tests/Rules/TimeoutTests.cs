@@ -60,7 +60,8 @@ public sealed class TimeoutTests : RuleTest
                 "delegate" => Cluster.Client().PublishAsync("exports", new ExportRequested()),
                 _ => Send(to => to.Exporter("a").Undeclared()),
             });
-            Assert.InRange((await _canceled.Task).TotalSeconds, seconds - 0.5, seconds + 1);
+            var elapsed = await new ValueTask<TimeSpan>(_canceled.Task); // The wrapper keeps runtime async on this thread.
+            Assert.InRange(elapsed.TotalSeconds, seconds - 0.5, seconds + 1);
         });
 
         Task Send(Action<IGrainCaller> call) => Probe("sender").Plain(Script(me => me.Send(call)));
@@ -79,7 +80,7 @@ public sealed class TimeoutTests : RuleTest
     {
         var start = Cluster.Time.GetTimestamp();
         using var registration = Turn.Current!.Deadline.Register(() => _canceled.TrySetResult(Cluster.Time.GetElapsedTime(start)));
-        await _canceled.Task;
+        await new ValueTask(_canceled.Task); // The wrapper keeps runtime async on this thread.
     }
 
     public sealed record ExportRequested;
