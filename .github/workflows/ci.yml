@@ -33,3 +33,19 @@ jobs:
           path: ~/.cache/actorcluster/releases
           key: releases-${{ runner.os }}-${{ hashFiles('.ci/release', 'tests/ActorCluster.Rollout.Tests/ReleaseUpgradeTests.cs') }}
       - run: .ci/run ${{ matrix.part }}
+
+  # The README's two commands, on the systems that .ci/run does not support.
+  readme:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet run -c Release --project examples/Quickstart
+      - run: dotnet test -c Release
