@@ -63,6 +63,9 @@ sealed class ReachedObjects : IDisposable
         else if (_known.Add(value)) _objects.Add(value);
     }
 
+    /// <summary>Notes that the references of an object cannot be read.</summary>
+    public void MarkIncomplete() => _isComplete = false;
+
     /// <summary>Adds what the fields or the items of an object refer to.</summary>
     public void AddLinksOf(object value)
     {
