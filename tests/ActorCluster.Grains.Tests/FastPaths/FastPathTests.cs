@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Text.Json;
@@ -16,13 +15,13 @@ namespace ActorCluster.Grains.Tests.FastPaths;
 
 /// <summary>
 /// Plans, outlines and pure getters give the replies, the rejections and the bytes of the codecs alone, which parse the state for each call.
-/// <c>FAST_PATH_STATES</c> sets the number of generated classes.
+/// Each seed is one generated class.
 /// </summary>
 public sealed class FastPathTests
 {
     const int Calls = 80;
 
-    static readonly int States = int.Parse(Environment.GetEnvironmentVariable("FAST_PATH_STATES") ?? "30", CultureInfo.InvariantCulture);
+    static readonly int States = Sweep.Seeds(30);
     static readonly string Source = new ProgramGenerator(new Random(1)).Generate(States);
     static readonly Lazy<Assembly> Programs = new(Compile);
     static readonly GraphSerializer General = new(new() { Encoder = Utf8TextEncoder.Instance }, Purpose.State) { UsesPlans = false };
