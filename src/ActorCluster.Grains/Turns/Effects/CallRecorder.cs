@@ -107,9 +107,10 @@ sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICal
     /// <summary>Returns whether a task belongs to an async method. That of a call or of <c>Task.WhenAll</c> has no code left to run.</summary>
     static bool IsSuspendedMethod(Task? task) => task is { IsCompleted: false } && IsTaskOfMethod(task.GetType());
 
-    /// <summary>A method that was compiled with runtime async has no state machine.</summary>
+    /// <summary>A method that was compiled with runtime async has no state machine, but a task class of the runtime.</summary>
     static bool IsTaskOfMethod(System.Type task) =>
-        task.Name == "RuntimeAsyncTask`1" || task.GenericTypeArguments.Any(type => type.IsAssignableTo(typeof(IAsyncStateMachine)));
+        task.DeclaringType?.FullName == "System.Runtime.CompilerServices.AsyncHelpers"
+        || task.GenericTypeArguments.Any(type => type.IsAssignableTo(typeof(IAsyncStateMachine)));
 
     public override void OperationStarted() => Interlocked.Increment(ref _runningLambdas);
 
