@@ -63,8 +63,7 @@ sealed class SequenceCodec(CodecCatalog catalog, Type type, CollectionFamily fam
             if (unordered && !comparer.Matches(Element, element, match))
             {
                 byHash ??= copies.Cast<object?>().ToLookup(HashOf);
-                match = byHash[HashOf(element)].Concat(copies.Cast<object?>())
-                    .FirstOrDefault(other => comparer.Matches(Element, element, other), match);
+                match = FindMatch(comparer, element, byHash[HashOf(element)].Concat(copies.Cast<object?>()), match);
             }
 
             if (!comparer.Same(Step.At(i), Element, element, match)) return false;
@@ -72,6 +71,10 @@ sealed class SequenceCodec(CodecCatalog catalog, Type type, CollectionFamily fam
 
         return true;
     }
+
+    /// <summary>Within the loop, the closure of this search would be allocated for every element.</summary>
+    object? FindMatch(GraphComparer comparer, object? element, IEnumerable<object?> candidates, object? otherwise) =>
+        candidates.FirstOrDefault(other => comparer.Matches(Element, element, other), otherwise);
 
     int HashOf(object? element) => (Family is DictionaryFamily dictionaries ? dictionaries.Split(element!).Key : element)?.GetHashCode() ?? 0;
 }
