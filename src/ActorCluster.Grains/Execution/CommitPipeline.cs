@@ -145,7 +145,7 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         }
     }
 
-    /// <summary>Every call without changes is confirmed here, unless a commit or its <see cref="CheckedCall.Confirmation"/> has done that.</summary>
+    /// <summary>Every call without changes is confirmed here, unless a commit or an early confirmation has done that.</summary>
     async ValueTask ConfirmAsync(Batch batch, IReadOnlyList<BatchedCall>? records)
     {
         // The same read shows whether the calls of a group are new.

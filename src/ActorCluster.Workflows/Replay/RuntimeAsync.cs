@@ -2,8 +2,8 @@ namespace ActorCluster;
 
 /// <summary>
 /// With runtime async, .NET 11 resumes an await through the thread pool if an ordinary method or property has returned the task, and the task does
-/// not run that continuation inline. A semaphore never does, and no task does for a second awaiter. Replays and simulations cannot tell this from
-/// work on another thread, so their errors name it as a cause. ActorCluster.Simulation compiles this file too.
+/// not run that continuation inline. A semaphore never does, and no task does for a second awaiter. Replays and simulations cannot distinguish
+/// this from work on another thread, so their errors name it as a cause. ActorCluster.Simulation compiles this file too.
 /// </summary>
 static class RuntimeAsync
 {
