@@ -52,7 +52,8 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     public object? ReadElement(Step step, Codec codec, JsonElement json)
     {
         _path.Push(step);
-        var value = TryReadPart(Parts is null || unknown is not null ? null : codec.ElementPlan, json) ?? ReadChild(step, codec, json, null);
+        var plan = Parts is null ? null : codec.ElementPlan;
+        var value = (unknown is null ? TryReadPart(plan, json) : TryCopyElement(step, plan, json)) ?? ReadChild(step, codec, json, null);
         _path.Pop();
         return value;
     }
@@ -164,11 +165,19 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
         var origin = _origin = new Origin();
         var value = Read(codec, json, initial);
         _origin = parent;
-        parent.Add(step, unknown!.Record(origin, value));
+        parent.Add(step, new OriginSlot(unknown!.Record(origin, value)));
         return value;
     }
 
     object? TryReadPart(Plan? plan, JsonElement json) => plan is null ? null : Parts!.TryRead(plan, json, mayParse: _notes is null);
+
+    object? TryCopyElement(Step step, Plan? plan, JsonElement json)
+    {
+        if (Parts?.TryCopyElement(plan, json, unknown!) is not var (copy, hasUnknown)) return null;
+        if (hasUnknown) _unknownCount++;
+        _origin!.Add(step, new OriginSlot(copy));
+        return copy;
+    }
 
     object? ReadValue(Codec codec, JsonElement json, object? initial)
     {

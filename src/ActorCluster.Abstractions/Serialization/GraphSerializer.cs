@@ -72,7 +72,8 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         if (encoded is not null) return encoded;
 
         walk.Computed = null;
-        return Pass(catalog, type, value, walk, unknown is null ? null : new OriginMatcher(unknown, unknown.Among(walk.Objects)))!;
+        using var read = unknown is null ? null : new ReadObjects(unknown, walk.Objects);
+        return Pass(catalog, type, value, walk, read is null ? null : new OriginMatcher(read))!;
     }
 
     /// <summary>Deserializes a value and collects its unknown properties.</summary>
@@ -102,10 +103,11 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         try
         {
             using var document = JsonDocument.Parse(outline.Json, catalog.DocumentOptions);
-            var unknown = outline.HasUnknown ? new UnknownProperties() : null;
+            var unknown = outline.TypesWithUnknown is { } types ? new UnknownProperties { Types = [.. types] } : null;
             var reader = new GraphReader(catalog, unknown) { Parts = new PartReader(catalog, outline, unknown: null) };
             var value = reader.ReadRoot(type, document.RootElement, trailer?.RootElement);
-            if (!reader.Parts.HasCopiedAll || reader.FoundUnknown != outline.HasUnknown) return null;
+            unknown?.Copied?.Complete();
+            if (!reader.Parts.HasCopiedAll || reader.FoundUnknown != (unknown is not null)) return null;
             return new Decoded(value, unknown) { Renamed = reader.Renamed, Generated = reader.Generated, Outline = outline };
         }
         catch (JsonException)

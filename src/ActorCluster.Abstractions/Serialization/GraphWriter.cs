@@ -43,6 +43,9 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     /// <summary>Gets what lets plans copy the JSON of immutable objects, or null.</summary>
     public WrittenJsonCopier? Copier { get; init; }
 
+    /// <summary>Gets the unknown properties that plans write, or null.</summary>
+    public ObjectLister? Listed { get; init; }
+
     /// <summary>Gets whether the pass writes a <see cref="PublicView"/>.</summary>
     public bool IsPublicOnly { get; init; }
 
@@ -61,7 +64,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     {
         try
         {
-            Write(catalog.For(type), value, null, origins?.Root);
+            Write(catalog.For(type), value, null, origins?.Read.Root);
             return _notes;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -78,10 +81,10 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         _path.Push(step);
         if (originalKey is not null) Note(Metadata.KeyNote, originalKey);
 
-        // The origins of a collection's elements must be complete, because their positions count.
-        var plan = AllowsPart() && findings.Unknown is null ? codec.ElementPlan : null;
+        var plan = AllowsPart() ? codec.ElementPlan : null;
         var comma = step is { Name: null, Index: > 0 } ? 1 : 0;
-        if (!TryWritePart(plan, value, Position + comma)) Write(codec, value, null, origin);
+        var isPart = plan is not null && value is not null && Parts!.TryWriteElement(this, plan, value, Position + comma);
+        if (!isPart) Write(codec, value, null, origin);
         _path.Pop();
     }
 
@@ -98,7 +101,7 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
         {
             json.WritePropertyName(member.EncodedName);
             if (!TryWritePart(AllowsPart() ? member.Plan : null, value, Position))
-                Write(member.Codec, value, member.Template, origin?.Named?.GetValueOrDefault(member.Name));
+                Write(member.Codec, value, member.Template, origin?.At(member.Name).Origin);
             if (_notes is null) member.FieldNote?.Write(json);
             else if (member.NotesField) Note(Metadata.FieldNote, member.FieldName!);
         }
@@ -125,6 +128,14 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     {
         GettersRun++;
         MemberWriter.WriteComputed(catalog, this, member, owner, original: null);
+    }
+
+    /// <summary>Writes unknown properties, unless their object has moved so deeply that a reader might reject them.</summary>
+    public bool TryWriteUnknown(RawProperties unknown)
+    {
+        if (Depth + unknown.Depth >= catalog.MaxDepth) return false;
+        unknown.Write(json);
+        return true;
     }
 
     /// <summary>Records that the JSON since a position belongs to a computed property.</summary>

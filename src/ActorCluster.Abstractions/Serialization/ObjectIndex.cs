@@ -34,10 +34,13 @@ struct ObjectIndex
         ArrayPool<int>.Shared.Return(slots);
     }
 
-    void Rebuild(ReadOnlySpan<object> list)
+    /// <summary>Returns the position of an object in a list for which the index was built, or null.</summary>
+    public readonly int? Find(ReadOnlySpan<object> list, object value) => SlotOf(list, value) is > 0 and var slot ? slot - 1 : null;
+
+    public void Rebuild(ReadOnlySpan<object> list)
     {
         Release();
-        _slots = ArrayPool<int>.Shared.Rent(8 * list.Length);
+        _slots = ArrayPool<int>.Shared.Rent(Math.Max(1, 8 * list.Length));
         Array.Clear(_slots);
         for (var i = 0; i < list.Length; i++) SlotOf(list, list[i]) = i + 1;
     }

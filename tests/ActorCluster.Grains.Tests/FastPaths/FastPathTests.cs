@@ -19,7 +19,7 @@ namespace ActorCluster.Grains.Tests.FastPaths;
 /// </summary>
 public sealed class FastPathTests
 {
-    const int Calls = 80;
+    const int Calls = 120;
 
     static readonly int States = Sweep.Seeds(30);
     static readonly string Source = new ProgramGenerator(new Random(1)).Generate(States);
@@ -39,7 +39,7 @@ public sealed class FastPathTests
     public void Generated_handlers_store_the_same_data_and_find_the_same_changes_on_both_paths()
     {
         if (FindDifference(PureGetters.IsPure) is { } difference) Assert.Fail(difference);
-        Assert.Equal(["getter", "parts", "plain", "rejected", "unknown"], _paths.Order(StringComparer.Ordinal));
+        Assert.Equal(["elements", "getter", "parts", "plain", "rejected", "unknown"], _paths.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class FastPathTests
         List<WorkingCopy> copies = [];
         for (var call = 0; call < Calls; call++)
         {
-            if (call > Calls / 2 && random.Next(10) == 0) bytes = WithUnknownProperty(bytes, $"x{call}", random);
+            if (call > Calls / 3 && random.Next(15) == 0) bytes = WithUnknownProperty(bytes, $"x{call}", random);
             var handler = random.GetItems(type.GetMethods(BindingFlags.Public | BindingFlags.Static), 1)[0];
             var argument = random.Next(100);
             var expected = OutcomeOf(() => RunWithCodecs(type, bytes, Run));
@@ -115,6 +115,7 @@ public sealed class FastPathTests
         var saved = copy.Save();
         if (copy.Original is { Written: not null } written) _paths.Add(written.Plan is not null ? "plain" : "parts");
         if (copy is { Unknown: not null, Original.Written: not null }) _paths.Add("unknown");
+        if (copy.Unknown?.Copied is not null) _paths.Add("elements");
         return new Outcome(reply, ReferenceEquals(saved, bytes) ? null : saved);
     }
 
@@ -131,11 +132,14 @@ public sealed class FastPathTests
         }
     }
 
-    /// <summary>Adds a property to the state or to one of its objects, as a later version of the application does.</summary>
+    /// <summary>Adds a property to the state, to one of its objects or to all of them, as a later version of the application does.</summary>
     static ByteString WithUnknownProperty(ByteString bytes, string name, Random random)
     {
         var json = bytes.ToStringUtf8();
-        var members = Regex.Matches(json, random.Next(2) == 0 ? "\"Total\"" : "\"(Sku|Title|Cents)\"", RegexOptions.NonBacktracking);
+        var pattern = new Regex(random.Next(3) == 0 ? "\"Total\"" : "\"(Sku|Title|Cents|Buyer)\"");
+        if (random.Next(2) == 0) return ByteString.CopyFromUtf8(pattern.Replace(json, member => $"\"{name}\":[{member.Index}],{member}"));
+
+        var members = pattern.Matches(json);
         return ByteString.CopyFromUtf8(json.Insert(members[random.Next(members.Count)].Index, $"\"{name}\":1,"));
     }
 

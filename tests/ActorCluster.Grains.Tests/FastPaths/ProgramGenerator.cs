@@ -12,6 +12,9 @@ sealed class ProgramGenerator(Random random)
         public sealed class Refund : Payment { public Line Line { get; set; } }
         public sealed class Card : Payment { public int Doubled => 2 * Cents; }
         public sealed class Node { public Node Next { get; set; } public List<Job> Jobs { get; } = []; }
+        public record struct Price(int Cents, string Currency);
+        public sealed record Order(string Buyer, Line First, List<Line> More) { public int Units => More.Count; public Line Gift { get; set; } }
+        public sealed record Offer(string Sku, Price Price, Payment Paid);
         public sealed record Summary(int Count, Job Job);
         public sealed record Tagged(Code Code, Uri Link, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] decimal Fee);
         [JsonConverter(typeof(CodeConverter))] public readonly record struct Code(int Number);
@@ -46,6 +49,26 @@ sealed class ProgramGenerator(Random random)
         ["public Payment Paid;", "s.Paid = new Refund { Line = s.Lines[0] with { } }", "s.Paid = new Card { Cents = n }", "s.Paid = new()"],
         ["public Node Chain = new();", "s.Chain = new Node { Next = s.Chain.Next, Jobs = { new() } }", "s.Chain.Next = n < 50 ? s.Chain : new()"],
         ["[JsonIgnore] public bool IsDirty; public int Units => Lines.Sum(line => line.Count);", "s.IsDirty = true", "s.IsDirty", "s.Units"],
+        [
+            "public List<Order> Orders = [new(\"a\", Line.Of(1), [Line.Of(2)]), new(\"b\", Line.Of(1), [Line.Of(3), Line.Of(4)])];",
+            "s.Orders[n % 2] = s.Orders[0] with { First = Line.Of(n), More = [Line.Of(n)], Gift = null }", "s.Orders[n % 2].Gift = Line.Of(1)",
+            "s.Orders[n % 2].More[0] = s.Lines[0] with { Count = n }", "s.Lines[0] = s.Orders[n % 2].First with { }",
+            "(s.Orders[0].Gift, s.Orders[1].Gift) = (s.Orders[1].Gift, s.Orders[0].Gift)", "s.Orders[n % 2] = s.Orders[n % 2] with { Buyer = \"c\" }",
+        ],
+        [
+            "public Dictionary<int, List<Line>> Bins = new() { [0] = [Line.Of(1)], [1] = [Line.Of(2), Line.Of(3)] };",
+            "s.Bins[n % 2] = [Line.Of(n)]", "s.Bins[n % 2][^1] = Line.Of(n)", "(s.Bins[0], s.Bins[1]) = (s.Bins[1], s.Bins[0])",
+        ],
+        [
+            "public string Kept = \"a\"; public List<string> Names = [\"b\"];", "s.Kept = s.Lines[0].Sku", "s.Names[0] = s.Lines[^1].Sku",
+            "s.Lines = [.. s.Lines, new(n < 50 ? s.Kept : s.Names[0], n)]", "s.Jobs[0].Title = s.Jobs[1].Title",
+            "s.Jobs[n % 2] = new Job { Title = s.Jobs[0].Title }",
+        ],
+        [
+            "public Offer[] Offers = [new(\"a\", new(1, \"EUR\"), null), new(\"b\", default, new())];", "s.Offers = [s.Offers[1], s.Offers[0]]",
+            "s.Offers[n % 2] = s.Offers[n % 2] with { Price = new(n, \"USD\") }",
+            "s.Offers[0] = s.Offers[0] with { Paid = n < 50 ? new Refund { Line = s.Lines[0] with { } } : new Payment() }",
+        ],
         ["public double Next => ++Jobs[0].Score;", "s.Next"],
         ["public List<int> Sorted { get; set { value.Sort(); field = value; } } = [2, 3];", "s.Sorted = [n, 50]", "s.Sorted[0] = n"],
         ["public List<Tagged> Tagged = [];", "s.Tagged = [.. s.Tagged.TakeLast(3), new(new(n), new($\"urn:a:{n}\"), n % 3 * (n < 50 ? 1 : 1.0m))]"],

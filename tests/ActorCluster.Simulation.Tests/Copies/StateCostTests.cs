@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Grains;
 using ActorCluster.Simulation.Tests.Rules;
@@ -15,6 +16,8 @@ public interface IReceipts : IGrain
 }
 
 public sealed record Receipt(Guid Id, string Sku, int Quantity);
+
+public sealed record LaterReceipt(Guid Id, string Sku, int Quantity, int Later);
 
 public sealed record CheckedReceipt(Guid Id, string Sku, int Quantity)
 {
@@ -151,6 +154,22 @@ public sealed class StateCostTests : RuleTest
     public void Replacing_one_of_a_thousand_records_stays_within_its_budget() =>
         Run(AddKinds, async () => Assert.InRange((await BytesOfAsync("receipts", records: 1_000)).Write, 0, 200_000));
 
+    [Theory]
+    [InlineData(30)]
+    [InlineData(1_000)]
+    public void Records_that_all_have_an_unknown_property_are_not_parsed_again(int records) => Run(AddKinds, async () =>
+    {
+        var stored = Enumerable.Range(0, records).Select(number => new { Id = Guid.Empty, Sku = "sku-1234", Quantity = -number, Later = 1 });
+        var json = JsonSerializer.Serialize(new { Receipts = stored });
+        await Cluster.Run.Client(0).Repair.ReplaceStateAsync("rolled-back", "a", json, ifVersion: null, allowUnknown: true);
+
+        var declared = await BytesOfAsync("later", records);
+        var unknown = await BytesOfAsync("rolled-back", records);
+
+        Assert.InRange(unknown.Write, 0, 1.5 * declared.Write);
+        Assert.InRange(unknown.Read, 0, 1.3 * declared.Read);
+    });
+
     static GrainKinds AddKinds(GrainKinds kinds) => kinds
         .Add("receipts", () => new ReceiptsGrain<ReceiptsState<Receipt>, Receipt>(NewReceipt))
         .Add("ignored", () => new ReceiptsGrain<StateWithIgnored, Receipt>(NewReceipt))
@@ -162,6 +181,8 @@ public sealed class StateCostTests : RuleTest
         .Add("nan", () => new ReceiptsGrain<StateWithNaN, Receipt>(NewReceipt))
         .Add("shared", () => new ReceiptsGrain<StateWithShared, Receipt>(NewReceipt))
         .Add("unknown", () => new ReceiptsGrain<ReceiptsState<Receipt>, Receipt>(NewReceipt))
+        .Add("rolled-back", () => new ReceiptsGrain<ReceiptsState<Receipt>, Receipt>(NewReceipt))
+        .Add("later", () => new ReceiptsGrain<ReceiptsState<LaterReceipt>, LaterReceipt>(number => new(Guid.Empty, "sku-1234", number, 1)))
         .Add("optional", () => new ReceiptsGrain<ReceiptsState<OptionalReceipt>, OptionalReceipt>(number => new(Guid.Empty, "sku-1234", number)))
         .Add("converted", () => new ReceiptsGrain<ReceiptsState<LinkedReceipt>, LinkedReceipt>(number => new(Guid.Empty, new("urn:1234"), number)))
         .Add("checked", () => new ReceiptsGrain<ReceiptsState<CheckedReceipt>, CheckedReceipt>(number => new(Guid.Empty, "sku-1234", number)));

@@ -68,7 +68,7 @@ static class MemberWriter
         ? PublicView.Of(catalog, type, value, ComputedValues.AsDeclared)
         : JsonSerializer.SerializeToUtf8Bytes(value, type, catalog.Options);
 
-    static int DepthOf(byte[] json)
+    public static int DepthOf(byte[] json)
     {
         var tokens = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
         var depth = 0;

@@ -44,7 +44,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         if (contract.StaticNameOf(value) is { } name) writer.Json.WriteString(Metadata.Instance, name);
         else if (shared > 0) writer.Json.WriteNumber(Metadata.Shared, shared);
         MemberWriter.Write(catalog, writer, contract, value, origin);
-        if (origin?.Unknown is { } unknown) WriteUnknown(writer.Json, unknown);
+        origin?.Unknown?.Write(writer.Json, except: _listed?.TypeDiscriminatorPropertyName);
         writer.EndObject();
     }
 
@@ -143,15 +143,6 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         contract.StaticInstances.Length > 0 && json.TryGetProperty(Metadata.Instance, out var name) ? Named(contract.StaticInstances, name) : [];
 
     static StaticInstance[] Named(StaticInstance[] instances, JsonElement name) => Array.FindAll(instances, one => name.ValueEquals(one.Name));
-
-    void WriteUnknown(Utf8JsonWriter json, List<KeyValuePair<string, byte[]>> properties)
-    {
-        foreach (var (name, value) in properties.Where(property => property.Key != _listed?.TypeDiscriminatorPropertyName))
-        {
-            json.WritePropertyName(name);
-            json.WriteRawValue(value, skipInputValidation: true);
-        }
-    }
 
     void WriteType(Utf8JsonWriter json, Type actual, object? initial, Origin? origin)
     {

@@ -31,7 +31,7 @@ sealed class UnionCodec(CodecCatalog catalog, Type type, FieldInfo held) : Codec
 
         var chosen = CaseOf(content);
         writer.Note(_note, chosen.Name);
-        writer.Write(catalog.For(chosen.Type), content, null, origin?.Named?.GetValueOrDefault(_note));
+        writer.Write(catalog.For(chosen.Type), content, null, origin?.At(_note).Origin);
     }
 
     public override object? Read(GraphReader reader, JsonElement json, object? initial)

@@ -34,7 +34,7 @@ sealed class DictionaryCodec(
             var name = keys.KeyToName(key);
             var originalKey = catalog.Options.DictionaryKeyPolicy is not null && key is string text && text != name ? text : null;
             writer.Json.WritePropertyName(name);
-            writer.WriteElement(Step.Key(name), Values, value, origin?.Named?.GetValueOrDefault(name), originalKey);
+            writer.WriteElement(Step.Key(name), Values, value, writer.Origins?.AtKey(origin, name, value), originalKey);
         }
 
         writer.Json.WriteEndObject();

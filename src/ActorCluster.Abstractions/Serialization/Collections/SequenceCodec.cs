@@ -33,7 +33,7 @@ sealed class SequenceCodec(CodecCatalog catalog, Type type, CollectionFamily fam
 
         var origins = origin is null ? null : writer.Origins!.MatchElements(elements, Element, origin);
         writer.Json.WriteStartArray();
-        for (var i = 0; i < elements.Count; i++) writer.WriteElement(Step.At(i), Element, elements[i], origins?[i]);
+        for (var i = 0; i < elements.Count; i++) writer.WriteElement(Step.At(i), Element, elements[i], origins?.GetValueOrDefault(i));
         writer.Json.WriteEndArray();
     }
 

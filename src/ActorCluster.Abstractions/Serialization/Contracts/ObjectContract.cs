@@ -120,6 +120,13 @@ sealed class ObjectContract
     /// <summary>Gets the immutable instances that the type publishes in static members, as enumeration classes do.</summary>
     public StaticInstance[] StaticInstances { get; }
 
+    /// <summary>Gets the accessors of the stored strings of a class that has a plan.</summary>
+    public (Func<object, object?> Get, Action<object, object?> Set)[] StringFields => field ??=
+    [
+        .. Members.Where(member => member.IsStored && member.Type == typeof(string))
+            .Select(member => (Accessors.Getter(member.Field!), Accessors.Setter(member.Field!))),
+    ];
+
     /// <summary>Returns whether an instance that occurs twice in a value stays one object.</summary>
     public Identity IdentityOf(object instance)
     {

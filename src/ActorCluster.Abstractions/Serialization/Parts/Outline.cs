@@ -8,7 +8,11 @@ namespace ActorCluster.Serialization;
 /// <param name="Plan">The plan that has written it.</param>
 /// <param name="Start">The position of its JSON.</param>
 /// <param name="Length">The length of its JSON.</param>
-readonly record struct PlainPart(object Value, Plan Plan, int Start, int Length);
+readonly record struct PlainPart(object Value, Plan Plan, int Start, int Length)
+{
+    /// <summary>Gets the unknown properties of each of its objects, if it is an element in a value that has any. Otherwise, it is null.</summary>
+    public RawProperties?[]? Unknown { get; init; }
+}
 
 /// <summary>
 /// The JSON of a value, in which each plain part is reduced to its brackets. The codecs read it like the whole JSON, and get copies of those parts.
@@ -42,11 +46,11 @@ sealed class Outline
 
     public PlainPart[] Parts { get; }
 
-    /// <summary>Gets whether the value was written with unknown properties.</summary>
-    public bool HasUnknown { get; init; }
+    /// <summary>Gets the <see cref="UnknownProperties.Types"/> with which the value was written, or null if it had no unknown properties.</summary>
+    public IReadOnlySet<Type>? TypesWithUnknown { get; init; }
 
-    /// <summary>Returns the part for which a value within <see cref="Json"/> stands, or null.</summary>
-    public PlainPart? PartAt(JsonElement json)
+    /// <summary>Returns the index of the part for which a value within <see cref="Json"/> stands, or null.</summary>
+    public int? PartAt(JsonElement json)
     {
         var bytes = JsonMarshal.GetRawUtf8Value(json);
         if (bytes.Length != Brackets || !Json.AsSpan().Overlaps(bytes, out var start)) return null;
@@ -58,6 +62,6 @@ sealed class Outline
             else high = middle;
         }
 
-        return Parts[low].Start == start ? Parts[low] : null;
+        return Parts[low].Start == start ? low : null;
     }
 }

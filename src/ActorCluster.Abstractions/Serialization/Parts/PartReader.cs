@@ -22,9 +22,25 @@ sealed class PartReader(CodecCatalog catalog, Outline? outline, UnknownPropertie
     {
         if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array)) return null;
         if (outline is null) return mayParse ? TryParse(plan, json) : null;
-        if (outline.PartAt(json) is not { } part || part.Plan != plan) return null;
+        if (outline.PartAt(json) is not { } index || outline.Parts[index] is not { Unknown: null } part || part.Plan != plan) return null;
         _copied++;
         return plan.CopyRoot(part.Value);
+    }
+
+    /// <summary>Copies an element of a value that has unknown properties, or returns null if the codecs must read it.</summary>
+    /// <param name="plan">The plan of its location, or null.</param>
+    /// <param name="json">The element.</param>
+    /// <param name="read">Records the copy.</param>
+    public (object Value, bool HasUnknown)? TryCopyElement(Plan? plan, JsonElement json, UnknownProperties read)
+    {
+        if (plan is null || outline?.PartAt(json) is not { } index) return null;
+        if (outline.Parts[index] is not { Unknown: { } properties } part || part.Plan != plan) return null;
+        var copy = plan.CopyRoot(part.Value)!;
+        read.Copied ??= new CopiedElements(catalog, outline);
+        if (!read.Copied.TryAdd(index, copy)) return null;
+
+        _copied++;
+        return (copy, Array.Exists(properties, one => one is not null));
     }
 
     object? TryParse(Plan plan, JsonElement json)

@@ -10,6 +10,7 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
     readonly WrittenJsonCopier _json = new(catalog.Plans.Earlier, records: catalog.Purpose == Purpose.State);
     readonly JsonOutput _output = JsonOutput.Rent(catalog.WriterOptions);
     PooledList<PlainPart> _parts;
+    ElementWriter? _elements;
 
     GraphWriter Writer => field ??= new(catalog, _output.Json, findings, null) { Copier = _json };
 
@@ -18,18 +19,17 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
     /// <param name="plan">The plan of the value's location.</param>
     /// <param name="value">The value.</param>
     /// <param name="start">The position at which its JSON will start.</param>
-    public bool TryWrite(GraphWriter owner, Plan plan, object value, int start)
-    {
-        // Only in the first pass does a plan recognize an enclosing object.
-        if ((findings.IsComplete && findings.HasCycles) || findings.Unknown?.MayConcern(plan) == true) return false;
-        var (objects, json) = (_objects.Progress, _json.Progress);
-        var (seen, computed) = (findings.Objects.Length, findings.Computed?.Count ?? 0);
-        if (Attempt(owner, plan, value, start)) return true;
+    public bool TryWrite(GraphWriter owner, Plan plan, object value, int start) =>
+        findings.Unknown?.MayConcern(plan) != true && TryWrite(owner, plan, value, start, elements: null);
 
-        (_objects.Progress, _json.Progress) = (objects, json);
-        findings.Truncate(seen);
-        findings.Computed?.RemoveRange(computed, findings.Computed.Count - computed);
-        return false;
+    /// <summary>Writes an element of a collection, which may have unknown properties, or returns false if it is not plain.</summary>
+    public bool TryWriteElement(GraphWriter owner, Plan plan, object value, int start)
+    {
+        if (findings.Unknown is { } unknown && !ElementWriter.Supports(plan, unknown)) return false;
+
+        // Only the second pass has origins. The output of the first one is discarded.
+        if (owner.Origins is { } origins) _elements ??= new ElementWriter(catalog, _output, findings, origins.Read);
+        return TryWrite(owner, plan, value, start, _elements);
     }
 
     /// <summary>Returns the result of the last pass, which has written some JSON.</summary>
@@ -40,7 +40,7 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
         var json = unchanged?.Json ?? whole.ToArray();
         return new Encoded(type, value, json, findings)
         {
-            Outline = _parts.Count == 0 ? null : new Outline(whole, _parts.Keep()) { HasUnknown = findings.Unknown is not null },
+            Outline = _parts.Count == 0 ? null : new Outline(whole, _parts.Keep()) { TypesWithUnknown = findings.Unknown?.Types },
             Written = unchanged ?? _json.Complete(catalog.Plans.Options, json),
         };
     }
@@ -48,11 +48,26 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
     public void Dispose()
     {
         _parts.Release();
+        _elements?.Dispose();
         _json.Dispose();
         _output.Dispose();
     }
 
-    bool Attempt(GraphWriter owner, Plan plan, object value, int start)
+    bool TryWrite(GraphWriter owner, Plan plan, object value, int start, ElementWriter? elements)
+    {
+        // Only in the first pass does a plan recognize an enclosing object.
+        if (findings.IsComplete && findings.HasCycles) return false;
+        var (objects, json) = (_objects.Progress, _json.Progress);
+        var (seen, computed) = (findings.Objects.Length, findings.Computed?.Count ?? 0);
+        if (Attempt(owner, plan, value, start, elements)) return true;
+
+        (_objects.Progress, _json.Progress) = (objects, json);
+        findings.Truncate(seen);
+        findings.Computed?.RemoveRange(computed, findings.Computed.Count - computed);
+        return false;
+    }
+
+    bool Attempt(GraphWriter owner, Plan plan, object value, int start, ElementWriter? elements)
     {
         try
         {
@@ -63,16 +78,19 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
                 return true;
             }
 
-            var copy = plan.CopyRoot(value, _objects)!;
-            var getters = Writer.GettersRun;
+            var prepared = elements is null ? new PlainPart(plan.CopyRoot(value, _objects)!, plan, 0, 0) : elements.Prepare(plan, value);
+            if (prepared is not { } part) return false;
+
+            var writer = elements?.Writer ?? Writer;
+            var getters = writer.GettersRun;
             _output.Reset();
-            Writer.Offset = (start, owner.Depth);
-            if (!plan.TryWriteRoot(Writer, copy)) return false;
-            if (Writer.GettersRun > getters && !plan.SameRoot(copy, value)) return false;
+            writer.Offset = (start, owner.Depth);
+            if (!plan.TryWriteRoot(writer, part.Value)) return false;
+            if (writer.GettersRun > getters && !plan.SameRoot(part.Value, value)) return false;
 
             var json = _output.Flush();
             owner.Json.WriteRawValue(json, skipInputValidation: true);
-            _parts.Add(new PlainPart(copy, plan, start, json.Length));
+            _parts.Add(part with { Start = start, Length = json.Length });
             return true;
         }
         catch (Exception e) when (e is not OutOfMemoryException)

@@ -97,8 +97,10 @@ sealed class ObjectPlan<T> : Plan<T>
         if (!IsKeptByConstructor(value)) return false;
         writer.Json.WriteStartObject();
         var start = writer.Position - 1;
+        var unknown = typeof(T).IsValueType ? null : writer.Listed?.UnknownOf(value);
         foreach (var member in _members)
             if (!member.TryWrite(writer, ref value)) return false;
+        if (unknown is not null && !writer.TryWriteUnknown(unknown)) return false;
         writer.Json.WriteEndObject();
         copier?.Record(writer, value, this, start);
         return true;

@@ -12,6 +12,8 @@ namespace ActorCluster.Serialization;
 /// </summary>
 abstract class Plan
 {
+    StrongBox<bool>? _listsItsObjects;
+
     /// <summary>Gets whether nothing in a value can change, so that a copy may share it.</summary>
     public bool IsImmutable { get; protected init; }
 
@@ -26,6 +28,10 @@ abstract class Plan
 
     /// <summary>Gets the declared types of a value and of everything within it, apart from the members that derived classes add.</summary>
     public Type[] Types => field ??= [.. Children.SelectMany(child => child.Types).Append(Type).Distinct()];
+
+    /// <summary>Gets whether every reference in a value is a string, or an object that a walk lists and that no copy shares.</summary>
+    public virtual bool ListsItsObjects => (_listsItsObjects ??=
+        new(IsImmutable == (Type.IsValueType || Type == typeof(string)) && Children.All(child => child.ListsItsObjects))).Value;
 
     /// <summary>Gets the plans of the members or the elements.</summary>
     protected virtual IEnumerable<Plan> Children => [];

@@ -6,6 +6,8 @@ namespace ActorCluster.Serialization;
 sealed class ReferencePlan<T>(ReferenceCodec codec, Plan<string> strings) : Plan<T>
     where T : class
 {
+    public override bool ListsItsObjects => false;
+
     protected override bool SameValue(T value, T plain, WalkFindings walk) =>
         value is IAddressable { Kind.Length: > 0, Identity.Length: > 0 } one && plain is IAddressable other
         && !one.Kind.Contains('/', StringComparison.Ordinal) && one.Kind == other.Kind && one.Identity == other.Identity;

@@ -6,19 +6,21 @@ namespace ActorCluster.Serialization;
 /// Finds the origin of each object that is written, and with it the unknown properties to write. An object that was read keeps its own, wherever it
 /// has moved. A new object inherits those of the object that it was copied from or that it replaces.
 /// </summary>
-/// <param name="unknown">What was read.</param>
-/// <param name="live">The objects that were read, and that the written graph still has.</param>
-sealed class OriginMatcher(UnknownProperties unknown, HashSet<object> live)
+sealed class OriginMatcher(ReadObjects read)
 {
     static readonly string[] KeySuffixes = ["Id", "Key", "Number", "Code", "Index"];
 
     /// <summary>Every occurrence of a shared object must have the same JSON.</summary>
     readonly Dictionary<object, Origin?> _matched = new(ReferenceEqualityComparer.Instance);
 
-    public Origin Root => unknown.Root;
+    public ReadObjects Read => read;
+
+    /// <summary>Returns what was read under a key of a dictionary, unless the value that is now there needs no origin but its own.</summary>
+    public Origin? AtKey(Origin? dictionary, string key, object? value) =>
+        dictionary is null || value is null || read.IsCopied(value) ? null : read.At(dictionary.At(key));
 
     /// <summary>Returns the origin of a collection.</summary>
-    public Origin? Match(object collection, Origin? atLocation) => unknown.Of(collection) ?? atLocation;
+    public Origin? Match(object collection, Origin? atLocation) => read.Of(collection) ?? atLocation;
 
     /// <summary>Returns the origin of an object, or null if it has none.</summary>
     /// <param name="value">The object.</param>
@@ -26,12 +28,12 @@ sealed class OriginMatcher(UnknownProperties unknown, HashSet<object> live)
     /// <param name="atLocation">What was read at the object's location.</param>
     public Origin? Match(object value, ObjectContract contract, Origin? atLocation)
     {
-        if (unknown.Of(value) is { } own) return own;
+        if (read.Of(value) is { } own) return own;
         if (_matched.TryGetValue(value, out var matched)) return matched;
         var members = contract.ValuesOf(value);
         if (atLocation?.Members is null || atLocation.Value?.GetType() != contract.Type) atLocation = null;
         // A "with" expression copies references. Each string that was read is a separate instance, so a shared one identifies the original.
-        var originals = members.Select(unknown.HolderOf).Where(holder => holder?.Value?.GetType() == contract.Type).ToList();
+        var originals = members.Select(read.HolderOf).Where(holder => holder?.Value?.GetType() == contract.Type).ToList();
         return _matched[value] =
             atLocation is not null && originals.Contains(atLocation) ? atLocation
             : originals.Find(original => IsGone(original!)) is { } moved ? moved
@@ -42,31 +44,33 @@ sealed class OriginMatcher(UnknownProperties unknown, HashSet<object> live)
     /// <summary>
     /// Pairs the new elements of a sequence with the elements that have disappeared from it. An index alone does not identify an element.
     /// </summary>
-    public Origin?[] MatchElements(IList elements, Codec codec, Origin sequence)
+    public Dictionary<int, Origin>? MatchElements(IList elements, Codec codec, Origin sequence)
     {
-        var result = new Origin?[elements.Count];
-        if (sequence.Elements is not { } before) return result;
-        var gone = before.Where(IsGone).ToList();
-        var added = Enumerable.Range(0, elements.Count).Where(i => elements[i] is { } element && unknown.Of(element) is null).ToList();
-        if (gone.Count == 0 || added.Count == 0) return result;
+        if (sequence.Elements is not { } before) return null;
+        var added = Enumerable.Range(0, elements.Count).Where(i => elements[i] is { } element && !read.Contains(element)).ToList();
+        if (added.Count == 0) return null;
+        var gone = before.Where(slot => read.IsGone(slot.Value)).Select(slot => read.At(slot)!).ToList();
+        if (gone.Count == 0) return null;
+
+        var result = new Dictionary<int, Origin>();
         if (codec.Underlying is ObjectCodec objects)
         {
             var members = added.ToDictionary(i => i, i => objects.ContractOf(elements[i]!.GetType()).ValuesOf(elements[i]!));
             gone.RemoveAll(origin => origin.Members is null);
             PairEqual(gone, members, result);
             PairByKey(gone, members, result, StartsWithKey(objects.ContractOf(elements[added[0]]!.GetType())));
-            added.RemoveAll(i => result[i] is not null);
+            added.RemoveAll(result.ContainsKey);
             if (gone.Count != 1 || added.Count != 1) return result;
         }
 
         // What remains was assigned in place: one object, or nested collections, whose own elements are paired again.
-        foreach (var i in added.Where(i => before.Count == elements.Count && IsGone(before[i]) && (gone.Count != 1 || gone[0] == before[i])))
-            result[i] = before[i];
+        foreach (var i in added.Where(i => before.Count == elements.Count && read.IsGone(before[i].Value)))
+            if (read.At(before[i]) is { } replaced && (gone.Count != 1 || gone[0] == replaced)) result[i] = replaced;
         return result;
     }
 
     /// <summary>Pairs elements whose members are all equal, such as structs that were not changed.</summary>
-    static void PairEqual(List<Origin> gone, Dictionary<int, object?[]> added, Origin?[] result)
+    static void PairEqual(List<Origin> gone, Dictionary<int, object?[]> added, Dictionary<int, Origin> result)
     {
         var comparer = EqualityComparer<object?[]>.Create(
             (one, other) => one!.SequenceEqual(other!),
@@ -82,7 +86,7 @@ sealed class OriginMatcher(UnknownProperties unknown, HashSet<object> live)
     /// Pairs elements by a member whose values are unique on both sides. That is a member that pairs several elements and leaves none over, or else
     /// the first member, which by convention is the key.
     /// </summary>
-    static void PairByKey(List<Origin> gone, Dictionary<int, object?[]> added, Origin?[] result, bool startsWithKey)
+    static void PairByKey(List<Origin> gone, Dictionary<int, object?[]> added, Dictionary<int, Origin> result, bool startsWithKey)
     {
         var (width, possible) = (gone.Count == 0 ? 0 : gone.Max(origin => origin.Members!.Length), Math.Min(gone.Count, added.Count));
         var pairs = Enumerable.Range(0, width).Select(PairsBy).FirstOrDefault(found => found.Count > 1 && found.Count == possible)
@@ -107,11 +111,11 @@ sealed class OriginMatcher(UnknownProperties unknown, HashSet<object> live)
         && (!(first.Type.IsPrimitive || first.Type.IsEnum || first.Type == typeof(decimal))
             || Array.Exists(KeySuffixes, suffix => first.Name.EndsWith(suffix, StringComparison.OrdinalIgnoreCase)));
 
-    static void RemovePaired(List<Origin> gone, Dictionary<int, object?[]> added, Origin?[] result)
+    static void RemovePaired(List<Origin> gone, Dictionary<int, object?[]> added, Dictionary<int, Origin> result)
     {
-        var paired = result.ToHashSet();
+        var paired = result.Values.ToHashSet();
         gone.RemoveAll(paired.Contains);
-        foreach (var index in added.Keys.Where(index => result[index] is not null).ToList()) added.Remove(index);
+        foreach (var index in result.Keys) added.Remove(index);
     }
 
     static int HashOf(object? value) => value?.GetHashCode() ?? 0;
@@ -120,5 +124,5 @@ sealed class OriginMatcher(UnknownProperties unknown, HashSet<object> live)
         .Any(pair => pair.First is { } value && value.Equals(pair.Second) && value is not ""
             && !value.Equals(CodecCatalog.DefaultOf(value.GetType())));
 
-    bool IsGone(Origin origin) => origin.Value is null or ValueType || !live.Contains(origin.Value);
+    bool IsGone(Origin origin) => read.IsGone(origin.Value);
 }

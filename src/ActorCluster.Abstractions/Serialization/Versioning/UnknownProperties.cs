@@ -1,29 +1,5 @@
 namespace ActorCluster.Serialization;
 
-/// <summary>An object or a collection as it was when it was read.</summary>
-sealed class Origin
-{
-    public object? Value { get; set; }
-
-    /// <summary>Gets or sets the names and the JSON of the properties that the object's type does not declare.</summary>
-    public List<KeyValuePair<string, byte[]>>? Unknown { get; set; }
-
-    /// <summary>Gets or sets the values that the object's stored members had. Null: it is not an object.</summary>
-    public object?[]? Members { get; set; }
-
-    /// <summary>Gets the origins of the members of an object, or of the values of a dictionary.</summary>
-    public Dictionary<string, Origin>? Named { get; private set; }
-
-    /// <summary>Gets the origins of the elements of a sequence.</summary>
-    public List<Origin>? Elements { get; private set; }
-
-    public void Add(Step step, Origin child)
-    {
-        if (step.Name is null) (Elements ??= []).Add(child);
-        else (Named ??= new(StringComparer.Ordinal))[step.Name] = child;
-    }
-}
-
 /// <summary>
 /// The properties that another version of the application stored and that this version does not declare, with the origin of every object that may
 /// have or inherit some. It does not change after the document was read.
@@ -39,6 +15,9 @@ sealed class UnknownProperties
 
     /// <summary>Gets the declared types of the values that have unknown properties, and of all values that enclose those.</summary>
     public HashSet<Type> Types { get; init; } = [];
+
+    /// <summary>Gets or sets the elements that were copied from an outline, or null. The methods of this class do not know their objects.</summary>
+    public CopiedElements? Copied { get; set; }
 
     /// <summary>
     /// Returns whether a plan's values need origins, which only the codecs track. Properties pass only between objects of one class, so no other

@@ -97,8 +97,7 @@ sealed class ImportEncoder(GrainKinds kinds, string kind)
         if (origin.Value is not { } value || !seen.Add(origin)) return;
         foreach (var (name, _) in origin.Unknown ?? [])
             Warn($"{TypeNames.Display(value.GetType())} has no property '{name}', so the grain keeps its value but cannot read it");
-        foreach (var (_, member) in origin.Named ?? []) WarnOfUnknown(member, seen);
-        foreach (var element in origin.Elements ?? []) WarnOfUnknown(element, seen);
+        foreach (var child in origin.Children) WarnOfUnknown(child, seen);
     }
 
     void Warn(string text)

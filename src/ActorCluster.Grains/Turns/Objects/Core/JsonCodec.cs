@@ -82,7 +82,7 @@ class JsonCodec(Type type, Type grain) : ValueCodec
         {
             if (!seen.Add(origin)) continue;
             foreach (var property in origin.Unknown ?? []) yield return property.Key;
-            foreach (var child in (origin.Named?.Values.AsEnumerable() ?? []).Concat(origin.Elements ?? [])) pending.Enqueue(child);
+            foreach (var child in origin.Children) pending.Enqueue(child);
         }
     }
 }

@@ -1,0 +1,29 @@
+using System.Text.Json;
+
+namespace ActorCluster.Serialization;
+
+/// <summary>The names and the JSON of the unknown properties of one object.</summary>
+sealed class RawProperties() : List<KeyValuePair<string, byte[]>>(capacity: 1)
+{
+    /// <summary>Gets how deeply their values are nested.</summary>
+    public int Depth
+    {
+        get
+        {
+            var depth = 0;
+            foreach (var (_, value) in this)
+                if (value is [(byte)'{' or (byte)'[', ..]) depth = Math.Max(depth, MemberWriter.DepthOf(value));
+            return depth;
+        }
+    }
+
+    public void Write(Utf8JsonWriter json, string? except = null)
+    {
+        foreach (var (name, value) in this)
+        {
+            if (name == except) continue;
+            json.WritePropertyName(name);
+            json.WriteRawValue(value, skipInputValidation: true);
+        }
+    }
+}
