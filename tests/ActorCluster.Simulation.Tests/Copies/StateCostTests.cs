@@ -166,7 +166,8 @@ public sealed class StateCostTests : RuleTest
         var declared = await BytesOfAsync("later", records);
         var unknown = await BytesOfAsync("rolled-back", records);
 
-        Assert.InRange(unknown.Write, 0, 1.5 * declared.Write);
+        // Each record needs its own strings and a note of its origin, so that a copy of it can inherit the property.
+        Assert.InRange(unknown.Write, 0, 1.7 * declared.Write);
         Assert.InRange(unknown.Read, 0, 1.3 * declared.Read);
     });
 

@@ -8,10 +8,12 @@ sealed class ElementWriter : IDisposable
 {
     readonly ReadObjects _read;
     readonly ObjectLister _lister;
+    readonly int _maxDepth;
 
     public ElementWriter(CodecCatalog catalog, JsonOutput output, WalkFindings findings, ReadObjects read)
     {
         _read = read;
+        _maxDepth = catalog.MaxDepth;
         _lister = new ObjectLister(findings.Unknown);
         Writer = new GraphWriter(catalog, output.Json, findings, null) { Listed = _lister };
     }
@@ -27,15 +29,26 @@ sealed class ElementWriter : IDisposable
         return plan is { ListsItsObjects: true, IsImmutable: false };
     }
 
-    /// <summary>Returns the part for an element, without its position, or null if the codecs must write it.</summary>
+    /// <summary>Returns the part from which an element was copied, if its JSON is still that of the element.</summary>
+    public PlainPart? FindUnchanged(Plan plan, object element, int depth, out ReadOnlySpan<byte> json)
+    {
+        json = default;
+        if (plan.HasGetters || _read.PartOf(element) is not { } earlier || earlier.Plan != plan) return null;
+        if (!plan.SameObject(element, earlier.Value, WalkFindings.Untracked)) return null;
+
+        // Equal objects may have changed places, and their unknown properties with them.
+        if (UnknownOf(_lister.List(plan, element), earlier.Unknown) != earlier.Unknown) return null;
+
+        // The element may have moved to a deeper location.
+        json = _read.JsonOf(earlier);
+        return depth + json.CountAny("[{"u8) < _maxDepth ? earlier : null;
+    }
+
+    /// <summary>Returns a new part for an element, without its position, or null if the codecs must write it.</summary>
     public PlainPart? Prepare(Plan plan, object element)
     {
-        var earlier = _read.PartOf(element);
-        if (UnknownOf(_lister.List(plan, element), earlier?.Unknown) is not [_, ..] unknown) return null;
-
-        // A computed property could change a copy that the previous outline still has.
-        var isUnchanged = earlier?.Plan == plan && !plan.HasGetters && plan.SameObject(element, earlier.Value.Value, WalkFindings.Untracked);
-        var copy = isUnchanged ? earlier!.Value.Value : plan.CopyRoot(element)!;
+        if (UnknownOf(_lister.List(plan, element), _read.PartOf(element)?.Unknown) is not [_, ..] unknown) return null;
+        var copy = plan.CopyRoot(element)!;
 
         // A walk omits a constant such as Money.Zero, but lists its copy.
         return _lister.List(plan, copy, unknown).Length == unknown.Length ? new PlainPart(copy, plan, 0, 0) { Unknown = unknown } : null;

@@ -22,24 +22,31 @@ sealed class Outline
 {
     const int Brackets = 2;
 
+    readonly byte[] _whole;
+
+    /// <summary>The position of each part in <see cref="Json"/>.</summary>
+    readonly int[] _positions;
+
     /// <param name="whole">The whole JSON.</param>
-    /// <param name="parts">Its parts, in order. The outline takes the array, and gives them their positions in its own JSON.</param>
-    public Outline(ReadOnlySpan<byte> whole, PlainPart[] parts)
+    /// <param name="parts">Its parts, in order.</param>
+    public Outline(byte[] whole, PlainPart[] parts)
     {
+        _whole = whole;
+        _positions = new int[parts.Length];
         Parts = parts;
         Json = new byte[whole.Length - parts.Sum(part => part.Length - Brackets)];
         var read = 0;
         var written = 0;
-        foreach (ref var part in parts.AsSpan())
+        foreach (var (index, part) in parts.Index())
         {
-            var upToBracket = whole[read..(part.Start + 1)];
+            var upToBracket = whole.AsSpan(read..(part.Start + 1));
             upToBracket.CopyTo(Json.AsSpan(written));
             written += upToBracket.Length;
             read = part.Start + part.Length - 1;
-            part = part with { Start = written - 1, Length = Brackets };
+            _positions[index] = written - 1;
         }
 
-        whole[read..].CopyTo(Json.AsSpan(written));
+        whole.AsSpan(read).CopyTo(Json.AsSpan(written));
     }
 
     public byte[] Json { get; }
@@ -54,14 +61,8 @@ sealed class Outline
     {
         var bytes = JsonMarshal.GetRawUtf8Value(json);
         if (bytes.Length != Brackets || !Json.AsSpan().Overlaps(bytes, out var start)) return null;
-        var (low, high) = (0, Parts.Length - 1);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (Parts[middle].Start < start) low = middle + 1;
-            else high = middle;
-        }
-
-        return Parts[low].Start == start ? low : null;
+        return Array.BinarySearch(_positions, start) is >= 0 and var index ? index : null;
     }
+
+    public ReadOnlyMemory<byte> JsonOf(PlainPart part) => _whole.AsMemory(part.Start, part.Length);
 }

@@ -40,7 +40,7 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
         var json = unchanged?.Json ?? whole.ToArray();
         return new Encoded(type, value, json, findings)
         {
-            Outline = _parts.Count == 0 ? null : new Outline(whole, _parts.Keep()) { TypesWithUnknown = findings.Unknown?.Types },
+            Outline = _parts.Count == 0 ? null : new Outline(json, _parts.Keep()) { TypesWithUnknown = findings.Unknown?.Types },
             Written = unchanged ?? _json.Complete(catalog.Plans.Options, json),
         };
     }
@@ -67,6 +67,12 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
         return false;
     }
 
+    void Append(GraphWriter owner, PlainPart part, int start, ReadOnlySpan<byte> json)
+    {
+        owner.Json.WriteRawValue(json, skipInputValidation: true);
+        _parts.Add(part with { Start = start, Length = json.Length });
+    }
+
     bool Attempt(GraphWriter owner, Plan plan, object value, int start, ElementWriter? elements)
     {
         try
@@ -75,6 +81,12 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
             if (findings.NeedsSecondPass && !plan.HasGetters)
             {
                 owner.Json.WriteNullValue();
+                return true;
+            }
+
+            if (elements?.FindUnchanged(plan, value, owner.Depth, out var json) is { } unchanged)
+            {
+                Append(owner, unchanged, start, json);
                 return true;
             }
 
@@ -88,9 +100,7 @@ sealed class PartWriter(CodecCatalog catalog, WalkFindings findings) : IDisposab
             if (!plan.TryWriteRoot(writer, part.Value)) return false;
             if (writer.GettersRun > getters && !plan.SameRoot(part.Value, value)) return false;
 
-            var json = _output.Flush();
-            owner.Json.WriteRawValue(json, skipInputValidation: true);
-            _parts.Add(part with { Start = start, Length = json.Length });
+            Append(owner, part, start, _output.Flush());
             return true;
         }
         catch (Exception e) when (e is not OutOfMemoryException)

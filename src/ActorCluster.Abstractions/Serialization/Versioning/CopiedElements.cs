@@ -15,6 +15,8 @@ sealed class CopiedElements(CodecCatalog catalog, Outline outline)
 
     PooledList<object> _references;
 
+    public Outline Outline => outline;
+
     /// <summary>Gets the objects of each element, followed by the strings that their members had.</summary>
     public ReadOnlySpan<object> References => _references.Items;
 
@@ -52,7 +54,7 @@ sealed class CopiedElements(CodecCatalog catalog, Outline outline)
     public void Expand(PlainPart part, int start, UnknownProperties target)
     {
         using var lister = new ObjectLister();
-        var parsed = Parse(part, lister);
+        var parsed = Parse(part);
         var references = default(PooledList<object>);
         Collect(lister.List(part.Plan, parsed.Value!), ref references, renewsStrings: false);
         var copies = new Dictionary<object, object>(ReferenceEqualityComparer.Instance);
@@ -70,16 +72,9 @@ sealed class CopiedElements(CodecCatalog catalog, Outline outline)
         }
     }
 
-    Origin Parse(PlainPart part, ObjectLister lister)
+    Origin Parse(PlainPart part)
     {
-        // A computed property may change what is written.
-        var value = part.Plan.CopyRoot(part.Value)!;
-        lister.List(part.Plan, value, part.Unknown);
-        using var output = JsonOutput.Rent(catalog.WriterOptions);
-        if (!part.Plan.TryWriteRoot(new GraphWriter(catalog, output.Json, new WalkFindings(), null) { Listed = lister }, value))
-            throw new NotSupportedException($"the constructor of a {TypeNames.Display(part.Plan.Type)} no longer keeps its stored values.");
-
-        using var document = JsonDocument.Parse(output.ToArray(), catalog.DocumentOptions);
+        using var document = JsonDocument.Parse(outline.JsonOf(part), catalog.DocumentOptions);
         var read = new UnknownProperties();
         new GraphReader(catalog, read).ReadRoot(part.Plan.Type, document.RootElement, notes: null);
         return read.Root;

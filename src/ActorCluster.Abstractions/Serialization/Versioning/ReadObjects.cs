@@ -50,6 +50,9 @@ sealed class ReadObjects : IDisposable
     public PlainPart? PartOf(object element) =>
         PositionOf(element) is { } position && _copied!.Locate(position) is var (part, start) && start == position ? part : null;
 
+    /// <summary>Returns the JSON of a result of <see cref="PartOf"/>.</summary>
+    public ReadOnlySpan<byte> JsonOf(PlainPart part) => _copied!.Outline.JsonOf(part).Span;
+
     /// <summary>Gets the unknown properties that an object was read with. Returns false for a new object that may inherit some.</summary>
     public bool TryGetUnknown(object value, out RawProperties? unknown)
     {
