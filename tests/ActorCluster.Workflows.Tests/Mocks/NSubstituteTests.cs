@@ -38,5 +38,13 @@ public sealed class NSubstituteTests
         Assert.Equal(80, await grains.Once("payment-17").Workflow<PurchaseWorkflow>("17").QueryAsync(new Progress()));
     }
 
+    [Fact]
+    public void Reading_the_key_of_a_substitute_names_the_remedy()
+    {
+        var error = Assert.Throws<NotSupportedException>(() => Substitute.For<IBasket>().GetPrimaryKeyString());
+
+        Assert.Contains("If it is a mock, pass the key", error.Message, StringComparison.Ordinal);
+    }
+
     sealed record Progress : IWorkflowQuery<int>;
 }
