@@ -76,15 +76,35 @@ public sealed class EngineLayerTests
             .Where(path => Path.GetFileNameWithoutExtension(path) != Assembly)
             .Select(path => MetadataReference.CreateFromFile(path));
         var compilation = CSharpCompilation.Create(Assembly, [.. trees, CSharpSyntaxTree.ParseText(ImplicitUsings)], references);
-        return [.. trees.SelectMany(tree => DependenciesOf(compilation.GetSemanticModel(tree))).Distinct()];
+        var declared = trees.SelectMany(tree => NamesIn(tree).Select(name => (name, folder: FolderOf(tree.FilePath))))
+            .Distinct().ToLookup(entry => entry.name, entry => entry.folder, StringComparer.Ordinal);
+        return [.. trees.SelectMany(tree => DependenciesOf(compilation.GetSemanticModel(tree), declared)).Distinct()];
     }
 
-    static IEnumerable<Dependency> DependenciesOf(SemanticModel file) =>
+    /// <summary>Returns the names through which code can first reach a file. Any other member belongs to a type that some code must name.</summary>
+    static IEnumerable<string> NamesIn(SyntaxTree tree) =>
+        from node in tree.GetRoot().DescendantNodes(parent => parent is not (BlockSyntax or ExpressionSyntax))
+        where node is BaseTypeDeclarationSyntax or DelegateDeclarationSyntax || IsReachableWithoutItsType(node)
+        from token in node.ChildTokens()
+        where token.IsKind(SyntaxKind.IdentifierToken)
+        from name in (string[])[token.Text, token.Text.Replace("Attribute", "", StringComparison.Ordinal)]
+        select name;
+
+    static bool IsReachableWithoutItsType(SyntaxNode node) =>
+        node is MethodDeclarationSyntax { ParameterList.Parameters: [{ Modifiers: [{ Text: "this" }, ..] }, ..] }
+        || (node is MemberDeclarationSyntax or VariableDeclaratorSyntax
+            && node.FirstAncestorOrSelf<TypeDeclarationSyntax>()?.Modifiers.Any(SyntaxKind.PartialKeyword) == true);
+
+    /// <summary>Binding is slow, and the use of a lower layer is always allowed.</summary>
+    static bool NeedsBinding(string from, string to) => from != to && LayerOf(to) >= LayerOf(from);
+
+    static IEnumerable<Dependency> DependenciesOf(SemanticModel file, ILookup<string, string> declared) =>
         from name in file.SyntaxTree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
+        let path = file.SyntaxTree.FilePath
+        where name.Parent is ParameterSyntax || declared[name.Identifier.Text].Any(folder => NeedsBinding(FolderOf(path), folder))
         let symbol = file.GetSymbolInfo(name).Symbol
         where symbol is not (null or INamespaceSymbol)
         from declaration in symbol.DeclaringSyntaxReferences
-        let path = file.SyntaxTree.FilePath
         let dependency = new Dependency(FolderOf(path), FolderOf(declaration.SyntaxTree.FilePath), $"{path} uses {symbol.Name}")
         where dependency.From != dependency.To
         select dependency;
