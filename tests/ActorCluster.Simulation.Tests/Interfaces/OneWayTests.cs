@@ -97,5 +97,6 @@ public sealed class OneWayTests : IDisposable
             Assert.NotEmpty(cluster.State<List<string>>("bell", "a"));
             Assert.Distinct(cluster.State<List<string>>("bell", "a"));
         },
-        seeds: 3);
+        seeds: 3,
+        new GrainSimulationOptions { RecordsCrashes = true });
 }

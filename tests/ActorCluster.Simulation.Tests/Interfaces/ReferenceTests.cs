@@ -59,5 +59,6 @@ public sealed class ReferenceTests
             await robot.Hear("four"); // This would conflict if the reference had inherited the idempotency key.
             Assert.Equal(["one", "two", "three", "four"], await robot.Heard());
         },
-        seeds: 3);
+        seeds: 3,
+        new GrainSimulationOptions { RecordsCrashes = true });
 }
