@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Tables;
@@ -24,6 +25,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     const int MaxHints = 3;
 
     readonly ConcurrentDictionary<uint, PartitionSession> _sessions = new();
+    readonly DirectRoutes _direct = new(time);
     int _inFlight;
 
     /// <summary>Gets the number of calls in flight.</summary>
@@ -176,6 +178,8 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                     if (ct.IsCancellationRequested) return (null, DeadlineFailure(null, mayHaveHappened: false));
                     var first = Send(request, partition, session?.Reference(ticket), request.EarlierAttempts, mayHaveHappened: false, ct);
                     var response = await first.Response.ConfigureAwait(false);
+                    if (session is not null && request.IsGrainCall && response.Message?.GrainReply is { DirectAddress: [_, ..] host })
+                        _direct.Learn(first.Call!, host, session.LastSequence(ticket));
                     if (first.To is not null && ResultOf(response) is (var result, null)) return (result, null);
 
                     first = first with { Response = new(response) };
@@ -244,7 +248,14 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         // Subscribe before the attempt, because a leader that is discovered during the attempt may be too late for it.
         var heard = leaders.HearAsync(partition);
         if (leaders.Whom(partition, request.Effect == Effect.None, attempt) is not { } to) return new(heard, null, default);
-        return new(heard, to, links.AskAsync(to, Attempt(request, session, mayHaveHappened), request.AttemptTimeout ?? options.AttemptTimeout, ct));
+        var message = Attempt(request, session, mayHaveHappened);
+        if (attempt == 0 && session is not null && request.IsGrainCall && _direct.Find(message.GrainRequest) is { } host)
+        {
+            to = host;
+            message.GrainRequest.IsDirect = true;
+        }
+
+        return new(heard, to, links.AskAsync(to, message, request.AttemptTimeout ?? options.AttemptTimeout, ct)) { Call = message.GrainRequest };
     }
 
     /// <summary>Handles a failed first attempt, and sends further ones until there is a response or the deadline passes.</summary>
@@ -301,6 +312,12 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             if (!mayHaveHappened && request.AcceptedBy.IsCancellationRequested) break;
             // A split has moved the key to another partition. The callers' sessions were copied, so the sequence number is valid there too.
             if (request.Partition is null && failure.HasPartition) partition = failure.Partition;
+            if (attempt == 0 && first.Call is { IsDirect: true } direct)
+            {
+                if (!ct.IsCancellationRequested) NoteDirectFailure(direct, to!, failure, hasResponded: answer is not null);
+                continue;
+            }
+
             if (to is not null && RetryRules.IsWrongTarget(failure.Code)) leaders.Refused(partition, to, failure);
             if (isWrongPartition && !failure.HasPartition
                 && await leaders.FindAsync(request.Key, ct).ConfigureAwait(false) is { Failure: null } found)
@@ -310,15 +327,24 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             pause = await PauseAsync(pause, heard, ct).ConfigureAwait(false);
         }
 
-        if (unanswered is not null && request.CanceledBy.IsCancellationRequested) Cancel(unanswered, request.Build(session?.Reference(ticket)));
+        if (unanswered is not null && request.CanceledBy.IsCancellationRequested)
+            Cancel(unanswered, unanswered == first.To && first.Call is { IsDirect: true }, request.Build(session?.Reference(ticket)));
         return (null, DeadlineFailure(last, mayHaveHappened), mayHaveHappened);
     }
 
-    /// <summary>The caller does not wait for the response. If the cancellation is lost, the call ends at its deadline.</summary>
-    void Cancel(string node, LinkMessage attempt)
+    /// <summary>A member that is silent, or that gets no confirmation from a leader, would also delay the calls of its other grains.</summary>
+    void NoteDirectFailure(CallGrain call, string host, Failure failure, bool hasResponded)
     {
-        if (CallCancellation.Of(attempt) is { } cancellation)
-            _ = links.AskAsync(node, cancellation, options.AttemptTimeout, CancellationToken.None).AsTask();
+        if (!hasResponded || failure.Code == ErrorCode.NoQuorum) _direct.Avoid(host);
+        if (RetryRules.IsWrongTarget(failure.Code)) _direct.Forget(call);
+    }
+
+    /// <summary>The caller does not wait for the response. If the cancellation is lost, the call ends at its deadline.</summary>
+    void Cancel(string node, bool isDirect, LinkMessage attempt)
+    {
+        if (CallCancellation.Of(attempt) is not { } cancellation) return;
+        cancellation.GrainRequest.IsDirect = isDirect;
+        _ = links.AskAsync(node, cancellation, options.AttemptTimeout, CancellationToken.None).AsTask();
     }
 
     /// <summary>Runs requests that are part of another request, so they do not count toward the in-flight limit.</summary>
@@ -345,7 +371,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     }
 
     /// <summary>An earlier attempt may have written, including what this one has found as the replies of an earlier run.</summary>
-    static void NoteEarlierAttempt(Protocol.Grains.GrainReply reply)
+    static void NoteEarlierAttempt(GrainReply reply)
     {
         // The first reply to a read is no sign of an effect.
         if (reply is { WroteNothing: false, Nested: { WasReplayed: true, IsRecorded: false } nested }) nested.Wrote = true;
@@ -418,5 +444,9 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <param name="Heard">Completes when another leader is discovered.</param>
     /// <param name="To">The node, or null if nothing was sent.</param>
     /// <param name="Response">The node's response.</param>
-    readonly record struct SentAttempt(Task Heard, string? To, ValueTask<LinkAnswer> Response);
+    readonly record struct SentAttempt(Task Heard, string? To, ValueTask<LinkAnswer> Response)
+    {
+        /// <summary>Gets the grain call that was sent, or null.</summary>
+        public CallGrain? Call { get; init; }
+    }
 }

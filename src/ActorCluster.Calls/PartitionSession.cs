@@ -66,6 +66,12 @@ sealed class PartitionSession(int window, Func<string, Task<(ulong Id, Failure? 
         lock (_gate) return ticket.Session.Reference(ticket.Sequence);
     }
 
+    /// <summary>Returns the last sequence number that the ticket's session has assigned.</summary>
+    public ulong LastSequence(SessionTicket ticket)
+    {
+        lock (_gate) return ticket.Session.Next - 1;
+    }
+
     /// <summary>Ends a request after its response has arrived or its caller has stopped waiting.</summary>
     public void End(SessionTicket ticket)
     {

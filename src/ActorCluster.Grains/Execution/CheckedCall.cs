@@ -41,7 +41,7 @@ abstract class CheckedCall(GrainCall call) : IIgnoreDeadLetterLogging
     }
 }
 
-/// <summary>A call that a pool passes to one of its workers, or that a partition's leader has sent to a placed grain.</summary>
+/// <summary>A call that a pool passes to one of its workers, or that a partition's leader has sent or confirmed for a placed grain.</summary>
 sealed class ForwardedCall(GrainCall call, IReplyReceiver? reply = null) : CheckedCall(call)
 {
     public override IReplyReceiver? Reply => reply;

@@ -36,7 +36,7 @@ sealed class GrainHosting
         Placed = new PlacedGrainService(system, node, Directory, new GuestService(system, node, Guests));
         var mover = new GrainMover(system, node, kinds, hosts, Directory, pins);
         var workers = new LocalWorkers(system, node, kinds, execution, _factory);
-        var router = new CallRouter(system, node, execution.CallLog, hosts, Directory, Losses, _finder, lookup, mover, workers);
+        var router = new CallRouter(system, node, execution.CallLog, hosts, Directory, Losses, _finder, lookup, mover, workers, Guests);
         var records = new PartitionRecords(node.State, keyspace, node.Deadlines);
         Calls = new GrainService(
             system, node, hosts, Directory, _finder, mover, router, records, workers,

@@ -61,7 +61,8 @@ public sealed class SurvivorTests
             await match.Move();
             requests.Clear();
 
-            Assert.Equal(3, (await match.Move()).Moves);
+            // A new client knows only the leader.
+            Assert.Equal(3, (await cluster.Client(1).Match("a").Move()).Moves);
             Assert.NotNull(Assert.Single(requests.OfType<PlacedGrain>()).Call);
         }, Calm with { Tamper = (request, _) => requests.Add(request.PlacedGrain) });
     }

@@ -13,4 +13,7 @@ sealed class GuestIndex
 
     /// <summary>Gets the actors of the in-memory grains that a later leader has adopted, by the ID that this leader uses.</summary>
     public ConcurrentDictionary<string, PID> Adopted { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Gets the in-memory grains that have a leader.</summary>
+    public ConcurrentDictionary<(string Kind, string Identity), DirectGuest> Direct { get; } = new();
 }

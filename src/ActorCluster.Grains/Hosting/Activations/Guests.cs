@@ -94,11 +94,11 @@ sealed class Guests
         var leader = _attachments.OfLeader(request.Leader);
         var log = new RemoteGrainLog(_execution, leader, id);
         Detach(guest);
-        Attach(guest, leader, id, log);
         guest.Epoch = epoch;
-        _orphans.Remove(guest);
         _context.Send(guest.Pid, new Adopted(id, epoch, log));
         _index.Adopted[id] = guest.Pid;
+        Attach(guest, leader, id, log);
+        _orphans.Remove(guest);
         return new PlacedReply();
     }
 
@@ -259,6 +259,8 @@ sealed class Guests
         var lost = new Unload(id, DeactivationReason.LeadershipLost, $"its partition's leader at {leader.Address} was lost");
         guest.Leader = new GuestLeader(leader, id, log, leader.Lost.UnsafeRegister(_ => root.Send(self, lost), null));
         guest.ConfirmedMs = _node.NowMs;
+        if (guest.Activation is { Survives: true } survivor)
+            _index.Direct[(survivor.Kind, survivor.Identity)] = new DirectGuest(guest.Pid, guest.Leader);
     }
 
     void Detach(Guest guest)
@@ -266,6 +268,7 @@ sealed class Guests
         if (guest.Leader is not { } leader) return;
         leader.Loss.Unregister();
         _index.Adopted.TryRemove(leader.Id, out _);
+        _index.Direct.TryRemove((guest.Activation.Kind, guest.Activation.Identity), out _);
     }
 
     void Orphan(Guest guest)

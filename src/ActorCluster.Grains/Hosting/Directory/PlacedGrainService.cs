@@ -1,5 +1,6 @@
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
+using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -16,6 +17,7 @@ namespace ActorCluster.Grains.Hosting;
 /// </summary>
 sealed class PlacedGrainService(ActorSystem system, NodeContext node, DirectoryIndex directory, GuestService guests)
 {
+    readonly RequestDispatcher _dispatcher = new(node.State, node.Deadlines);
     readonly Func<string, uint> _rootOf = identity => node.State.Map!.Find(identity).Root;
 
     public void Serve(LinkHandlers handlers) => handlers.Answer(
@@ -39,6 +41,7 @@ sealed class PlacedGrainService(ActorSystem system, NodeContext node, DirectoryI
     {
         var request = message.PlacedGrain;
         var deadline = node.Deadlines.After(TimeSpan.FromMilliseconds(message.TimeLeftMs));
+        if (request.WhatCase == What.Confirm && from.IsNode) return ConfirmAsync(request.Confirm, deadline);
         if (request.WhatCase is not (What.Commit or What.Look or What.ReadRows or What.Ended))
         {
             return from.IsNode
@@ -87,6 +90,39 @@ sealed class PlacedGrainService(ActorSystem system, NodeContext node, DirectoryI
         var (read, failure) = await placed.Log.ReadVersionAsync(look.Session, look.Hash, deadline);
         return new PlacedReply { Applied = read.Stored, Version = read.Version, Failure = failure };
     }
+
+    /// <summary>All reads start before the first is awaited, so that they share one round trip.</summary>
+    async ValueTask<PlacedReply> ConfirmAsync(ConfirmGuests request, CancellationToken deadline)
+    {
+        var reply = new PlacedReply();
+        foreach (var confirmation in request.Ids.Select(id => ConfirmAsync(id, deadline)).ToArray())
+        {
+            var version = await confirmation.ConfigureAwait(false);
+            reply.AreCurrent.Add(version is not null);
+            reply.Versions.Add(version ?? 0);
+        }
+
+        return reply;
+    }
+
+    /// <summary>Returns the version of a grain if a majority confirms that an activation is still its only one, and otherwise null.</summary>
+    async Task<ulong?> ConfirmAsync(string id, CancellationToken deadline)
+    {
+        if (directory.Placed.GetValueOrDefault(id)?.Activation is not { } activation || ReplicaOf(activation) is not { } replica) return null;
+        activation.Used(node.NowMs);
+        var (version, failure) =
+            await EarlyConfirmation.StartAsync(replica, activation.Kind, activation.Identity, continuesInline: true, deadline).ConfigureAwait(false);
+
+        // The confirmation may belong to a later term.
+        return failure is null && ReplicaOf(activation) is not null ? version : null;
+    }
+
+    /// <summary>Returns the partition's replica if a call through this node would now reach an activation.</summary>
+    PartitionReplica? ReplicaOf(Activation activation) =>
+        _dispatcher.Admit(RequestTarget.OfKey(activation.Identity)) is { IsRejected: false } admission
+        && directory.Find(activation.Kind, activation.Identity, admission.Term) == activation
+            ? admission.Replica
+            : null;
 
     PlacedReply End(PlacedGrain request)
     {

@@ -148,6 +148,10 @@ sealed class ReplicatedActivator(
         activation.PlacedOn = member.Name;
         if (catalog.Of(member)?.Build is { } build && build != catalog.Own.Build) activation.PlacedVersion = build.Manifest.Version;
         if (activation.Survives) survivors.Placed(activation, member);
+
+        // Callers cannot reach an application node, and only the leader can count all calls against MaxCalls.
+        var takesDirectCalls = activation.Survives && !placed.Host!.IsApplication && hosts.OptionsOf(activation.Kind).MaxCalls is null;
+        if (takesDirectCalls) activation.DirectAddress = member.Address;
         host.Add(activation, runsHere: false);
         var props = PlacedGrainActor.PropsOf(
             placed, reportEnd => new PlacedLink(placed, execution, kinds, hosts, losses, reportEnd), execution.Memory, context.Self);

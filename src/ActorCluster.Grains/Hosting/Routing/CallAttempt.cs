@@ -49,6 +49,12 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
     /// <summary>Gets whether the grain has already moved for this call.</summary>
     public bool HasMoved { get; init; }
 
+    /// <summary>Gets or sets whether it has gone to a guest of this node without passing through the leader.</summary>
+    public bool IsDirect { get; set; }
+
+    /// <summary>Gets or sets the member that takes the caller's next calls directly, or null.</summary>
+    public string? DirectAddress { get; set; }
+
     /// <summary>Gets the counters of its kind, or null if it is not counted.</summary>
     public KindCalls? Calls => _calls;
 
@@ -158,6 +164,7 @@ sealed class CallAttempt(CallRouter router, LinkMessage question, LinkPeer? from
             reply = new GrainReply(reply) { Failure = failure };
         }
 
+        if (DirectAddress is { } host && reply.Failure is null) reply = new GrainReply(reply) { DirectAddress = host };
         if (Records is { } records) reply = NestedReplies.Complete(records, Call.Nested, reply);
         router.Log.Ended(Request, reply.Failure);
         return reply;

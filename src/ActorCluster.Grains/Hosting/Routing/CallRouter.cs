@@ -1,9 +1,11 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
@@ -16,10 +18,11 @@ namespace ActorCluster.Grains.Hosting;
 /// <summary>Passes the attempts of calls to their activations or workers, and handles replies that call for another step. Thread-safe.</summary>
 sealed class CallRouter(
     ActorSystem system, NodeContext node, CallLog log, KindHosts hosts, DirectoryIndex directory, HostLosses losses, GrainFinder finder,
-    ReplicatedIdentityLookup lookup, GrainMover mover, LocalWorkers workers)
+    ReplicatedIdentityLookup lookup, GrainMover mover, LocalWorkers workers, GuestIndex guests)
 {
     readonly RequestDispatcher _dispatcher = new(node.State, node.Deadlines);
     readonly RemoteWorkers _remoteWorkers = new(hosts);
+    readonly ConditionalWeakTable<Attachment, DirectCallQueue> _directCalls = [];
 
     public TimeProvider Time => node.Time;
 
@@ -36,18 +39,21 @@ sealed class CallRouter(
         var request = attempt.Request;
         if (hosts.OptionsOf(request.Kind).IsWorker) return await CallWorkerAsync(attempt, cancellation);
 
+        var isRemote = attempt.From is { } from && from.Address != system.Address;
+        // A handler may run for longer than the request timeout, so only the caller's deadline applies.
+        attempt.Deadline = _dispatcher.Deadline(TimeSpan.FromMilliseconds(attempt.TimeLeftMs));
+        if (request.IsDirect && TryCallGuest(attempt, isRemote)) return null;
+
         // The memory budget is checked at commit, because only the turn's result shows whether the call writes.
         var admission = _dispatcher.Admit(RequestTarget.OfKey(request.Identity));
         if (admission.IsRejected) return Fail(admission.Failure);
         if (attempt.Calls is not null && CheckSession(admission.Replica, request) is { } expired) return Fail(expired);
 
-        var isRemote = attempt.From is { } from && from.Address != system.Address;
-        // A handler may run for longer than the request timeout, so only the caller's deadline applies.
-        attempt.Deadline = _dispatcher.Deadline(TimeSpan.FromMilliseconds(attempt.TimeLeftMs));
         var active = directory.Find(request.Kind, request.Identity, admission.Term);
         if (attempt.Calls is { ConfirmsFirst: true })
         {
-            var (version, unconfirmed) = await EarlyConfirmation.StartAsync(admission.Replica, request, isRemote, attempt.Deadline);
+            var (version, unconfirmed) =
+                await EarlyConfirmation.StartAsync(admission.Replica, request.Kind, request.Identity, isRemote, attempt.Deadline);
             if (unconfirmed is not null) return Fail(unconfirmed);
 
             attempt.ConfirmedVersion = version;
@@ -60,7 +66,8 @@ sealed class CallRouter(
         else if (EarlyConfirmation.IsRemoteRead(request, active, hosts))
         {
             // A write could overtake a read that waited here.
-            attempt.Confirmation = EarlyConfirmation.StartAsync(admission.Replica, request, continuesInline: true, attempt.Deadline).AsTask();
+            attempt.Confirmation =
+                EarlyConfirmation.StartAsync(admission.Replica, request.Kind, request.Identity, continuesInline: true, attempt.Deadline).AsTask();
         }
 
         if (losses.Admit(request, out var claim) is { } suspected) return Fail(suspected);
@@ -75,6 +82,7 @@ sealed class CallRouter(
         attempt.ResumesElsewhere = !isRemote && request.Call.Transaction is null && node.Scheduler.HasThreads;
         if (!isReplicated) return await FollowUpAsync(attempt, await AskAsync(system, attempt.Activation!, request.Call, attempt.Deadline));
 
+        if (active?.DirectAddress is { } host && node.Capability >= Capabilities.DirectCalls) attempt.DirectAddress = host;
         attempt.AwaitReply();
         // The thread of a local caller has that caller's ambient values, which the activation must not capture.
         if (!isRemote || active?.Inbox?.TryReceive(attempt) != true) system.Root.Send(attempt.Activation!, attempt);
@@ -85,12 +93,35 @@ sealed class CallRouter(
     public async ValueTask<GrainReply?> FollowUpAsync(CallAttempt attempt, GrainReply reply)
     {
         if (reply.Failure is not { } failure) return reply;
+        if (attempt.IsDirect)
+        {
+            var needsLeader = failure.NeedsTransaction || GrainMover.LacksCode(failure);
+            return needsLeader ? Fail(Failures.NotExecuted(ErrorCode.NotLeader, failure.Message)) : reply;
+        }
+
         if (!attempt.HasMoved && GrainMover.LacksCode(failure)) return await MoveAsync(attempt, reply);
 
         if (failure.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping)
             await ForgetAsync(attempt.Request, attempt.Activation!);
         return failure.NeedsTransaction ? await RunTransactionAsync(attempt, isRemote: false) : reply;
     }
+
+    /// <summary>Takes a call for an in-memory grain that this node runs for a leader. Returns false if the call needs that leader.</summary>
+    bool TryCallGuest(CallAttempt attempt, bool isRemote)
+    {
+        var request = attempt.Request;
+        if (!guests.Direct.TryGetValue((request.Kind, request.Identity), out var guest) || node.State.Fence is not null) return false;
+        if (!request.Call.IsFirstOrdinaryAttempt || Transactions.Methods.StartsOne(request)) return false;
+
+        attempt.IsDirect = true;
+        attempt.Activation = guest.Pid;
+        attempt.ResumesElsewhere = !isRemote && node.Scheduler.HasThreads;
+        attempt.AwaitReply();
+        _directCalls.GetOrAdd(guest.Leader.Attachment, static (leader, router) => router.NewQueue(leader), this).Add(guest, attempt);
+        return true;
+    }
+
+    DirectCallQueue NewQueue(Attachment leader) => new(system, node, leader);
 
     /// <summary>The transaction makes its own attempts of the call.</summary>
     ValueTask<GrainReply> RunTransactionAsync(CallAttempt attempt, bool isRemote)

@@ -54,6 +54,9 @@ public sealed class Activation(string kind, string identity, uint partition, Epo
     /// <summary>The version of the application on the node of a remote activation, if it is known to differ from this node's.</summary>
     internal string? PlacedVersion { get; set; }
 
+    /// <summary>The address of the member that runs a remote in-memory grain and takes its calls directly, or null.</summary>
+    internal string? DirectAddress { get; set; }
+
     /// <summary>Whether it is an in-memory grain that continues when its partition gets another leader, splits or merges.</summary>
     internal bool Survives { get; set; }
 

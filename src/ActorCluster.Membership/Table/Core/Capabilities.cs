@@ -118,6 +118,9 @@ public static class Capabilities
     /// <summary>The level from which a partition rejects a handler's call that differs from the committed call of an earlier run.</summary>
     public const uint ComparedCalls = 9;
 
+    /// <summary>The level from which a member takes calls for the in-memory grains that it runs for another leader.</summary>
+    public const uint DirectCalls = 9;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

@@ -21,14 +21,14 @@ static class EarlyConfirmation
         && !hosts.IsInMemory(request.Kind);
 
     public static ValueTask<(ulong Version, Failure? Failure)> StartAsync(
-        PartitionReplica replica, CallGrain request, bool continuesInline, CancellationToken deadline) =>
-        replica.ReadSharedAsync(request.Identity, machine => VersionIn(machine, request), continuesInline, deadline);
+        PartitionReplica replica, string kind, string identity, bool continuesInline, CancellationToken deadline) =>
+        replica.ReadSharedAsync(identity, machine => VersionIn(machine, kind, identity), continuesInline, deadline);
 
     /// <summary>A lock may belong to a commit, so it counts as a version that no activation has.</summary>
-    static ulong VersionIn(PartitionStateMachine machine, CallGrain request)
+    static ulong VersionIn(PartitionStateMachine machine, string kind, string identity)
     {
         var part = machine.Part<GrainStatePart>();
-        var key = GrainStatePart.KeyOf(request.Kind, request.Identity);
+        var key = GrainStatePart.KeyOf(kind, identity);
         return part.Locks.Find(key) is null ? part.ConfirmedVersionOf(GrainRows.Of(key)) : ulong.MaxValue;
     }
 }
