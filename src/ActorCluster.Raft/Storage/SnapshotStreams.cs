@@ -7,7 +7,8 @@ namespace ActorCluster.Raft.Storage;
 /// <summary>A stream that writes its data to a snapshot file as checksummed chunks.</summary>
 sealed class SnapshotWriteStream(IStorageFile file, GroupId group, SnapshotMeta meta, int contentStart) : Stream
 {
-    readonly byte[] _chunk = new byte[SnapshotFormat.ChunkHeaderBytes + SnapshotFormat.ChunkBytes];
+    /// <summary>The buffer grows with the content, because a whole chunk is a large object, whose allocation causes full collections.</summary>
+    byte[] _chunk = [];
     int _filled;
     long _chunks;
     long _fileOffset = contentStart;
@@ -32,6 +33,7 @@ sealed class SnapshotWriteStream(IStorageFile file, GroupId group, SnapshotMeta 
         while (!buffer.IsEmpty)
         {
             var part = Math.Min(buffer.Length, SnapshotFormat.ChunkBytes - _filled);
+            Reserve(_filled + part);
             buffer[..part].CopyTo(_chunk.AsSpan(SnapshotFormat.ChunkHeaderBytes + _filled));
             buffer = buffer[part..];
             _filled += part;
@@ -60,6 +62,12 @@ sealed class SnapshotWriteStream(IStorageFile file, GroupId group, SnapshotMeta 
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
+    void Reserve(int contentBytes)
+    {
+        if (SnapshotFormat.ChunkHeaderBytes + contentBytes <= _chunk.Length) return;
+        Array.Resize(ref _chunk, SnapshotFormat.ChunkHeaderBytes + Math.Min(2 * contentBytes, SnapshotFormat.ChunkBytes));
+    }
+
     void WriteChunk()
     {
         var content = _chunk.AsSpan(SnapshotFormat.ChunkHeaderBytes, _filled);
@@ -74,7 +82,7 @@ sealed class SnapshotWriteStream(IStorageFile file, GroupId group, SnapshotMeta 
 /// <summary>A stream that reads the content of a snapshot file. Each chunk is verified before any of its bytes are returned.</summary>
 sealed class SnapshotReadStream(IStorageFile file, string path, GroupId group, SnapshotMeta meta, int contentStart) : Stream
 {
-    readonly byte[] _chunk = new byte[SnapshotFormat.ChunkHeaderBytes + SnapshotFormat.ChunkBytes];
+    readonly byte[] _chunk = new byte[SnapshotFormat.ChunkHeaderBytes + Math.Min(meta.SizeBytes, SnapshotFormat.ChunkBytes)];
     long _loaded = -1;
     long _position;
 

@@ -23,8 +23,9 @@ static class UnsyncedTail
     /// </summary>
     public static void WriteAgain(IStorageFile file, LogPosition durable, LogPosition end)
     {
-        var buffer = new byte[ChunkBytes];
-        for (var offset = durable.Segment == end.Segment ? durable.Offset : LogFormat.SectorBytes; offset < end.Offset;)
+        var start = durable.Segment == end.Segment ? durable.Offset : LogFormat.SectorBytes;
+        var buffer = new byte[Math.Clamp(end.Offset - start, 0, ChunkBytes)];
+        for (var offset = start; offset < end.Offset;)
         {
             var chunk = buffer.AsSpan(0, (int)Math.Min(ChunkBytes, end.Offset - offset));
             if (file.ReadFully(offset, chunk) != chunk.Length)
@@ -42,7 +43,7 @@ static class UnsyncedTail
     public static void Clear(IStorageFile file, long end)
     {
         var last = LastUsed(file, end);
-        var zeros = new byte[ChunkBytes];
+        var zeros = new byte[Math.Clamp(last - end, LogFormat.SectorBytes, ChunkBytes)];
         var mark = zeros.AsSpan(0, LogFormat.SectorBytes);
         BinaryPrimitives.WriteUInt64LittleEndian(mark, ClearedUpTo);
         BinaryPrimitives.WriteInt64LittleEndian(mark[sizeof(ulong)..], last);

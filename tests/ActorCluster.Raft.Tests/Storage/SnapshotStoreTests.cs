@@ -13,6 +13,24 @@ public class SnapshotStoreTests
 
     readonly SimDisk _disk = new(new Xoshiro256(4));
 
+    /// <summary>A node saves and opens a snapshot for each of its partitions, and each large object brings a full collection closer.</summary>
+    [Fact]
+    public void A_small_snapshot_needs_no_buffer_for_a_whole_chunk()
+    {
+        var (store, content) = (new SnapshotStore(_disk, Folder), Content(1_000, seed: 5));
+        BytesOf(Meta(7, 2));
+
+        Assert.InRange(BytesOf(Meta(8, 2)), 0, SnapshotFormat.ChunkBytes / 2);
+
+        long BytesOf(SnapshotMeta meta)
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            using var stream = store.Open(G1, store.Save(G1, meta, output => output.Write(content)));
+            stream.ReadExactly(content);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
