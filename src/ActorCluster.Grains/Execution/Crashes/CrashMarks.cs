@@ -18,18 +18,22 @@ sealed class CrashMarks
     readonly ICrashRecord _record;
 
     /// <summary>The mark that was freed last is used next, so that the marks in use stay within a few cache lines.</summary>
-    readonly Stack<int> _free = new(Enumerable.Range(0, Marks).Reverse());
+    readonly Stack<int> _free = new();
     readonly ConcurrentDictionary<ulong, (int Crashes, int Position)> _suspects = new();
+
+    /// <summary>The first mark that has never been used. The lock of the free marks protects it.</summary>
+    int _firstUnused;
 
     /// <summary>Turns the marks that the previous process has left into counts.</summary>
     public CrashMarks(ICrashRecord record)
     {
         _record = record;
         var counts = new Dictionary<ulong, int>();
-        for (var at = Marks; at < ICrashRecord.Length; at += 2) counts[record[at]] = (int)Math.Min(record[at + 1], byte.MaxValue);
-        var interrupted = Enumerable.Range(0, Marks).Select(at => record[at]).ToHashSet();
-        foreach (var work in interrupted) counts[work] = counts.GetValueOrDefault(work) + 1;
-        counts.Remove(0);
+        for (var at = Marks; at < ICrashRecord.Length; at += 2)
+            if (record[at] is not 0 and var work) counts[work] = (int)Math.Min(record[at + 1], byte.MaxValue);
+        var interrupted = new HashSet<ulong>();
+        for (var at = 0; at < Marks; at++)
+            if (record[at] is not 0 and var work && interrupted.Add(work)) counts[work] = counts.GetValueOrDefault(work) + 1;
 
         Clear();
         var kept = counts.OrderByDescending(count => count.Value).ThenByDescending(count => interrupted.Contains(count.Key)).Take(Counts);
@@ -58,7 +62,11 @@ sealed class CrashMarks
     {
         int mark;
         lock (_free)
-            if (!_free.TryPop(out mark)) return NoMark;
+        {
+            if (_free.Count == 0 && _firstUnused == Marks) return NoMark;
+            mark = _free.Count > 0 ? _free.Pop() : _firstUnused++;
+        }
+
         _record[mark] = work;
         return mark;
     }
