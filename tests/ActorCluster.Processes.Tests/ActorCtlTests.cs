@@ -5,6 +5,7 @@ using ActorCluster.Processes.Tests.Fixture;
 namespace ActorCluster.Processes.Tests;
 
 [Collection(SharedClustersCollection.Name)]
+[Trait(Suite.Name, Suite.Long)]
 public sealed class ActorCtlTests(SharedClusters clusters)
 {
     /// <summary>Values are raw bytes: images, archives and text in any encoding round-trip unchanged.</summary>
