@@ -1,5 +1,4 @@
 using ActorCluster.Grains;
-using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Links;
