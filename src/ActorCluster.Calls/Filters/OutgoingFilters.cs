@@ -40,7 +40,16 @@ public sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
         var call = new OutgoingGrainCall(kind, identity, method, message);
         TReply? reply = default;
         var ended = false;
-        await NextAsync(0);
+        try
+        {
+            await NextAsync(0);
+        }
+        finally
+        {
+            // The filters run in the caller's context. If the call also ended there, an await that ignores contexts would resume on the thread pool.
+            SynchronizationContext.SetSynchronizationContext(null);
+        }
+
         return ended
             ? reply!
             : throw new InvalidOperationException(

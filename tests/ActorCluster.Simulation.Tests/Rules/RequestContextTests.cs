@@ -63,6 +63,25 @@ public sealed class RequestContextTests : RuleTest
         });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_filtered_call_stays_on_the_thread_of_a_simulation(bool isTransaction) =>
+        Run(kinds => kinds.AddFilter((IOutgoingGrainFilter)new Appending()), async () =>
+        {
+            var threads = new HashSet<int> { Environment.CurrentManagedThreadId };
+            var add = Script(async me =>
+            {
+                await me.Probe("b").Add(1).ConfigureAwait(false);
+                threads.Add(Environment.CurrentManagedThreadId);
+            });
+
+            await (isTransaction ? Probe("a").Transactional(add) : Probe("a").Plain(add));
+
+            Assert.Single(threads);
+            Assert.Equal(1, await Probe("b").Balance());
+        });
+
     [Fact]
     public void A_value_beyond_the_limit_is_rejected_and_changes_nothing()
     {
