@@ -174,7 +174,7 @@ sealed class Load : IAsyncDisposable
     }
 
     /// <summary>Slows the workload so that the checker and a busy machine can keep up.</summary>
-    static Task PaceAsync(OperationOutcome outcome) => Task.Delay(outcome == OperationOutcome.Ok ? 5 : 50);
+    static Task PaceAsync(OperationOutcome outcome) => Task.Delay(outcome == OperationOutcome.Ok ? 20 : 50);
 
     static void Record(PendingOperation pending, OperationKind kind, Answer answer)
     {

@@ -23,8 +23,6 @@ sealed class ApplicationProcess : IDisposable
             WorkingDirectory = Path.GetDirectoryName(assembly),
             Environment = { ["Logging__LogLevel__Default"] = "Warning", ["Logging__Console__FormatterName"] = "systemd" },
         };
-        // The process runs too briefly for recompiling hot methods to pay off. The value is hexadecimal: 10 s without new methods.
-        start.Environment["DOTNET_TC_CallCountingDelayMs"] = "2710";
         foreach (var (setting, value) in settings) start.Environment[$"ActorCluster__{setting}"] = value;
         _process = new Process { StartInfo = start };
         _process.OutputDataReceived += (_, line) => Keep(line.Data);
