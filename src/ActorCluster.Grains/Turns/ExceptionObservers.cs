@@ -14,12 +14,16 @@ static class ExceptionObservers
     /// <summary>An <c>async void</c> method rethrows on the thread pool, so there must be none.</summary>
     static bool IsWithinAsyncTasks()
     {
-        var methods = new StackTrace().GetFrames().Select(frame => frame.GetMethod()).OfType<MethodBase>().ToList();
+        var methods = new StackTrace().GetFrames().Select(frame => frame.GetMethod()).OfType<MethodBase>().TakeWhile(IsOfThisFlow).ToList();
         var stateMachines = methods.Select(method => method.DeclaringType).Where(IsStateMachine).ToList();
         var isAsync = stateMachines.Count > 0 || methods.Exists(method => method.MethodImplementationFlags.HasFlag(MethodImplAttributes.Async));
         return isAsync && !stateMachines.SelectMany(type => type!.GetFields(BindingFlags.Instance | BindingFlags.Public))
             .Any(field => field.FieldType == typeof(AsyncVoidMethodBuilder));
     }
+
+    /// <summary>A task or a context resumes code on the stack of unrelated methods, which never get its exceptions.</summary>
+    static bool IsOfThisFlow(MethodBase method) =>
+        method.DeclaringType is not { } type || !(type.IsAssignableTo(typeof(Task)) || type.IsAssignableTo(typeof(SynchronizationContext)));
 
     static bool IsStateMachine(Type? type) => type?.IsAssignableTo(typeof(IAsyncStateMachine)) == true;
 }

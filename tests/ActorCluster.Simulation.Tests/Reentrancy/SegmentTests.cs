@@ -202,4 +202,7 @@ public sealed class SegmentTests : ScriptTest
         ErrorCode.GrainFailed,
         OutcomeKind.NotExecuted,
         "ConfigureAwait(false)");
+
+    [Fact]
+    public void An_unrelated_async_void_method_does_not_hide_that_mistake() => AsyncVoid.Run(Code_outside_the_context_cannot_use_the_state);
 }

@@ -72,6 +72,10 @@ public sealed class BackgroundWorkTests : RuleTest
     });
 
     [Fact]
+    public void An_unrelated_async_void_method_does_not_hide_a_use_of_the_state_outside_a_turn() =>
+        AsyncVoid.Run(Work_changes_the_state_only_in_a_synchronous_turn_that_succeeds);
+
+    [Fact]
     public void A_waiting_read_continues_with_the_commit_that_it_waited_for() => Run(async () =>
     {
         var seen = new List<(bool Holds, int Cents, int Items)>();

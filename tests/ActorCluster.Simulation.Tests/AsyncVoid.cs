@@ -1,0 +1,16 @@
+namespace ActorCluster.Simulation.Tests;
+
+static class AsyncVoid
+{
+    /// <summary>Runs a test outside any task and with an <c>async void</c> method on its stack, as xUnit does without parallelization.</summary>
+    public static void Run(Action test)
+    {
+        Exception? error = null;
+        var thread = new Thread(Start);
+        thread.Start();
+        thread.Join();
+        Assert.Null(error);
+
+        async void Start() => error = await Task.FromResult(Record.Exception(test));
+    }
+}
