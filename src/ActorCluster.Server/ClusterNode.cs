@@ -277,7 +277,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         new("consensus", StartConsensus, _member.StopConsensusAsync),
         new("keys and virtual actors", () => _keyspace.Start(System), () => _keyspace.StopAsync()),
         new("continuous backup", StartBackups, () => _backups?.StopAsync() ?? Task.CompletedTask),
-        new("admin actor", StartAdmin, () => _admin?.Stop()),
+        new("admin actor", StartAdmin, () => _admin?.StopAsync() ?? Task.CompletedTask),
         .. OptionalPackage.InstalledFeatures.SelectMany(feature => feature.Stages(_features)),
     ];
 

@@ -57,6 +57,7 @@ sealed class KeyspaceHost(
     MemoryWatch? _memory;
     ActorSystem? _system;
     PID? _chores;
+    PID? _placement;
     TransactionKeeper? _transactions;
     SplitPlanner? _splits;
     LoadReports? _loads;
@@ -143,6 +144,7 @@ sealed class KeyspaceHost(
         member.Warnings.Watch(_runtime.Deployment.Start(system), _runtime.Deployment.ContestedKinds, _runtime.Applications!.Condition);
         member.Membership.Changed += _runtime.Update;
         var placement = system.Root.SpawnNamed(Props.FromProducer(() => new PlacementActor(PlacementServices())), PlacementActor.ActorName);
+        _placement = placement;
         var settled = LinkMessage.ContentOneofCase.ReplicasSettled;
         member.Links.Handlers.Take(settled, (_, message) => system.Root.Send(placement, message.ReplicasSettled));
         member.Links.Handlers.Take(LinkMessage.ContentOneofCase.PartitionLoads, (_, message) => system.Root.Send(placement, message.PartitionLoads));
@@ -168,6 +170,7 @@ sealed class KeyspaceHost(
         _transactions?.Dispose();
         _splits?.Dispose();
         _loads?.Dispose();
+        if (_placement is { } placement) await _system!.Root.StopAsync(placement);
         if (_chores is { } chores) await _system!.Root.StopAsync(chores);
         await _runtime.StopAsync();
     }

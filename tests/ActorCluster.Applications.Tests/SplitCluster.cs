@@ -7,7 +7,7 @@ using ActorCluster.Testing.Transactions;
 namespace ActorCluster.Applications.Tests;
 
 /// <summary>Storage nodes without grain code, and the application nodes that a test starts.</summary>
-sealed class SplitCluster(InProcessCluster storage) : IAsyncDisposable
+sealed class SplitCluster(InProcessCluster storage, TimeProvider? time = null) : IAsyncDisposable
 {
     public const string Application = "shop";
 
@@ -47,7 +47,7 @@ sealed class SplitCluster(InProcessCluster storage) : IAsyncDisposable
         configure?.Invoke(options);
         var registered = new GrainKinds();
         (kinds ?? AddKinds)(registered);
-        var node = new ClusterNode(options, new ClusterNodeSetup { Kinds = registered });
+        var node = new ClusterNode(options, new ClusterNodeSetup { Kinds = registered, Time = time ?? TimeProvider.System });
         _started.Add(node);
         await node.StartAsync();
         return node;

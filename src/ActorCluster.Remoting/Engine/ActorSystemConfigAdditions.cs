@@ -13,7 +13,9 @@ public static class ActorSystemConfigAdditions
     public static ActorSystemConfig ForActorCluster(this ActorSystemConfig config)
     {
         var (props, root) = (config.ConfigureProps, config.ConfigureRootContext);
-        return config
+
+        // Proto.Actor keeps its shared futures in thread-local storage, which would keep a stopped system in memory forever.
+        return (config with { SharedFutures = false })
             .WithBlockedMemberDuration(TimeSpan.Zero)
             .WithConfigureRootContext(context => new PromptRootContext(root(context)))
             .WithConfigureProps(given => BufferEarlyMessages(props(given).WithStartDeadline(TimeSpan.Zero)))

@@ -27,6 +27,7 @@ sealed class AdminHost(
 {
     NodeMeasures? _measures;
     DeliveryWarnings? _deliveries;
+    Func<Task> _stopDiscovery = () => Task.CompletedTask;
 
     /// <inheritdoc cref="AdminActor.Deployment"/>
     public required Func<CancellationToken, Task<DeploymentReport>> Deployment { get; init; }
@@ -125,7 +126,8 @@ sealed class AdminHost(
             MayNotify = subscriber => gate.MayNotify(subscriber, system.Address),
         });
         system.Root.SpawnNamed(admin, AdminActor.Name);
-        system.Root.SpawnNamed(Props.FromProducer(() => new LeaderDiscoveryActor(state, time)), LeaderDiscoveryActor.Name);
+        var discovery = system.Root.SpawnNamed(Props.FromProducer(() => new LeaderDiscoveryActor(state, time)), LeaderDiscoveryActor.Name);
+        _stopDiscovery = () => system.Root.StopAsync(discovery);
 
         _measures = new NodeMeasures(Groups, group => state.Replica(new GroupId(group))?.Bytes ?? 0, () => member.Warnings!.Active, time);
         new NodeHistory(name, _measures.Events).Follow(system, member.Membership, member.Warnings!);
@@ -135,11 +137,12 @@ sealed class AdminHost(
         Figures = road;
     }
 
-    /// <summary>Stops the timers. The actors stop with the actor system.</summary>
-    public void Stop()
+    /// <summary>Stops the timers. The shutdown of an actor system stops no actor, so an actor's timer would outlive the node.</summary>
+    public Task StopAsync()
     {
         _measures?.Dispose();
         _deliveries?.Dispose();
+        return _stopDiscovery();
     }
 
     ClusterPicture Picture()

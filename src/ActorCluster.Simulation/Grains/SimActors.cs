@@ -19,8 +19,7 @@ static class SimActors
         var steps = new Steps(soon);
         var config = ActorSystemConfig.Setup().WithConfigureProps(Ours).WithConfigureRootContext(context => new SimRoot(context)).ForActorCluster();
         var system = config.ConfigureSystemProps;
-        // Proto.Actor keeps its shared futures in thread-local storage, which would keep every simulated cluster alive.
-        var made = new ActorSystem(config.WithConfigureSystemProps((id, props) => Ours(system(id, props))) with { SharedFutures = false });
+        var made = new ActorSystem(config.WithConfigureSystemProps((id, props) => Ours(system(id, props))));
         made.SetAddress(name, 1);
         return made;
 
