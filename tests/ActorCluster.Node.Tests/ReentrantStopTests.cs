@@ -6,19 +6,34 @@ namespace ActorCluster.Node.Tests;
 
 public sealed class ReentrantStopTests
 {
+    /// <summary>The node waits for a quarter of its ShutdownTimeout, which is a minute in this cluster.</summary>
+    static readonly TimeSpan RestOfCall = TimeSpan.FromSeconds(5);
+
+    readonly JumpingTime _time = new();
+    readonly TaskCompletionSource _committed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly TaskCompletionSource _stopBegan = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     [Fact]
     public async Task G7_A_node_that_stops_lets_a_short_reentrant_call_finish()
     {
-        var committed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var cluster = await InProcessCluster.StartAsync(1, kinds => kinds.Add("twice", () => new TwiceGrain(committed, ended)));
+        await using var cluster = await InProcessCluster.StartAsync(1, kinds => kinds.Add("twice", () => new TwiceGrain(this)), time: _time);
+        var node = cluster.Nodes[0];
         using var patience = new CancellationTokenSource(WaitTimeout);
-        Task call = cluster.Nodes[0].Grains.CallAsync<Empty>("twice", "x", new Empty(), patience.Token);
-        await committed.Task.WaitAsync(WaitTimeout);
+        Task call = node.Grains.CallAsync<Empty>("twice", "x", new Empty(), patience.Token);
+        await _committed.Task.WaitAsync(WaitTimeout);
 
-        // The node waits for its ShutdownTimeout, which is a minute in this cluster.
-        var stopping = cluster.Nodes[0].StopAsync();
-        Assert.True(await ended.Task.WaitAsync(WaitTimeout), "The node did not wait for the call.");
+        var stopping = node.StopAsync();
+        await UntilAsync(() => node.IsStopping);
+        _stopBegan.SetResult();
+
+        // Small steps let a timer that would interrupt the call fire before the call's own.
+        await UntilAsync(() =>
+        {
+            _time.Jump(TimeSpan.FromMilliseconds(200));
+            return _ended.Task.IsCompleted;
+        });
+        Assert.Null(await _ended.Task);
         await stopping;
         await patience.CancelAsync();
         await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -27,17 +42,17 @@ public sealed class ReentrantStopTests
     [Reentrant]
     sealed class TwiceGrain : ReplicatedGrain<CounterState>
     {
-        public TwiceGrain(TaskCompletionSource committed, TaskCompletionSource<bool> ended) => On<Empty>(async (_, ct) =>
+        public TwiceGrain(ReentrantStopTests test) => On<Empty>(async (_, ct) =>
         {
             State.Value++;
             await Task.Delay(1, ct);
-            committed.TrySetResult();
-            var error = await Record.ExceptionAsync(async () =>
+            test._committed.TrySetResult();
+            test._ended.TrySetResult(await Record.ExceptionAsync(async () =>
             {
-                await Task.Delay(2_000, ct);
+                await test._stopBegan.Task.WaitAsync(ct);
+                await Task.Delay(RestOfCall, test._time, ct);
                 State.Value++;
-            });
-            ended.TrySetResult(error is null);
+            }));
         });
     }
 }
