@@ -3,12 +3,13 @@ using ActorCluster.Processes.Tests.Fixture;
 namespace ActorCluster.Processes.Tests;
 
 /// <summary>Two processes never write to one data directory, and never both keep running on copies of one.</summary>
-public sealed class SharedDirectoryTests
+[Collection(SharedClustersCollection.Name)]
+public sealed class SharedDirectoryTests(SharedClusters clusters)
 {
     [Fact]
     public async Task A_second_node_is_rejected_even_if_dotnet_file_locking_is_disabled()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 1, nodes: 1);
+        var cluster = await clusters.GetAsync(16);
         using var second = Second(cluster.Nodes[0], "env", "DOTNET_SYSTEM_IO_DISABLEFILELOCKING=true");
         second.Start();
         Assert.Equal(1, await second.EndAsync());
@@ -18,9 +19,8 @@ public sealed class SharedDirectoryTests
     [PreloadedFact]
     public async Task A_node_does_not_start_on_a_file_system_without_locks()
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 1, nodes: 1);
+        var cluster = await clusters.GetAsync(16);
         using var calls = new PreloadedFsync();
-        cluster.Nodes[0].Kill();
         using var node = Second(cluster.Nodes[0], [.. calls.WithoutLocks]);
         node.Start();
         Assert.Equal(3, await node.EndAsync());
@@ -57,6 +57,7 @@ public sealed class SharedDirectoryTests
         Name = "second",
         Port = Ports.Take(),
         HttpPort = Ports.Take(),
+        ServesOlder = false,
         Within = within,
     });
 }

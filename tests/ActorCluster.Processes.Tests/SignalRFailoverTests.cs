@@ -7,7 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Processes.Tests;
 
-public sealed class SignalRFailoverTests
+[Collection(SharedClustersCollection.Name)]
+public sealed class SignalRFailoverTests(SharedClusters clusters)
 {
     static readonly ActorClusterClientOptions Patient = new() { RequestTimeout = TimeSpan.FromMinutes(1) };
 
@@ -20,9 +21,9 @@ public sealed class SignalRFailoverTests
         KillNodeOfHubAsync((services, seeds) => services.AddActorCluster(
             node => (node.Storage, node.Seeds, node.RequestTimeout) = (false, [.. seeds], Patient.RequestTimeout)));
 
-    static async Task KillNodeOfHubAsync(Action<IServiceCollection, IEnumerable<string>> addCluster)
+    async Task KillNodeOfHubAsync(Action<IServiceCollection, IEnumerable<string>> addCluster)
     {
-        using var cluster = await ProcessCluster.StartAsync(partitions: 2, nodes: 3);
+        var cluster = await clusters.GetAsync(16);
         await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, Patient);
         await using var sender = await HubServer.StartAsync(AddCluster, options => options.ServerTimeout = TimeSpan.FromMinutes(1));
         await using var other = await HubServer.StartAsync(AddCluster);
