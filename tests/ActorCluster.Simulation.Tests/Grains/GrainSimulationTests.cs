@@ -143,7 +143,7 @@ public sealed class GrainSimulationTests
             await Task.Delay(TimeSpan.FromSeconds(3), cluster.Time);
             await cluster.HealAsync();
             Assert.InRange(cluster.State<CounterState>("counter", "reminders").Value, 1, 8);
-        }, seeds: 10);
+        }, seeds: 10, new GrainSimulationOptions { RecordsCrashes = true });
         Assert.InRange(done, 300, 400);
         Assert.True(Anywhere.Away > 20);
         Assert.True(coverage.Counts["grain written by its next activation"] > 0);

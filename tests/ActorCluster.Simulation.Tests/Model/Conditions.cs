@@ -100,6 +100,7 @@ class Failovers(PlantedFault? fault = null) : Conditions
     public override GrainSimulationOptions Apply(GrainSimulationOptions options) => options with
     {
         Grains = options.Grains with { RequestTimeout = RequestTimeout },
+        RecordsCrashes = true,
         TamperCommand = fault?.Tamper(),
     };
 
