@@ -27,8 +27,10 @@ public sealed class StoppedNodeTests
         var parts = await UseClusterAsync(hasApplicationNode, TimeProvider.System);
 
         await UntilAsync(
-            () =>
+            async () =>
             {
+                // Collections in quick succession would stall the nodes of other tests.
+                await Task.Delay(250);
                 GC.Collect();
                 return !parts.Any(part => part.IsAlive);
             },
