@@ -8,6 +8,7 @@ using Microsoft.CodeAnalysis.Diagnostics;
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>The diagnostics for delegates and keys that are passed to the runtime.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class ArgumentAnalyzerTests
 {
     [Theory]

@@ -7,6 +7,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>Compiles grain interfaces together with their generated code.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class DeclarationTests
 {
     [Fact]

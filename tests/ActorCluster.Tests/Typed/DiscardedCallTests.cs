@@ -1,6 +1,7 @@
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>Tests the warning for a grain call whose task is discarded before an await.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class DiscardedCallTests
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>Tests the warning for a grain attribute that the runtime never reads.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class IneffectiveAttributeTests
 {
     const string Declarations = """

@@ -1,6 +1,7 @@
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>A timeout applies to handlers and to lifecycle methods, and is reported anywhere else.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class IneffectiveTimeoutTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>Tests the warnings for changes to the state that no turn commits.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class LostChangeTests
 {
     [Theory]

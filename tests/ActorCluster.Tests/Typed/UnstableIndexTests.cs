@@ -1,6 +1,7 @@
 namespace ActorCluster.Tests.Typed;
 
 /// <summary>Tests the warning for an indexed property whose value can change while the state stays the same.</summary>
+[Trait(Suite.Name, Suite.Long)]
 public sealed class UnstableIndexTests
 {
     [Theory]
