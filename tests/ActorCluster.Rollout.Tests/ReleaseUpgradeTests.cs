@@ -33,15 +33,12 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact(FullSuite.Variable)]
-    public async Task An_a1344b6e_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout()
-    {
-        var operationsPerStep = Environment.GetEnvironmentVariable("ROLLOUTS") is null ? 100 : 200;
-        var result = await UpgradeAsync("a1344b6e", capability: 8, version: 6, operationsPerStep, afterward: KillDuringCheckoutsAsync);
-        AssertServed(result, [.. LoanMethods, "Checkout", "SentCheckout"]);
+    public Task A_c7c562a8_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
+        UpgradeWithCheckoutsAsync("c7c562a8", capability: 9);
 
-        // Both versions give a reentrant call at least a second. Only an unplanned election, on a busy machine, can interrupt one earlier.
-        Assert.InRange(result.Failures.Count(attempt => attempt.FailedAfter < TimeSpan.FromSeconds(1)), 0, 1);
-    }
+    [LongFact("ROLLOUTS")]
+    public Task An_a1344b6e_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
+        UpgradeWithCheckoutsAsync("a1344b6e", capability: 8);
 
     [LongFact("ROLLOUTS")]
     public async Task An_a9154996_cluster_upgrades_node_by_node_also_under_workflows_keyed_topics_and_placed_and_in_memory_grains()
@@ -130,7 +127,17 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(methods.Order(), result.Attempts.Select(attempt => attempt.Method).Distinct().Order());
     }
 
-    /// <summary>Kills nodes until an unstable checkout has run again, which the release would have paid twice.</summary>
+    async Task UpgradeWithCheckoutsAsync(string commit, uint capability)
+    {
+        var operationsPerStep = Environment.GetEnvironmentVariable("ROLLOUTS") is null ? 100 : 200;
+        var result = await UpgradeAsync(commit, capability, version: 6, operationsPerStep, afterward: KillDuringCheckoutsAsync);
+        AssertServed(result, [.. LoanMethods, "Checkout", "SentCheckout"]);
+
+        // Both versions give a reentrant call at least a second. Only an unplanned election, on a busy machine, can interrupt one earlier.
+        Assert.InRange(result.Failures.Count(attempt => attempt.FailedAfter < TimeSpan.FromSeconds(1)), 0, 1);
+    }
+
+    /// <summary>Kills nodes until an unstable checkout has run again, which a1344b6e would have paid twice.</summary>
     async Task KillDuringCheckoutsAsync(ApplicationCluster cluster, string assembly)
     {
         const int MostKills = 9;

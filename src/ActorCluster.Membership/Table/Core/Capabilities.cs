@@ -10,7 +10,9 @@ namespace ActorCluster.Membership;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Capabilities
 {
-    /// <summary>The level of this build. Increment it for every new kind of command and for every new meaning of an existing command.</summary>
+    /// <summary>
+    /// The level of this build. Levels up to 9 are released and closed, so a new kind of command or a new meaning of one needs a higher level.
+    /// </summary>
     public const uint Current = ComparedCalls;
 
     /// <summary>The level that introduced <c>RenewDecision</c>. The first level was 1.</summary>
