@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, background, clusters, cores, packages, processes]
+        part: [lint, background, long, clusters, cores, packages, processes]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -35,7 +35,8 @@ public sealed class CiScriptTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "background cores clusters+packages+processes", 9)]
+    [InlineData("", "background cores clusters+packages+processes long", 12)]
+    [InlineData("long", "long", 3)]
     [InlineData("processes clusters", "clusters+processes", 3)]
     [InlineData("lint", "", 0)]
     public void The_script_runs_each_named_part_once(string arguments, string runs, int passed)
@@ -49,22 +50,16 @@ public sealed class CiScriptTests : IDisposable
     }
 
     [Theory]
-    [InlineData("background", $"{ThreePass}; exit 1", 9)] // one of its test hosts died
-    [InlineData("background", "exit 0", 6)]
-    [InlineData("cores", "exit 0", 6)]
+    [InlineData("background", $"{ThreePass}; exit 1", 12)] // one of its test hosts died
+    [InlineData("background", "exit 0", 9)]
+    [InlineData("cores", "exit 0", 9)]
+    [InlineData("long", "exit 0", 9)]
     public void A_part_that_crashes_or_is_empty_fails_the_script_while_the_others_pass(string part, string behavior, int passed)
     {
         if (OperatingSystem.IsWindows()) return;
         var run = Run($"case \"$*\" in *TestParts={part}*) {behavior};; esac; {ThreePass}", "run");
         Assert.EndsWith($"\n{passed} passed, 1 failed\n", run.Output);
         Assert.Equal(1, run.ExitCode);
-    }
-
-    [Fact]
-    public void The_long_script_runs_the_tests_that_the_other_parts_omit()
-    {
-        if (OperatingSystem.IsWindows()) return;
-        Assert.Matches("ran test .*TestParts=long", Run("echo \"ran $*\"", "long suite").Output);
     }
 
     [Fact]

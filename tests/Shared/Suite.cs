@@ -8,6 +8,6 @@ static class Suite
     /// <summary>The test runs in <c>.ci/run</c>, and not in the quick suite.</summary>
     public const string Full = nameof(Full);
 
-    /// <summary>The test runs in <c>.ci/long</c>, and in neither <c>.ci/run</c> nor the quick suite.</summary>
+    /// <summary>The test runs in the last part of <c>.ci/run</c>, which is named <c>long</c>, and not in the quick suite.</summary>
     public const string Long = nameof(Long);
 }
