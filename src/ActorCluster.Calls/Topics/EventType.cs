@@ -85,6 +85,9 @@ sealed class EventType
         return true;
     }
 
+    /// <summary>Returns whether the publisher has identified exactly this type.</summary>
+    public bool IsPublishedType(ByteString bytes) => HasDiscriminator && EventDiscriminator.In(bytes.Span).SequenceEqual(_discriminator);
+
     /// <exception cref="InvalidDataException">The bytes are not an event of this type.</exception>
     /// <exception cref="NotDeployedException">A property was renamed, so its value would be lost.</exception>
     public object Read(ByteString bytes) => _parser?.ParseFrom(bytes) ?? GrainFormat.Decode(_serializer, Type, bytes) switch

@@ -62,7 +62,7 @@ public static class KeyedTopics
     }
 
     /// <summary>Reads the events of one key in order, each as soon as it is committed, until <paramref name="ct"/> is canceled.</summary>
-    /// <typeparam name="T">The type of the events, or a base type in the same assembly.</typeparam>
+    /// <typeparam name="T">The type of the events, or a base type.</typeparam>
     /// <param name="caller">The grain caller.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="key">The key.</param>

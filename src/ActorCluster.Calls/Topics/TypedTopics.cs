@@ -43,7 +43,7 @@ public static class TypedTopics
         caller.UnsubscribeAsync(topic, IAddressable.Of(grain).Kind, grain.GetPrimaryKeyString(), ct);
 
     /// <summary>Reads a topic's events in order, each as soon as it is committed, until <paramref name="ct"/> is canceled.</summary>
-    /// <typeparam name="T">The type of the events, or a base type in the same assembly.</typeparam>
+    /// <typeparam name="T">The type of the events, or a base type.</typeparam>
     /// <param name="caller">The grain caller.</param>
     /// <param name="topic">The topic's name.</param>
     /// <param name="from">The position of the first event, or 0 for the next event that is published.</param>
@@ -73,10 +73,13 @@ public static class TypedTopics
     /// <param name="found">The event.</param>
     /// <param name="value">The deserialized event.</param>
     /// <param name="caller">The caller of the grain references in the event.</param>
+    /// <exception cref="InvalidDataException">Several types that derive from <typeparamref name="T"/> fit the event.</exception>
     public static bool TryRead<T>(this TopicEvent found, [MaybeNullWhen(false)] out T value, IGrainCaller? caller = null)
     {
         value = default;
-        if (!EventType.AcceptedAs(typeof(T)).TryGetValue(found.MessageType, out var type) || !type.Accepts(found.Message)) return false;
+        var (accepted, ambiguity) = AcceptedEvents.Of(typeof(T)).Choose(found);
+        if (ambiguity is not null) throw new InvalidDataException($"Cannot read event {found.Position}: {ambiguity}");
+        if (accepted is not { Event: var type }) return false;
         value = (T)ReferenceCodec.ReadReply(new GrainFormat<object>(found.MessageType, type.Write, type.Read), found.Message, caller);
         return true;
     }

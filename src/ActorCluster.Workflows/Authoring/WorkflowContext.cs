@@ -90,7 +90,7 @@ public sealed partial class WorkflowContext
     /// Consumes the oldest buffered signal of a type, or waits for one. Of several open waits, the newest gets it. A wait that has
     /// lost a race gets none until the code awaits it again.
     /// </summary>
-    /// <typeparam name="T">The type of the signal, or a base type in the same assembly.</typeparam>
+    /// <typeparam name="T">The type of the signal, or a base type.</typeparam>
     public Task<T> WaitForSignal<T>(CancellationToken? cancellation = null) where T : class =>
         WaitForSignal<T>(Timeout.InfiniteTimeSpan, cancellation)!;
 
@@ -105,7 +105,7 @@ public sealed partial class WorkflowContext
         BeginWait<T>(key: "", Timeout.InfiniteTimeSpan, until, cancellation);
 
     /// <summary>Consumes the oldest signal of a type that was sent with a key, or waits for one, so that each branch gets its own callback.</summary>
-    /// <typeparam name="T">The type of the signal, or a base type in the same assembly.</typeparam>
+    /// <typeparam name="T">The type of the signal, or a base type.</typeparam>
     /// <param name="key">The key, with up to 200 characters. Letter case matters.</param>
     /// <param name="timeout">How long to wait. By default, the wait does not end.</param>
     /// <param name="cancellation">Cancels the wait.</param>

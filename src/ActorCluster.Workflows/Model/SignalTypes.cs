@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows;
 
@@ -49,7 +50,13 @@ static class SignalTypes
     static IEnumerable<Type> ClassesOf(Type awaited)
     {
         var derived = awaited.IsSealed ? [] : awaited.Assembly.GetTypes().Where(awaited.IsAssignableFrom);
-        return derived.Union([awaited]).Where(type => type is { IsAbstract: false, ContainsGenericParameters: false });
+        var primary = derived.Union([awaited]).Where(type => type is { IsAbstract: false, ContainsGenericParameters: false }).ToList();
+        if (awaited.IsSealed || awaited.ContainsGenericParameters || TypeRules.IsFramework(awaited)) return primary;
+
+        // A history has only the signal's name. The awaited type's assembly wins it, and any other ambiguous signal stays in the inbox.
+        var names = primary.Select(NameOf).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var others = new TypeNames(awaited).All().GroupBy(NameOf, StringComparer.OrdinalIgnoreCase);
+        return primary.Concat(others.Where(named => !names.Contains(named.Key) && named.Count() == 1).Select(named => named.First()));
     }
 
     static SignalIdentity IdentityOf(Type type) => Identities.GetOrAdd(type, static type => new SignalIdentity(type));
@@ -65,6 +72,6 @@ static class SignalTypes
 
         return accepted.Count > 0
             ? accepted
-            : throw new InvalidOperationException($"No signal can be a {awaited}, because its assembly has no class of that type.");
+            : throw new InvalidOperationException($"No signal can be a {awaited}, because the application has no class of that type.");
     }
 }

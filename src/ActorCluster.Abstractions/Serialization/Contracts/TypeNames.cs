@@ -6,12 +6,18 @@ namespace ActorCluster.Serialization;
 
 /// <summary>
 /// Names the application types that can occur in place of a declared type, and resolves those names. A name from the input only selects among the
-/// loaded application types that are assignable to the declared type; it never reaches the type loader.
+/// application's own types that are assignable to the declared type; it never reaches the type loader.
 /// </summary>
 sealed class TypeNames(Type declared)
 {
+    /// <summary>Changes whenever the process loads an assembly.</summary>
+    static int _loads;
+
     readonly ConcurrentDictionary<Type, string> _names = new();
     Candidates? _candidates;
+    bool _hasLoadedDependents;
+
+    static TypeNames() => AppDomain.CurrentDomain.AssemblyLoad += static (_, _) => Interlocked.Increment(ref _loads);
 
     /// <summary>Returns a type's name as C# writes it, for messages.</summary>
     public static string Display(Type type) => type.IsGenericType
@@ -44,29 +50,47 @@ sealed class TypeNames(Type declared)
     public Type? Find(string name)
     {
         if (_candidates?.ByFullName[name].ToArray() is [var known]) return known;
-        var assemblies = AppDomain.CurrentDomain.GetAssemblies();
-        if (_candidates is not { } candidates || candidates.Assemblies != assemblies.Length) _candidates = candidates = Scan(assemblies);
+        var candidates = Loaded();
+        if (!candidates.ByFullName.Contains(name)) candidates = Deployed();
         var matches = candidates.ByFullName.Contains(name) ? candidates.ByFullName[name] : candidates.ByShortName[ShortName(name)];
         return matches.ToArray() is [var only] ? only : null;
     }
 
-    Candidates Scan(Assembly[] assemblies)
+    /// <summary>Returns the types that can occur in place of the declared type. It is the same list until the process loads an assembly.</summary>
+    public IReadOnlyList<Type> All() => Deployed().Types;
+
+    /// <summary>Returns whether the full name of an assembly is one of the framework's.</summary>
+    public static bool IsFramework(string? assemblyName) => assemblyName is null
+        || ((string[])["System.", "System,", "Microsoft.AspNetCore", "Microsoft.Extensions.", "Microsoft.CodeAnalysis"])
+        .Any(prefix => assemblyName.StartsWith(prefix, StringComparison.Ordinal));
+
+    Candidates Loaded()
     {
-        var home = declared.Assembly.GetName().Name;
-        var types = assemblies
-            .Where(
-                assembly => !assembly.IsDynamic && (TypeRules.IsFramework(declared) ? !IsFramework(assembly) : DependsOn(assembly, home, assemblies)))
+        var loads = Volatile.Read(ref _loads);
+        return _candidates is { } known && known.Loads == loads ? known : _candidates = Scan(AppDomain.CurrentDomain.GetAssemblies(), loads);
+    }
+
+    Candidates Deployed()
+    {
+        // Every assembly depends on the framework, and loading all of them would cost too much.
+        if (!_hasLoadedDependents && !TypeRules.IsFramework(declared)) DeployedAssemblies.OfProcess.LoadDependentsOf(declared.Assembly);
+        _hasLoadedDependents = true;
+        return Loaded();
+    }
+
+    Candidates Scan(Assembly[] assemblies, int loads)
+    {
+        var own = Array.FindAll(assemblies, assembly => !assembly.IsDynamic && !IsFramework(assembly.FullName));
+        var types = (TypeRules.IsFramework(declared) ? own : WithDependents(declared.Assembly, own))
             .SelectMany(TypesOf)
             .Where(type => !TypeRules.IsFramework(type))
             .Union(LibraryContracts.Covers(declared) ? TypesOf(declared.Assembly) : [])
             .Where(type => !type.IsAbstract)
             .Select(type => type.IsGenericTypeDefinition ? Close(type) : type)
+            .OfType<Type>()
             .Where(declared.IsAssignableFrom)
             .ToArray();
-        return new(
-            assemblies.Length,
-            types.ToLookup(type => FullName(type!), type => type!, StringComparer.Ordinal),
-            types.ToLookup(type => type!.Name, type => type!, StringComparer.Ordinal));
+        return new(loads, types, types.ToLookup(FullName, StringComparer.Ordinal), types.ToLookup(type => type.Name, StringComparer.Ordinal));
     }
 
     /// <summary>Infers the arguments of a generic type from the declared type, as in <c>Ok&lt;T&gt; : Result&lt;T&gt;</c>.</summary>
@@ -88,18 +112,15 @@ sealed class TypeNames(Type declared)
         }
     }
 
-    /// <summary>Returns whether an assembly is the named one, or references it directly or through one other assembly.</summary>
-    static bool DependsOn(Assembly assembly, string? name, Assembly[]? loaded) =>
-        assembly.GetName().Name == name
-            || (!IsFramework(assembly) && Array.Exists(assembly.GetReferencedAssemblies(), reference => reference.Name == name
-            || (loaded is not null && !IsFramework(reference.Name)
-                && Array.Exists(loaded, other => other.FullName == reference.FullName && DependsOn(other, name, null)))));
-
-    static bool IsFramework(Assembly assembly) => IsFramework(assembly.FullName);
-
-    static bool IsFramework(string? assemblyName) => assemblyName is null
-        || ((string[])["System.", "System,", "Microsoft.AspNetCore", "Microsoft.Extensions.", "Microsoft.CodeAnalysis"])
-        .Any(prefix => assemblyName.StartsWith(prefix, StringComparison.Ordinal));
+    /// <summary>Returns an assembly, and those that reference it directly or through others.</summary>
+    static Assembly[] WithDependents(Assembly home, Assembly[] loaded)
+    {
+        var dependents = loaded.SelectMany(assembly => assembly.GetReferencedAssemblies(), (assembly, reference) => (assembly, reference.Name))
+            .ToLookup(edge => edge.Name, edge => edge.assembly);
+        List<Assembly> found = [home];
+        for (var i = 0; i < found.Count; i++) found.AddRange([.. dependents[found[i].GetName().Name].Except(found)]);
+        return [.. found];
+    }
 
     static IEnumerable<Type> TypesOf(Assembly assembly)
     {
@@ -117,5 +138,5 @@ sealed class TypeNames(Type declared)
 
     static string ShortName(string name) => name[(name.LastIndexOf('.') + 1)..];
 
-    sealed record Candidates(int Assemblies, ILookup<string, Type> ByFullName, ILookup<string, Type> ByShortName);
+    sealed record Candidates(int Loads, Type[] Types, ILookup<string, Type> ByFullName, ILookup<string, Type> ByShortName);
 }
