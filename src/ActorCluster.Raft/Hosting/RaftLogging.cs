@@ -13,8 +13,8 @@ static partial class RaftLogging
     [LoggerMessage(Level = LogLevel.Debug, Message = "[apply] group={Group} index={Index} term={Term} kind={Kind}")]
     public static partial void Applied(ILogger logger, ulong group, ulong index, ulong term, string kind);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "group {Group}: {Role} in term {Term}, leader {Leader}")]
-    public static partial void LeadershipChanged(ILogger logger, GroupId group, RaftRole role, ulong term, NodeUid leader);
+    [LoggerMessage(Message = "group {Group}: {Role} in term {Term}, leader {Leader}")]
+    public static partial void LeadershipChanged(ILogger logger, LogLevel level, GroupId group, RaftRole role, ulong term, NodeUid leader);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "group {Group}: snapshot at index {Index}, {SizeBytes} bytes")]
     public static partial void SnapshotTaken(ILogger logger, GroupId group, ulong index, ulong sizeBytes);

@@ -43,7 +43,12 @@ sealed class StatusReport(
         surroundings.Publish(_leadership);
     }
 
-    public void LogLeadership() => RaftLogging.LeadershipChanged(logger, core.Group, core.Role, core.Term, core.Leader);
+    /// <summary>A sole voter always elects itself, so its elections are of no interest to an operator.</summary>
+    public void LogLeadership()
+    {
+        var level = core.Voters is [var only] && only == core.Self ? LogLevel.Debug : LogLevel.Information;
+        RaftLogging.LeadershipChanged(logger, level, core.Group, core.Role, core.Term, core.Leader);
+    }
 
     void NoteMembers(bool wasLeftOut)
     {
