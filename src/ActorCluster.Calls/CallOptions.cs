@@ -10,8 +10,8 @@ public sealed record CallOptions
     public int MaxInFlight { get; init; } = 16_384;
 
     /// <summary>
-    /// Gets the maximum number of sequence-numbered requests in flight to one partition. Further requests wait. A partition retains the replies to
-    /// 4,096 requests.
+    /// Gets the maximum number of sequence-numbered requests in flight to one partition. Further requests wait, except that a quarter more can
+    /// pass busy grains. A partition retains the replies to 4,096 requests.
     /// </summary>
     public int MaxInFlightPerSession { get; init; } = SessionWindow.Largest;
 

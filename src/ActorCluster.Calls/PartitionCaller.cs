@@ -24,6 +24,9 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <summary>The maximum number of consecutive leader hints that are followed without a delay.</summary>
     const int MaxHints = 3;
 
+    /// <summary>The fraction of the in-flight limit that is added for requests that would otherwise fail because of another, busy grain.</summary>
+    const int ExcessDivisor = 16;
+
     readonly ConcurrentDictionary<uint, PartitionSession> _sessions = new();
     readonly DirectRoutes _direct = new(time);
     int _inFlight;
@@ -58,6 +61,9 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <inheritdoc cref="CallOptions.Reads"/>
     internal MemoryShare? Reads => options.Reads;
 
+    /// <summary>Whether the public clients throw a grain's framework exceptions and the caller's cancellation as themselves.</summary>
+    internal bool ThrowsOriginalExceptions { get; set; }
+
     /// <summary>The partition that holds a key.</summary>
     public ValueTask<(uint Partition, Failure? Failure)> FindAsync(string key, CancellationToken ct) => leaders.FindAsync(key, ct);
 
@@ -79,11 +85,27 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             request = WithTimeout(request);
         }
 
-        if (Interlocked.Increment(ref _inFlight) <= options.MaxInFlight)
+        var inFlight = Interlocked.Increment(ref _inFlight);
+        if (inFlight <= options.MaxInFlight || MayPassBusyGrains(request, inFlight - options.MaxInFlight))
             return CallScope.Current is null ? RunAsync(request, ct, endsCall: true) : RunInScopeAsync(request, ct);
         Interlocked.Decrement(ref _inFlight);
         return new((null, Failures.NotExecuted(
             ErrorCode.Overloaded, $"the limit of {options.MaxInFlight} requests in flight was reached in this process; retry later")));
+    }
+
+    /// <summary>Returns whether a request may exceed the in-flight limit, because calls that wait for other grains have used it up.</summary>
+    bool MayPassBusyGrains(PartitionRequest request, int excess)
+    {
+        if (excess > options.MaxInFlight / ExcessDivisor) return false;
+        var backlog = 0;
+        foreach (var (_, session) in _sessions)
+        {
+            if (session.Backlog <= 0) continue;
+            if (session.IsWaiting(request.Target)) return false;
+            backlog += session.Backlog;
+        }
+
+        return backlog >= excess;
     }
 
     /// <summary>Executes a request of a grain's handler, and records whether it may have written.</summary>
@@ -133,7 +155,9 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     async ValueTask<(LinkMessage? Answer, Failure? Failure)> CallUntilEitherAsync(PartitionRequest request, CancellationToken ct)
     {
         using var either = InTime(ct);
-        return await CallAsync(WithTimeout(request), either.Token).ConfigureAwait(false);
+        request = WithTimeout(request);
+        request.CanceledBy = ct;
+        return await CallAsync(request, either.Token).ConfigureAwait(false);
     }
 
     PartitionRequest WithTimeout(PartitionRequest request) =>
@@ -154,7 +178,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                     : await leaders.FindAsync(request.Key, ct).ConfigureAwait(false);
                 if (unknown is not null) return (null, unknown);
                 var session = request.Effect == Effect.Once ? SessionWith(partition) : null;
-                var (ticket, refused) = session is null ? default : await session.BeginAsync(request.Key, ct).ConfigureAwait(false);
+                var (ticket, refused) = session is null ? default : await session.BeginAsync(request.Target, ct).ConfigureAwait(false);
                 if (refused is { Code: ErrorCode.WrongPartition } && request.Partition is null)
                 {
                     // One side has a stale partition map, which is refreshed soon.
@@ -268,6 +292,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
         var pause = options.MinRetryPause;
         var hints = 0;
         Failure? last = null;
+        var hasOnlyInterruption = false;
         string? unanswered = null;
         for (var attempt = request.EarlierAttempts; attempt == request.EarlierAttempts || !ct.IsCancellationRequested; attempt++)
         {
@@ -309,6 +334,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             mayHaveHappened |= request.Effect is not (Effect.None or Effect.Harmless) && failure.Outcome == OutcomeKind.Unknown;
             if (IsOverload(failure)) turn?.NoteOverload();
             last = MoreInformative(last, failure, isInterrupted: answer is null && ct.IsCancellationRequested);
+            hasOnlyInterruption = ReferenceEquals(last, failure) && to is not null && answer is null && ct.IsCancellationRequested;
             if (!mayHaveHappened && request.AcceptedBy.IsCancellationRequested) break;
             // A split has moved the key to another partition. The callers' sessions were copied, so the sequence number is valid there too.
             if (request.Partition is null && failure.HasPartition) partition = failure.Partition;
@@ -327,9 +353,14 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
             pause = await PauseAsync(pause, heard, ct).ConfigureAwait(false);
         }
 
-        if (unanswered is not null && request.CanceledBy.IsCancellationRequested)
+        var ended = DeadlineFailure(last, mayHaveHappened);
+        if (!request.CanceledBy.IsCancellationRequested) return (null, ended, mayHaveHappened);
+        if (unanswered is not null && request.IsGrainCall)
             Cancel(unanswered, unanswered == first.To && first.Call is { IsDirect: true }, request.Build(session?.Reference(ticket)));
-        return (null, DeadlineFailure(last, mayHaveHappened), mayHaveHappened);
+
+        // Neither an attempt that the caller has withdrawn nor a redirect to the leader shows that the partition has lost its quorum.
+        if (hasOnlyInterruption || (last is not null && IsRedirect(last))) ended.Code = ErrorCode.DeadlineExceeded;
+        return (null, ended, mayHaveHappened);
     }
 
     /// <summary>A member that is silent, or that gets no confirmation from a leader, would also delay the calls of its other grains.</summary>

@@ -27,7 +27,7 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>The caller's deadline as a timestamp of the process's clock, or null if it is unknown.</summary>
     internal long? Ends { get; init; }
 
-    /// <summary>When this token ends a grain call whose attempt has no response yet, the node is asked to cancel the call.</summary>
+    /// <summary>The caller's own token. If it ends a grain call whose attempt has no response yet, the node is asked to cancel it.</summary>
     internal CancellationToken CanceledBy { get; set; }
 
     /// <summary>Ends the retries before the deadline, unless an attempt may have reached its handler.</summary>
@@ -36,7 +36,12 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>Whether it changes nothing that an application can see, although it must go to the leader.</summary>
     internal bool OnlyReads { get; init; }
 
-    internal bool IsGrainCall { get; init; }
+    /// <summary>The kind of the grain that it calls, or null if it is another request.</summary>
+    internal string? GrainKind { get; init; }
+
+    internal bool IsGrainCall => GrainKind is not null;
+
+    internal SessionTarget Target => new(GrainKind ?? "", Key);
 
     /// <summary>The batch that it is a part of, or null.</summary>
     internal SharedPosition? Batch { get; init; }
@@ -119,7 +124,7 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
             return new LinkMessage { GrainRequest = new CallGrain { Kind = kind, Identity = identity, Call = call } };
         })
         {
-            IsGrainCall = true,
+            GrainKind = kind,
         };
 
     /// <summary>A reader that waits at a topic takes no sequence number, because it would stall its session's window.</summary>

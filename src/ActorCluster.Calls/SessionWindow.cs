@@ -18,6 +18,9 @@ public sealed class SessionWindow(ulong sessionId, int window = SessionWindow.La
 
     readonly bool[] _ended = new bool[window];
 
+    /// <summary>The targets of the requests in flight, by sequence number. Most sessions never come near their window, so it grows on demand.</summary>
+    SessionTarget[] _targets = new SessionTarget[8];
+
     public ulong SessionId => sessionId;
 
     /// <summary>Gets the sequence number for the next request.</summary>
@@ -31,11 +34,39 @@ public sealed class SessionWindow(ulong sessionId, int window = SessionWindow.La
     /// <summary>Gets the number of requests that have not ended.</summary>
     internal int InFlight { get; private set; }
 
+    /// <summary>Gets how many sequence numbers of the window are taken.</summary>
+    internal int Span => (int)(Next - LowestPending);
+
+    internal bool HasCapacity => Span < _ended.Length;
+
+    /// <summary>Gets or sets whether the partition no longer knows the session.</summary>
+    internal bool IsExpired { get; set; }
+
+    /// <summary>Gets the target of each request that has not ended.</summary>
+    internal IEnumerable<SessionTarget> TargetsInFlight => _targets.Where(static target => target != default);
+
+    /// <summary>Begins a request in a window that has capacity, and returns its sequence number.</summary>
+    internal ulong Begin(SessionTarget target)
+    {
+        if (Span == _targets.Length)
+        {
+            var larger = new SessionTarget[2 * _targets.Length];
+            for (var pending = LowestPending; pending < Next; pending++) larger[pending % (ulong)larger.Length] = TargetOf(pending);
+            _targets = larger;
+        }
+
+        if (!TryBegin(out var sequence)) throw new InvalidOperationException($"session {sessionId} has no free sequence number");
+        TargetOf(sequence) = target;
+        return sequence;
+    }
+
+    internal ref SessionTarget TargetOf(ulong sequence) => ref _targets[(int)sequence & (_targets.Length - 1)];
+
     /// <summary>Begins a request. Returns false if the window is full because the oldest request has been pending for too long.</summary>
     public bool TryBegin(out ulong sequence)
     {
         sequence = Next;
-        if (Next - LowestPending >= (ulong)_ended.Length) return false;
+        if (!HasCapacity) return false;
         Next++;
         InFlight++;
         return true;
@@ -53,6 +84,7 @@ public sealed class SessionWindow(ulong sessionId, int window = SessionWindow.La
             throw new InvalidOperationException(
                 $"session {sessionId} cannot end sequence number {sequence}, which is not in flight: [{LowestPending}, {Next})");
         _ended[Slot(sequence)] = true;
+        TargetOf(sequence) = default;
         InFlight--;
         while (LowestPending < Next && _ended[Slot(LowestPending)])
         {

@@ -43,6 +43,11 @@ static class LimitsPage
             ["requests", "deadline", Minutes(Deadlines.MaxDeadlineMs)],
             ["", "idempotency key", $"{RequestValidation.MaxHeaderLength} characters"],
             ["", "in flight on a node; in a partition", $"{Count(Keys.MaxInFlight)}; {Count(Keys.MaxInFlightPerPartition)}"],
+            [
+                "", "writes and grain calls in flight to one partition from a client; from a node. Further ones wait, but a quarter more can pass "
+                    + "busy grains",
+                $"{Count(new Client.ActorClusterClientOptions().MaxInFlightPerPartition)}; {Count(Calls.SessionWindow.Largest)}",
+            ],
             ["", "sessions of clients in a partition", Count(SessionLimits.MaxSessions)],
             ["partitions", "stored state per partition", Bytes(Keys.MaxPartitionBytes)],
             ["grains", "identity, in UTF-8", Bytes(Limits.MaxKeyBytes)],
