@@ -166,10 +166,12 @@ public sealed class KeyWatch : IAsyncEnumerable<KeyEvent>
         if (_key is null)
         {
             var (all, unknown) = await _caller.AllAsync(ct).ConfigureAwait(false);
+            ct.ThrowIfCancellationRequested();
             return ([.. all.Select(p => (p.Partition, p.LastHash))], unknown);
         }
 
         var (partition, failure) = await _caller.FindAsync(_key, ct).ConfigureAwait(false);
+        ct.ThrowIfCancellationRequested();
         return ([(partition, StableHash.Of(_key))], failure);
     }
 

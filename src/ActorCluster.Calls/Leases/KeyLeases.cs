@@ -11,9 +11,9 @@ namespace ActorCluster.Calls;
 public sealed class KeyLeases
 {
     readonly PartitionCaller _caller;
-    readonly Func<Failure, Exception> _error;
+    readonly Func<Failure, CancellationToken, Exception> _error;
 
-    internal KeyLeases(PartitionCaller caller, Func<Failure, Exception> error) => (_caller, _error) = (caller, error);
+    internal KeyLeases(PartitionCaller caller, Func<Failure, CancellationToken, Exception> error) => (_caller, _error) = (caller, error);
 
     /// <summary>Grants a lease and keeps it alive until it is disposed.</summary>
     /// <inheritdoc cref="GrantAsync" path="/param"/>
@@ -68,7 +68,7 @@ public sealed class KeyLeases
     async Task<KvReply> CallAsync(KvLeaseRequest request, CancellationToken ct)
     {
         var reply = await AskAsync(request, ct).ConfigureAwait(false);
-        return reply.Failure is null ? reply : throw _error(reply.Failure);
+        return reply.Failure is null ? reply : throw _error(reply.Failure, ct);
     }
 
     /// <summary>Sends a lease request. A lease that has ended counts as a result, whatever earlier attempts did.</summary>

@@ -35,30 +35,44 @@ public static class KeyedTopics
         var shards = events.ToLookup(e => topic.ShardOf(e.Key), e => TopicShards.EventOf(topic, e.Key, e.Value));
         if (caller is ICallRecorder) return Record(caller, topic, shards);
         var published = 0;
-        var appends = Task.WhenAll(shards.Select(async shard =>
+        var appends = shards.Select(async shard =>
         {
             foreach (var chunk in Chunks(shard))
             {
                 await AppendAsync(caller, topic, shard.Key, new TopicAppend { Events = { chunk } }, ct).ConfigureAwait(false);
                 Interlocked.Add(ref published, chunk.Count);
             }
-        }));
+        }).ToArray();
         return WithOutcomeOfAllAsync();
 
         async Task WithOutcomeOfAllAsync()
         {
             try
             {
-                await appends.ConfigureAwait(false);
+                await Task.WhenAll(appends).ConfigureAwait(false);
             }
-            catch (RequestFailedException e) when (published > 0 || appends.Exception?.InnerExceptions.Any(MayHaveCommitted) == true)
+            catch (Exception e) when (e is RequestFailedException or OperationCanceledException && RequestFailedException.Find(e) is { } failed
+                && (published > 0 || Array.Exists(appends, MayHaveCommitted)))
             {
-                var failure = Failures.Unknown(e.Error, $"at least {published} of the events were published, and then an append failed: {e.Message}");
-                throw ClusterRequestException.From(new Failure(failure) { Cause = e.Cause });
+                var message = $"at least {published} of the events were published, and then an append failed: {e.Message}";
+                var unknown = ClusterRequestException.From(new Failure(Failures.Unknown(failed.Error, message)) { Cause = failed.Cause });
+                throw e is OperationCanceledException ? new OperationCanceledException(message, unknown, ct) : unknown;
             }
         }
 
-        static bool MayHaveCommitted(Exception error) => RequestFailedException.Find(error)?.Outcome != OutcomeKind.NotExecuted;
+        // A canceled task reveals its exception only when it is awaited.
+        static bool MayHaveCommitted(Task append)
+        {
+            try
+            {
+                append.GetAwaiter().GetResult();
+                return false;
+            }
+            catch (Exception e)
+            {
+                return RequestFailedException.Find(e)?.Outcome != OutcomeKind.NotExecuted;
+            }
+        }
     }
 
     /// <summary>Reads the events of one key in order, each as soon as it is committed, until <paramref name="ct"/> is canceled.</summary>

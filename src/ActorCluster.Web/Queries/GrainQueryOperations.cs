@@ -22,9 +22,9 @@ static class GrainQueryOperations
         {
             return (null, Failures.NotExecuted(ErrorCode.InvalidArgument, e.Message));
         }
-        catch (RequestFailedException e)
+        catch (Exception e) when (RequestFailedException.Find(e) is { } failed)
         {
-            return (null, Failures.NotExecuted(e.Error, e.Message));
+            return (null, Failures.NotExecuted(failed.Error, failed.Message));
         }
     }
 }
