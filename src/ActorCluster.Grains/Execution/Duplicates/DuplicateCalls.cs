@@ -21,13 +21,16 @@ readonly struct DuplicateCalls(CallDispatcher calls)
     public bool TryHandle(Invocation call)
     {
         if (call.Request.Call is not { } envelope) return false;
-        if (FindReply(call, envelope) is { } first)
+
+        // A call in progress has no reply yet. If later replies were dropped, its own would seem to be among them.
+        var original = FindOriginal(call);
+        if (original is not { HasReplied: false } && FindReply(call, envelope) is { } first)
         {
             call.Reply(new CallResponse(first, null));
             return true;
         }
 
-        if (FindOriginal(call) is { } original)
+        if (original is not null)
         {
             call.Log(calls.Services.CallLog, calls.Turns.Grain, "joins its earlier attempt");
             original.Attach(call);
