@@ -141,11 +141,11 @@ sealed class GrainFeatures
 
     public KindHosts Hosts => Hosting.Hosts;
 
-    /// <summary>Gets the warnings about indexes, activations, crashes and topics.</summary>
+    /// <summary>Gets the warnings about indexes, activations, crashes, misuse and topics.</summary>
     public NodeCondition[] Conditions =>
     [
         IndexBuilders.Condition, Hosting.Rejections.Condition, Hosting.Execution.Crashes.Condition, Hosting.Losses.Condition,
-        .. Hosting.Topics.Conditions,
+        _node.FaultLog.Misuse.Condition, .. Hosting.Topics.Conditions,
     ];
 
     public IGrainLockKeeper LockKeeper { get; }

@@ -17,6 +17,9 @@ public sealed class OutlivingTaskTests : IDisposable
                 test._task = what.Value switch
                 {
                     "continuation" => ChangeLaterAsync(),
+                    "task" => Task.Run(() => ChangeAfter(test._meeting.Reached("continue"))),
+                    "continue with" => test._meeting.Reached("continue").ContinueWith(ChangeAfter, TaskScheduler.Default),
+                    "send on thread pool" => Task.Run(SendLaterAsync),
                     "thread pool" => Task.Run(ChangeLaterAsync),
                     "no context" => WithoutContext(ChangeLaterAsync),
                     "timer callback" => ChangeInTimerAsync(),
@@ -40,6 +43,12 @@ public sealed class OutlivingTaskTests : IDisposable
             async Task ChangeLaterAsync()
             {
                 await test._meeting.Reached("continue");
+                State.Value++;
+            }
+
+            void ChangeAfter(Task signal)
+            {
+                signal.Wait();
                 State.Value++;
             }
 
@@ -98,8 +107,8 @@ public sealed class OutlivingTaskTests : IDisposable
 
     [Theory]
     [InlineData("continuation")]
-    [InlineData("thread pool")]
-    [InlineData("no context")]
+    [InlineData("task")]
+    [InlineData("continue with")]
     public async Task Using_State_after_the_turn_throws_and_is_logged(string where)
     {
         var kind = where.Replace(' ', '-');
@@ -108,6 +117,21 @@ public sealed class OutlivingTaskTests : IDisposable
         _meeting.Open("continue");
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => _task);
         Assert.Contains($"{kind}/x", error.Message, StringComparison.Ordinal);
+        await _log.FirstWithAsync($"{kind}/x", "State", where == "continuation" ? "ChangeLaterAsync" : "ChangeAfter");
+        Assert.Equal(1, await ValueAsync(cluster, kind));
+    }
+
+    /// <summary>Such code is indistinguishable from the callback of a timer, which may read the committed state.</summary>
+    [Theory]
+    [InlineData("thread pool")]
+    [InlineData("no context")]
+    public async Task Changing_State_after_an_await_on_the_thread_pool_is_logged_and_never_committed(string where)
+    {
+        var kind = where.Replace(' ', '-');
+        await using var cluster = await StartAsync(kind);
+        await StartTaskAsync(cluster, kind, where);
+        _meeting.Open("continue");
+        await _task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _log.FirstWithAsync($"{kind}/x", "State", "ChangeLaterAsync");
         Assert.Equal(1, await ValueAsync(cluster, kind));
     }
@@ -123,14 +147,17 @@ public sealed class OutlivingTaskTests : IDisposable
         Assert.Equal(1, await ValueAsync(cluster, "timer-callback"));
     }
 
-    [Fact]
-    public async Task Sending_after_the_turn_throws_and_is_logged()
+    [Theory]
+    [InlineData("send later")]
+    [InlineData("send on thread pool")]
+    public async Task Sending_after_the_turn_throws_and_is_logged(string where)
     {
-        await using var cluster = await StartAsync("sends-late");
-        await StartTaskAsync(cluster, "sends-late", "send later");
+        var kind = where.Replace(' ', '-');
+        await using var cluster = await StartAsync(kind);
+        await StartTaskAsync(cluster, kind, where);
         _meeting.Open("continue");
         await Assert.ThrowsAsync<InvalidOperationException>(() => _task);
-        await _log.FirstWithAsync("sends-late/x", "SendLaterAsync");
+        await _log.FirstWithAsync($"{kind}/x", "SendLaterAsync");
     }
 
     [Fact]

@@ -19,6 +19,9 @@ public abstract class ObserverMethod
 
     internal string Name { get; }
 
+    internal static InvalidOperationException OutsideTurn(string method) =>
+        new($"The observer method {method} was called outside a grain's turn. Call it from a grain method, a timer or a reminder.");
+
     internal bool Accepts(string name) => name == Name || _aliases.Contains(name);
 
     /// <summary>Deserializes the arguments, binds the grain references in them to a caller, and calls the method.</summary>
@@ -46,9 +49,7 @@ public sealed class ObserverMethod<TMessage> : ObserverMethod
     /// <summary>Queues a call of the method, which is sent if the running turn succeeds.</summary>
     public void Notify(ObserverReference observer, TMessage message)
     {
-        if (TryRecord?.Invoke(observer.Id, Name, _format.Write(message)) != true)
-            throw new InvalidOperationException(
-                $"The observer method {Name} was called outside a grain's turn. Call it from a grain method, a timer or a reminder.");
+        if (TryRecord?.Invoke(observer.Id, Name, _format.Write(message)) != true) throw OutsideTurn(Name);
     }
 
     internal override ValueTask InvokeAsync(object target, ByteString arguments, IGrainCaller caller, CancellationToken ct) =>

@@ -133,6 +133,7 @@ static class ClusterFindings
         "suspect" => "the leader repairs the replica automatically; check the disk for faults",
         "grains_not_indexed" => "repair or delete the grain that a query of the index names, or start a node that declares the index",
         "grain_threads" => "fix the handler that the node's log names, then restart the node",
+        "grain_misuse" => "fix the callback or task that the node's log names, so that it calls the grain instead",
         "grain_crashes" => "fix the code that the warning names, deploy it, then retry its dead letters",
         "application_impaired" => "repair or replace that application node; end a drain with actorctl undrain",
         "kinds_contested" => "stop the nodes of the application that does not belong here, and set ClaimsKinds in the other",

@@ -35,6 +35,9 @@ static class GrainMetrics
     public static readonly Counter<long> Stuck = Meter.CreateCounter<long>(
         "actorcluster.grains.stuck", "{turn}", "Handlers that still ran after their deadline and grace period, and were abandoned, by `kind`");
 
+    public static readonly Counter<long> Misuses = Meter.CreateCounter<long>(
+        "actorcluster.grains.misuses", "{use}", "Uses of a grain's state, collections or effects outside of its turns, by `kind`");
+
     public static readonly Counter<long> Replayed = Meter.CreateCounter<long>(
         "actorcluster.grains.nested.replayed", "{call}", "Calls of a handler that ran again which got their first reply, by the handler's `kind`");
 

@@ -20,10 +20,15 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     /// <summary>The most distinct faults that are remembered.</summary>
     const int Capacity = 1024;
 
+    /// <summary>The log of faults that belong to no node.</summary>
+    static readonly Lazy<HandlerLog> OfProcess = new(() => new(Proto.Log.CreateLogger("ActorCluster.Grains"), TimeProvider.System, node: ""));
+
     readonly Dictionary<(string Kind, string Method, string Fault), (long LoggedAt, int Suppressed)> _faults = [];
 
     /// <summary>Gets the latest faults, including those that the log left out.</summary>
     public RecentFaults Recent { get; } = new(node, time);
+
+    public RecentMisuse Misuse { get; } = new(time);
 
     /// <summary>Gets or sets what is called when a grain's code has run out of memory, before its caller learns that.</summary>
     public Action? OnOutOfMemory { get; set; }
@@ -95,10 +100,16 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
 
     public void UsedOutsideTurn(string kind, string identity, string member, Exception error)
     {
+        Misuse.Note(kind, identity, member);
+        GrainMetrics.Misuses.Add(1, new KeyValuePair<string, object?>("kind", kind));
         if (!IsDue(kind, member, nameof(UsedOutsideTurn), out var suppressed)) return;
         var located = ExceptionDispatchInfo.SetCurrentStackTrace(new InvalidOperationException(error.Message));
         LogUsedOutsideTurn(logger, located, kind, Printable.Of(identity), member, suppressed);
     }
+
+    /// <summary>Logs the call of an observer by code that belongs to no grain.</summary>
+    public static void NotifiedOutsideGrain(string method, Exception error) =>
+        OfProcess.Value.UsedOutsideTurn("(unknown)", "(unknown)", $"the observer method {method}", error);
 
     public void AwaitedRecordedCall(string kind, string identity, string method)
     {

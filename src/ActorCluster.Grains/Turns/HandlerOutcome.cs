@@ -12,9 +12,11 @@ readonly record struct HandlerOutcome(object? Reply, Exception? Error)
         try
         {
             RequestContext.Current = turn.Request.Call?.Context ?? ByteString.Empty;
+            var strayUses = turn.Grain.StrayUses;
             var reply = await turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace);
             if (turn.AwaitedCommits is { } commits) await CommitSignal.WaitBrieflyAsync(turn, Task.WhenAll(commits), CancellationToken.None);
-            return new HandlerOutcome(reply, null);
+            var misuse = turn.Misuse ?? (turn.Request.Handler.OnlyReads ? null : turn.Grain.LossSince(strayUses));
+            return misuse is null ? new HandlerOutcome(reply, null) : new HandlerOutcome(null, misuse);
         }
         catch (Exception e) when (e is not Raft.InvariantViolationException)
         {

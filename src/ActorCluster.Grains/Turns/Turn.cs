@@ -105,6 +105,14 @@ public sealed class Turn : ICallingTurn
     /// <summary>Whether the handler runs or is suspended. Code that outlives it makes calls like code outside any turn.</summary>
     internal bool IsRunning => !_hasStopped;
 
+    /// <summary>The exception for the rest of a reentrant call that was stopped at an await, or null if it was not.</summary>
+    internal Exception? Interruption => _isInterrupted
+        ? new OperationCanceledException($"The reentrant call of {_request.Handler.Key} was interrupted, so it cannot use the grain.")
+        : null;
+
+    /// <summary>The error of code that the handler has started and that has used the grain outside its turns. It fails the call.</summary>
+    internal Exception? Misuse { get; set; }
+
     /// <summary>Whether other calls can run while the handler awaits.</summary>
     internal bool IsInterleaved { get; set; }
 
@@ -200,13 +208,6 @@ public sealed class Turn : ICallingTurn
     {
         _isInterrupted = _hasStopped = true;
         Requests.Hold = RequestHold.Rejecting;
-    }
-
-    /// <exception cref="OperationCanceledException">The turn belongs to a reentrant call that was stopped at an await.</exception>
-    internal void ThrowIfInterrupted()
-    {
-        if (_isInterrupted && ExceptionObservers.WouldCatch())
-            throw new OperationCanceledException($"The reentrant call of {_request.Handler.Key} was interrupted, so it cannot use the grain.");
     }
 
     NestedCalls? BeginNestedCalls()

@@ -26,7 +26,7 @@ readonly ref struct WorkLock
     {
         get
         {
-            if (Work is not { HasEnded: false } work) throw _grain.EffectOutsideTurn();
+            var work = OpenWork(GrainMember.Effect);
             return _grain.Scope.Missing() is { } missing ? throw new InvalidOperationException(missing) : work;
         }
     }
@@ -35,7 +35,10 @@ readonly ref struct WorkLock
     public EffectsOfTurn Effects => WorkForEffects.Effects;
 
     /// <exception cref="InvalidOperationException">No turn is running, or the grain cannot use collections.</exception>
-    public CollectionsOfTurn Collections => Work?.Collections ?? throw _grain.CollectionOutsideTurn();
+    public CollectionsOfTurn Collections => (Work ?? _grain.StrayCode.Use(GrainMember.Collection)).Collections;
+
+    /// <summary>Returns the work of a turn that accepts changes, or else what <see cref="StrayCode"/> provides.</summary>
+    public UnitOfWork OpenWork(GrainMember member) => Work is { HasEnded: false } work ? work : _grain.StrayCode.Use(member);
 
     public void Dispose()
     {

@@ -40,7 +40,12 @@ public abstract class EventSourcedGrain<TState, TEvent> : Grain<TState>
     protected void Raise(params IEnumerable<TEvent> events)
     {
         using var turn = LockWork();
-        var work = turn.Work ?? throw CollectionOutsideTurn();
+        if (turn.Work is not { } work)
+        {
+            StrayCode.Discard(GrainMember.Event);
+            return;
+        }
+
         CheckState(work, work.State.Save());
         foreach (var raised in events)
         {

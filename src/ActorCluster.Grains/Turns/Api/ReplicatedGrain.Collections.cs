@@ -53,17 +53,6 @@ public abstract partial class ReplicatedGrain
         return bytes;
     }
 
-    /// <summary>Logs the fault, because a task that outlives its turn is rarely observed, and returns the exception to throw.</summary>
-    internal InvalidOperationException CollectionOutsideTurn()
-    {
-        Turn.Current?.ThrowIfInterrupted();
-        var error = new InvalidOperationException(
-            $"{GetType().Name} used a durable collection or its enumerator outside of a turn. Use it in a handler, before the handler returns. "
-            + "To put its items into State, copy them with ToList.");
-        FaultLog?.UsedOutsideTurn(Kind, Identity, "a durable collection", error);
-        return error;
-    }
-
     string Declare<TValue>(string name)
     {
         if (RedactedValues<TValue>.HasField) HasRedactedCollections = true;

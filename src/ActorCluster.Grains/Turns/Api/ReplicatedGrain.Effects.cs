@@ -210,7 +210,7 @@ public abstract partial class ReplicatedGrain
     {
         using var turn = LockWork();
         var work = turn.WorkForEffects;
-        if (work.IsReadOnly || Calls.CallScope.Current?.Transaction is not null || Turn.Required.RunsBlock)
+        if (work.IsReadOnly || Calls.CallScope.Current?.Transaction is not null || Turn.Current is { RunsBlock: true })
             throw new InvalidOperationException("KeepChanges cannot be used in a read-only method or a transaction. Return the error as a result.");
         work.KeepChanges();
     }

@@ -165,7 +165,8 @@ public abstract partial class ReplicatedGrain
     protected void RunInBackground(Func<BackgroundWork, Task> work)
     {
         using var locked = LockWork();
-        if (locked.Work is not { HasEnded: false, IsReadOnly: false } turn || Form == GrainForm.Worker || Host is not { } host)
+        var turn = locked.OpenWork(GrainMember.Effect);
+        if (turn.IsReadOnly || Form == GrainForm.Worker || Host is not { } host)
             throw new InvalidOperationException("Only a turn that can write may start background work, and not in a stateless worker.");
         var captured = CapturedObjects.OfBackgroundWork(this, work);
         turn.Watch(captured);
@@ -227,28 +228,4 @@ public abstract partial class ReplicatedGrain
     }
 
     internal Task RunDeactivationAsync(DeactivationReason reason, CancellationToken ct) => OnDeactivateAsync(reason, ct);
-
-    /// <summary>
-    /// Logs the fault, because a task that outlives its turn is rarely observed, and throws. Where an exception would terminate the process, the
-    /// code gets a copy that is never committed instead.
-    /// </summary>
-    WorkingCopy StateOutsideTurn()
-    {
-        Turn.Current?.ThrowIfInterrupted();
-        var error = new InvalidOperationException(
-            $"{Kind}/{Identity} used its State outside of a turn, where a change would be lost. Await the task in the handler, copy the "
-            + "values that it needs before the handler returns, or have the task call the grain. A reentrant method must not use it "
-            + "after ConfigureAwait(false) or in Task.Run.");
-        FaultLog?.UsedOutsideTurn(Kind, Identity, "State", error);
-        return ExceptionObservers.WouldCatch() ? throw error : Model.Read(Applied);
-    }
-
-    internal InvalidOperationException EffectOutsideTurn()
-    {
-        Turn.Current?.ThrowIfInterrupted();
-        var error = new InvalidOperationException("messages can be sent and reminders set only by a handler of the grain, before its turn has ended");
-        // The turn of a handler that its activation abandoned has failed visibly.
-        if (RunningWork is null) FaultLog?.UsedOutsideTurn(Kind, Identity, "Send, Remind or DeleteState", error);
-        return error;
-    }
 }

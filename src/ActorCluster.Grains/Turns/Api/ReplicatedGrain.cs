@@ -21,6 +21,7 @@ public abstract partial class ReplicatedGrain : IAddressable
     volatile StrongBox<Epoch>? _adoptedEpoch;
 
     ConstructedState? _constructed;
+    StrayCode? _strayCode;
 
     private protected ReplicatedGrain()
     {
@@ -73,12 +74,12 @@ public abstract partial class ReplicatedGrain : IAddressable
         get
         {
             if (RunningWork is { } work) return work.State;
-            if (IsActive || Turn.Current?.Grain == this) return StateOutsideTurn();
+            if (IsActive || Turn.Current?.Grain == this) return StrayCode.Use(GrainMember.State).State;
             return Kind.Length == 0 ? (_constructed ??= new ConstructedState(Model)).Copy : Model.Read(Applied);
         }
     }
 
-    /// <summary>The work of this grain's turn that the current code belongs to, or null. Changing it needs <see cref="LockWork"/>.</summary>
+    /// <summary>The work of this grain's turn that the current code belongs to, or null. Changing it needs a <see cref="WorkLock"/>.</summary>
     internal UnitOfWork? RunningWork
     {
         get
@@ -92,6 +93,18 @@ public abstract partial class ReplicatedGrain : IAddressable
 
     /// <summary>Gives this thread the use of the running turn's work.</summary>
     internal WorkLock LockWork() => new(this, RunningWork);
+
+    /// <summary>Gives this thread the use of the running turn's work, or else of what <see cref="StrayCode"/> provides.</summary>
+    internal WorkLock LockWork(GrainMember member) => new(this, RunningWork ?? StrayCode.Use(member));
+
+    /// <summary>Handles the code that uses this grain outside its turns.</summary>
+    internal StrayCode StrayCode => _strayCode ?? Interlocked.CompareExchange(ref _strayCode, new(this), null) ?? _strayCode;
+
+    /// <inheritdoc cref="StrayCode.Uses"/>
+    internal int StrayUses => _strayCode?.Uses ?? 0;
+
+    /// <inheritdoc cref="StrayCode.LossSince"/>
+    internal Exception? LossSince(int strayUses) => _strayCode?.LossSince(strayUses);
 
     /// <summary>Returns the state that the constructor has used, or null.</summary>
     /// <exception cref="InvalidOperationException">The constructor has changed it.</exception>

@@ -9,7 +9,7 @@ sealed class CollectionAccess(ReplicatedGrain grain, string name, string shape)
     /// <exception cref="InvalidOperationException">No turn is running, or the grain cannot use collections.</exception>
     public WorkLock Open(out CollectionOfTurn items)
     {
-        var turn = grain.LockWork();
+        var turn = grain.LockWork(GrainMember.Collection);
         try
         {
             items = turn.Collections.Open(name, shape);

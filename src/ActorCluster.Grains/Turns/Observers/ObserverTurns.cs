@@ -1,4 +1,5 @@
 using ActorCluster.Calls.Observers;
+using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Observers;
@@ -21,9 +22,10 @@ public static class ObserverTurns
     /// <inheritdoc cref="ObserverMethod.TryRecord"/>
     internal static bool TryRecord(ObserverId observer, string method, ByteString arguments)
     {
-        if (Turn.Current is not { } turn || turn.Grain.Client?.Observers is not { } hub) return false;
+        if (Turn.Current is not { } turn) throw OutsideGrain(method);
+        if (turn.Grain.Client?.Observers is not { } hub) return false;
         using var locked = turn.Grain.LockWork();
-        if (locked.Work is not { HasEnded: false } work) return false;
+        var work = locked.OpenWork(GrainMember.Observer);
         if (work.IsReadOnly) throw new InvalidOperationException($"A read-only method cannot call the observer method {method}. Remove [ReadOnly].");
         // A worker's turn ends before its transaction is decided.
         if (turn.Requests.Transaction is not null && work.Grain.Form == GrainForm.Worker)
@@ -38,5 +40,13 @@ public static class ObserverTurns
             throw new InvalidOperationException($"A turn can send at most {ObserverLimits.QueueBytes} bytes to observers. Use several turns.");
         pending.Add(isCommitted => hub.Send(observer.Process, notification, isCommitted), bytes);
         return true;
+    }
+
+    /// <summary>Without a grain, no node can report the call, so the process does.</summary>
+    static Exception OutsideGrain(string method)
+    {
+        var error = ObserverMethod.OutsideTurn(method);
+        HandlerLog.NotifiedOutsideGrain(method, error);
+        return MisuseExceptions.Mark(error);
     }
 }

@@ -80,6 +80,12 @@ public abstract class EventSourcedGrain<TState> : ReplicatedGrain<TState> where 
                 $"{GetType().Name} has not registered the event {type}; call Apply for it in the constructor",
                 nameof(@event));
         using var turn = LockWork();
+        if (turn.Work is null && IsActive)
+        {
+            StrayCode.Discard(GrainMember.Event);
+            return;
+        }
+
         var copy = (EventCopy<TState>)CurrentState;
         var raised = new RaisedEvent
         {

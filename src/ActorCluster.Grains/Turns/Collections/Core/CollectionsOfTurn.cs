@@ -56,6 +56,9 @@ sealed class CollectionsOfTurn
 
     public bool IsReadOnly => _work.IsReadOnly;
 
+    /// <summary>Gets whether the changes take half of what a turn may change.</summary>
+    public bool IsHalfFull => _changedBytes > Limits.MaxValueBytes / 2;
+
     /// <summary>Gets the values that application code may hold and change in place.</summary>
     public IEnumerable<WorkingCopy> Copies => _open.Values.SelectMany(collection => collection.Copies);
 
@@ -80,7 +83,7 @@ sealed class CollectionsOfTurn
     /// <summary>Gets these collections, or those of the running turn if this one has ended.</summary>
     /// <exception cref="InvalidOperationException">No turn is running.</exception>
     public CollectionsOfTurn Current =>
-        _work.IsSealed ? _work.Grain.RunningWork?.Collections ?? throw _work.Grain.CollectionOutsideTurn() : this;
+        _work.IsSealed ? (_work.Grain.RunningWork ?? _work.Grain.StrayCode.Use(GrainMember.Collection)).Collections : this;
 
     /// <summary>Throws unless the turn may change collections.</summary>
     /// <param name="adds">Whether the change stores a value.</param>
@@ -135,6 +138,8 @@ sealed class CollectionsOfTurn
     /// <summary>Reserves memory for a value that is checked for changes at the end of the turn.</summary>
     public void Reserve(int bytes)
     {
+        // Such work has no end at which it could return a reservation.
+        if (_work.IsNeverCommitted && _trackedBytes >= ReservationStepBytes) ReleaseCopies();
         var hasMemory = HasMemory();
         if (IsReadOnly && (!hasMemory || _trackedBytes >= ReadOnlyTrackedBytes))
         {
