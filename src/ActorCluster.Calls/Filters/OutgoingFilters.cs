@@ -47,6 +47,9 @@ public sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
         finally
         {
             // The filters run in the caller's context. If the call also ended there, an await that ignores contexts would resume on the thread pool.
+            // That includes a grain's scheduler, which code leaves only when its slice ends.
+            if (TaskScheduler.Current != TaskScheduler.Default && CallScope.Current?.Owner is ICallingTurn turn)
+                await turn.SliceEndedAsync().ConfigureAwait(false);
             SynchronizationContext.SetSynchronizationContext(null);
         }
 

@@ -92,6 +92,9 @@ sealed class ReplicatedGrainActor : IActor, IActivationActor, IGrainActivation
 
     public bool TryReceive(object message)
     {
+        // An await in the mailbox would resume in the scheduler of the calling grain.
+        if (TaskScheduler.Current != TaskScheduler.Default) return false;
+
         // No message may overtake another one, or enter in the middle of one that this thread is handling.
         if (!_mailbox.IsIdle || Monitor.IsEntered(this) || !Monitor.TryEnter(this)) return false;
 

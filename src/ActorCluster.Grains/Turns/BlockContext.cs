@@ -7,7 +7,7 @@ sealed class BlockContext(Turn turn) : GrainContext, IBlockChanges
 {
     static readonly AsyncLocal<BlockContext?> Ambient = new();
 
-    readonly GrainContext? _outer = Current as GrainContext;
+    readonly GrainContext? _outer = (Current as GrainContext)?.Unscheduled;
     volatile bool _hasEnded;
 
     /// <summary>Gets the block of the code that runs now, even after <c>ConfigureAwait(false)</c>.</summary>
@@ -51,7 +51,7 @@ sealed class BlockContext(Turn turn) : GrainContext, IBlockChanges
         Savepoints?.SwitchTo(this);
         try
         {
-            return block();
+            return turn.Grain.Methods.UsesScheduler ? ScheduledCode.RunAsync(block) : block();
         }
         finally
         {

@@ -6,12 +6,15 @@ namespace ActorCluster.Grains.Turns;
 abstract class GrainContext : SynchronizationContext
 {
     /// <summary>A thread that waits for this long is assumed to wait for one of its own grain calls, and not for a contended lock.</summary>
-    const int BlockedAfterMs = 20;
+    protected const int BlockedAfterMs = 20;
 
     [ThreadStatic]
     static Queue<TaskCompletionSource<bool>>? _afterSlice;
 
     protected GrainContext() => SetWaitNotificationRequired();
+
+    /// <summary>Gets this context, or the one in which its <see cref="ScheduledCode"/> runs.</summary>
+    public virtual GrainContext Unscheduled => this;
 
     /// <summary>Waits until the slice that runs on this thread has ended or blocks.</summary>
     public static Task SliceEndedAsync()

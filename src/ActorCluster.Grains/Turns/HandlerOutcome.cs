@@ -13,7 +13,7 @@ readonly record struct HandlerOutcome(object? Reply, Exception? Error)
         {
             RequestContext.Current = turn.Request.Call?.Context ?? ByteString.Empty;
             var strayUses = turn.Grain.StrayUses;
-            var reply = await turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace);
+            var reply = await (NeedsScheduler(turn) ? InvokeScheduledAsync(turn, trace) : InvokeAsync(turn, trace));
             if (turn.AwaitedCommits is { } commits) await CommitSignal.WaitBrieflyAsync(turn, Task.WhenAll(commits), CancellationToken.None);
             var misuse = turn.Misuse ?? (turn.Request.Handler.OnlyReads ? null : turn.Grain.LossSince(strayUses));
             return misuse is null ? new HandlerOutcome(reply, null) : new HandlerOutcome(null, misuse);
@@ -30,4 +30,11 @@ readonly record struct HandlerOutcome(object? Reply, Exception? Error)
 
     /// <summary>Runs a handler that cannot await.</summary>
     public static HandlerOutcome OfSynchronous(Turn turn) => OfAsync(turn, null).AsTask().GetAwaiter().GetResult();
+
+    /// <summary>The iterator of a stream outlives the handlers of its steps, so it has its own scheduler.</summary>
+    static bool NeedsScheduler(Turn turn) => turn.Grain.Methods.UsesScheduler && turn.Request.Handler.Shape is not { IsStream: true };
+
+    static ValueTask<object?> InvokeAsync(Turn turn, Activity? trace) => turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace);
+
+    static ValueTask<object?> InvokeScheduledAsync(Turn turn, Activity? trace) => new(ScheduledCode.RunAsync(() => InvokeAsync(turn, trace).AsTask()));
 }

@@ -1,5 +1,6 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Hosting;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
@@ -20,7 +21,8 @@ sealed class ParticipantCalls(NodeTransactions node, GrainService grains)
         call.PatienceMs = (uint)Math.Max(1, expiresMs - local.NowMs);
         if (!ct.CanBeCanceled) ct = local.Deadlines.After(TimeSpan.FromMilliseconds(call.PatienceMs));
         var message = new LinkMessage { GrainRequest = request, TimeLeftMs = call.PatienceMs };
-        // On this node, the steps of the called grain would otherwise resume in the context of the calling one.
+        // On this node, the steps of the called grain would otherwise resume in the scheduler or the context of the calling one.
+        if (TaskScheduler.Current != TaskScheduler.Default) await GrainContext.SliceEndedAsync().ConfigureAwait(false);
         SynchronizationContext.SetSynchronizationContext(null);
         if (grains.Workers.Has(request.Kind)) return await grains.CallAsync(message, cancellation: ct).ConfigureAwait(false);
         call.Session = new SessionRef { SessionId = (node.Caller.DrawNumber() >> 1) | 1, Sequence = 1, LowestPending = 1 };

@@ -4,7 +4,7 @@ namespace ActorCluster.Grains.Turns;
 sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilter> filters, Turn turn)
 {
     readonly IncomingGrainCall _call = new(turn, request);
-    readonly SynchronizationContext? _context = SynchronizationContext.Current as GrainContext;
+    readonly GrainContext? _context = SynchronizationContext.Current as GrainContext;
     Action? _undoFailedRun;
     object? _reply;
     bool _hasReturned;
@@ -31,7 +31,7 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
     async Task NextAsync(int at)
     {
         // A filter may resume outside the grain's context after an await, but the grain's code must run inside it.
-        if (_context is not null && SynchronizationContext.Current != _context)
+        if (_context is not null && (SynchronizationContext.Current as GrainContext)?.Unscheduled != _context.Unscheduled)
         {
             SynchronizationContext.SetSynchronizationContext(_context);
             await Task.Yield();

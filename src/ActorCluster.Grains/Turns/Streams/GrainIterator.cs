@@ -40,11 +40,17 @@ sealed class GrainIterator
 
     bool IsBatchFull => _batch.Items.Count >= _maxItems || _batchBytes >= StreamLimits.BatchBytes;
 
-    public static GrainIterator Of<T>(Func<CancellationToken, IAsyncEnumerable<T>> method, Func<T, ByteString> write)
+    public static GrainIterator Of<T>(Func<CancellationToken, IAsyncEnumerable<T>> method, Func<T, ByteString> write, bool usesScheduler)
     {
         var iterator = new GrainIterator();
-        iterator._context.Post(_ => iterator.Completion = iterator.EnumerateAsync(method, write), null);
+        iterator._context.Post(_ => iterator.Completion = usesScheduler ? ScheduledCode.RunAsync(RunAsync) : RunAsync(), null);
         return iterator;
+
+        async Task<bool> RunAsync()
+        {
+            await iterator.EnumerateAsync(method, write);
+            return true;
+        }
     }
 
     /// <summary>Returns a task that completes when the iterator can continue.</summary>

@@ -54,7 +54,8 @@ sealed class StreamHandler<TInterface, TMessage, TItem>(
 
     OpenStream Open(StreamTable table, Turn turn, StreamStep step, TMessage arguments)
     {
-        var iterator = GrainIterator.Of(ct => call((TInterface)(object)table.Grain, arguments, ct), method.Item.Write);
+        var iterator = GrainIterator.Of(
+            ct => call((TInterface)(object)table.Grain, arguments, ct), method.Item.Write, table.Grain.Methods.UsesScheduler);
         var stream = new OpenStream(table, method.Step.Name, step, $"{table.Grain.Epoch}/{turn.Number}", iterator);
         table.Add(stream);
         return stream;

@@ -26,12 +26,16 @@ public sealed class GrainMethods
     {
         _class = @class;
         Traits = MethodTraits.Read(@class);
+        UsesScheduler = UseGrainSchedulerAttribute.AppliesTo(@class);
         Activate = TraitsOfHook("OnActivateAsync");
         Deactivate = TraitsOfHook("OnDeactivateAsync");
     }
 
     /// <summary>What the class declares for all its handlers.</summary>
     internal MethodTraits Traits { get; }
+
+    /// <summary>Whether <see cref="UseGrainSchedulerAttribute"/> applies to the class.</summary>
+    internal bool UsesScheduler { get; }
 
     /// <summary>The attributes of the lifecycle method, or null if the class does not override it.</summary>
     internal MethodTraits? Activate { get; }

@@ -1,0 +1,86 @@
+namespace ActorCluster.Grains.Turns;
+
+/// <summary>
+/// Runs one handler, iterator or transaction block of a grain with <see cref="UseGrainSchedulerAttribute"/>, as a series of <see cref="CodeStep"/>s.
+/// Invariant: the steps that one step resumes run before its slice ends, as inline continuations would. So the exception of a reentrant method still
+/// reaches the runtime in the segment that has thrown it.
+/// </summary>
+/// <param name="context">The context in which the code would otherwise run.</param>
+sealed class ScheduledCode(GrainContext context)
+{
+    [ThreadStatic]
+    static Slice? _innermost;
+
+    public GrainContext Context => context;
+
+    /// <summary>Gets whether this thread runs a step.</summary>
+    public bool IsRunningHere => RunningSlice is not null;
+
+    Slice? RunningSlice
+    {
+        get
+        {
+            var slice = _innermost;
+            while (slice is not null && slice.Code != this) slice = slice.Outer;
+            return slice;
+        }
+    }
+
+    /// <summary>Starts code in the current context. The task completes outside the scheduler, so the runtime's own code never runs in it.</summary>
+    public static Task<T> RunAsync<T>(Func<Task<T>> code)
+    {
+        if (SynchronizationContext.Current is not GrainContext current) return code();
+        var scheduled = new ScheduledCode(current.Unscheduled);
+        var done = new TaskCompletionSource<T>();
+        scheduled.RunSlice(() => scheduled.RunStep(state => _ = AwaitAsync(), null));
+        return done.Task;
+
+        async Task AwaitAsync()
+        {
+            var task = StartAsync();
+            await ((Task)task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            scheduled.RunningSlice!.Finish = () => done.SetFromTask(task);
+        }
+
+        async Task<T> StartAsync() => await code();
+    }
+
+    /// <summary>Queues code behind the work of the context.</summary>
+    public void Post(Action code) => context.Post(_ => RunSlice(code), null);
+
+    /// <summary>Queues a continuation as a step of its own.</summary>
+    public void Resume(SendOrPostCallback continuation, object? state, bool yields)
+    {
+        if (!yields && RunningSlice is { } slice) slice.Resumed.Enqueue((continuation, state));
+        else Post(() => RunStep(continuation, state));
+    }
+
+    void RunStep(SendOrPostCallback code, object? state) => new CodeStep(this).RunAsTask(code, state);
+
+    void RunSlice(Action first)
+    {
+        var slice = _innermost = new Slice(this, _innermost);
+        try
+        {
+            first();
+            while (slice.Resumed.TryDequeue(out var next)) RunStep(next.Code, next.State);
+        }
+        finally
+        {
+            _innermost = slice.Outer;
+        }
+
+        slice.Finish?.Invoke();
+    }
+
+    sealed class Slice(ScheduledCode code, Slice? outer)
+    {
+        public ScheduledCode Code => code;
+
+        public Slice? Outer => outer;
+
+        public Queue<(SendOrPostCallback Code, object? State)> Resumed { get; } = new();
+
+        public Action? Finish { get; set; }
+    }
+}
