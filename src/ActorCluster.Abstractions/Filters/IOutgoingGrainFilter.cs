@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace ActorCluster;
 
 /// <summary>
@@ -34,6 +36,9 @@ public sealed class OutgoingGrainCall
 
     /// <summary>Gets the method, as <c>/package.Service/Method</c>, or the full name of the message.</summary>
     public string Method { get; }
+
+    /// <summary>Gets the method of the grain interface, or null if the call does not use one.</summary>
+    public MethodInfo? InterfaceMethod { get; internal init; }
 
     /// <summary>Gets the message to send. Do not modify it.</summary>
     public object? Message { get; }

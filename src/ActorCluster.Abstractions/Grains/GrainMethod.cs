@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace ActorCluster;
 
 /// <summary>Describes a grain method by its wire name and the formats of its message and reply. Callers and hosts use the same description.</summary>
@@ -9,6 +11,9 @@ public sealed record GrainMethod<TMessage, TReply>(string Name, GrainFormat<TMes
 {
     /// <summary>Gets a value that indicates whether callers do not wait for the method (see <see cref="OneWayAttribute"/>).</summary>
     public bool IsOneWay { get; init; }
+
+    /// <summary>Gets the method of the grain interface, or null.</summary>
+    internal MethodInfo? Declared { get; init; } = Message.Method;
 
     /// <summary>Gets the timeout that the grain interface declares, or null.</summary>
     internal TimeSpan? Timeout { get; } = Redeclarations.AttributeOf<GrainTimeoutAttribute>(Message.Method)?.Timeout;

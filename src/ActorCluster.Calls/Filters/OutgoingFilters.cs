@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
@@ -31,13 +32,16 @@ public sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
     /// <param name="method">The name of the method.</param>
     /// <param name="message">The message to send.</param>
     /// <param name="send">Sends the call with the headers that the filters set.</param>
-    public async Task<TReply> RunAsync<TReply>(
-        string kind, string identity, string method, object? message, Func<Action<GrainCall>?, Task<TReply>> send)
+    public Task<TReply> RunAsync<TReply>(string kind, string identity, string method, object? message, Func<Action<GrainCall>?, Task<TReply>> send) =>
+        RunAsync(kind, identity, method, declared: null, message, send);
+
+    internal async Task<TReply> RunAsync<TReply>(
+        string kind, string identity, string method, MethodInfo? declared, object? message, Func<Action<GrainCall>?, Task<TReply>> send)
     {
         var covering = _byKind.GetOrAdd(kind, static (kind, all) => [.. all.Where(f => f.Covers(kind))], filters);
         if (BackplaneCalls.Contains(kind, message)) covering = Array.FindAll(covering, filter => BackplaneCalls.IsSingledOut(filter.Covers));
         if (covering.Length == 0) return await send(null).ConfigureAwait(false);
-        var call = new OutgoingGrainCall(kind, identity, method, message);
+        var call = new OutgoingGrainCall(kind, identity, method, message) { InterfaceMethod = declared };
         TReply? reply = default;
         var ended = false;
         try

@@ -123,7 +123,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     Task<TReply> FilterAsync<TMessage, TReply>(
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, object? arguments, CancellationToken ct) =>
-        filters!.RunAsync(target.Kind, target.Identity, method.Name, arguments, add => SendAsync(target, method, message, add, ct));
+        filters!.RunAsync(target.Kind, target.Identity, method.Name, method.Declared, arguments, add => SendAsync(target, method, message, add, ct));
 
     Task<TReply> CallStreamAsync<TMessage, TReply>(
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, StreamCall call, CancellationToken ct)
@@ -156,7 +156,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         // A turn never waits, because the receiver may be waiting for that turn.
         return ReplyAsync(OneWay.Start(target, method.Name, bytes.Length, mayWait: grain is null, () => filters is null
             ? SendDetachedAsync(null)
-            : filters.RunAsync(target.Kind, target.Identity, method.Name, message, SendDetachedAsync)));
+            : filters.RunAsync(target.Kind, target.Identity, method.Name, method.Declared, message, SendDetachedAsync)));
 
         // The call leaves the turn's chain and deadline, so a call back to the grain is a turn of its own.
         async Task<TReply> SendDetachedAsync(Action<GrainCall>? add)
@@ -181,7 +181,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     Task<TReply> PostponeOneWay<TMessage, TReply>(GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct)
     {
         var passed = FailTransactionWith(
-            filters is null ? PassAsync(null) : filters.RunAsync(target.Kind, target.Identity, method.Name, message, PassAsync));
+            filters?.RunAsync(target.Kind, target.Identity, method.Name, method.Declared, message, PassAsync) ?? PassAsync(null));
 
         // The caller of a void method has no task to observe.
         _ = OneWay.Start(target, method.Name, bytes: 0, mayWait: false, () => passed);

@@ -17,7 +17,7 @@ namespace ActorCluster;
 public sealed class GrainStreamMethod<TMessage, TItem>(string name, GrainFormat<TMessage> message, GrainFormat<TItem> item, bool isReadOnly)
 {
     internal GrainMethod<StreamCall, StreamBatch> Step { get; } =
-        new(name, StreamCall.Format with { Contract = message.Contract }, GrainFormat.Protobuf<StreamBatch>(), isReadOnly);
+        new(name, StreamCall.Format with { Contract = message.Contract }, GrainFormat.Protobuf<StreamBatch>(), isReadOnly) { Declared = message.Method };
 
     internal GrainFormat<TItem> Item => item;
 

@@ -1,3 +1,4 @@
+using System.Reflection;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using static ActorCluster.Protocol.Grains.StreamStep.Types;
@@ -12,13 +13,15 @@ sealed class StreamHandler<TInterface, TMessage, TItem>(
 {
     const int MaxIdLength = 64;
 
-    public GrainHandler Create(MethodTraits traits)
+    public GrainHandler Create(MethodTraits traits, MethodInfo declaration, MethodInfo? implementation)
     {
         var wait = new GrainHandler(method.Step.Name, Read, static reply => new(StreamBatch.Descriptor.FullName, ((IMessage)reply).ToByteString()))
         {
             RunAsync = RunAsync,
             IsReadOnly = true,
             IsLongPoll = true,
+            Declaration = declaration,
+            Implementation = implementation,
             Shape = new MethodShape(typeof(TMessage), typeof(TItem), codec) { IsStream = true },
         };
         return wait with

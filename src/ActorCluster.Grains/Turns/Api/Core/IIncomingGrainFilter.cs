@@ -1,3 +1,4 @@
+using System.Reflection;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -57,6 +58,15 @@ public sealed class IncomingGrainCall
     /// another namespace, so a filter that authorizes by name cannot be bypassed.
     /// </summary>
     public string Method => Turn.Grain.Find(_request.MessageType)?.Key ?? _request.MessageType;
+
+    /// <summary>
+    /// Gets the method of the grain interface, or null for a protobuf message or an event. If a derived interface redeclares the method, this is
+    /// the redeclaration, whichever interface the caller used.
+    /// </summary>
+    public MethodInfo? InterfaceMethod => _request.Handler.Declaration;
+
+    /// <summary>Gets the method or lambda of the grain's class that handles the call, or null if the runtime handles it.</summary>
+    public MethodInfo? ImplementationMethod => _request.Handler.Implementation;
 
     /// <summary>Gets the message that was sent. Do not modify it.</summary>
     public object? Message => Argument is IBox box ? box.Content : Argument;

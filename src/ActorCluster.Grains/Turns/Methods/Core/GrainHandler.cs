@@ -1,3 +1,4 @@
+using System.Reflection;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -45,6 +46,12 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
 
     /// <summary>The application's delegate, whose attributes apply, or null.</summary>
     public Delegate? Declared { get; init; }
+
+    /// <summary>The application's method that handles the message, or null if the runtime does.</summary>
+    public MethodInfo? Implementation { get => field ?? Declared?.Method; init; }
+
+    /// <summary>The method of a grain interface that the handler serves, or null.</summary>
+    public MethodInfo? Declaration { get; init; }
 
     /// <summary>Finding the method of a delegate is slow, and an activation uses few of its handlers, so this reads it on demand.</summary>
     public MethodTraits Traits { get => field ?? (Declared is null ? MethodTraits.None : field = MethodTraits.Of(Declared)); init; }

@@ -89,6 +89,7 @@ public sealed class GrainMethods
             Run = atOnce is null ? null : message => run((TGrain)Turn.Required.Grain, (TMessage)message),
             RunAsync = waiting is null ? null : HandlerDelegates.OfService(wait),
             IsReadOnly = method.IsReadOnly,
+            Implementation = filled,
             Traits = MethodTraits.Read(filled),
             Shape = new MethodShape(typeof(TMessage), typeof(TReply)),
         });
@@ -128,6 +129,7 @@ public sealed class GrainMethods
 
             // A class can implement a redeclaration and the method that it hides separately.
             NeverAwaits = inherited.NeverAwaits,
+            Implementation = inherited.Implementation,
             Select = inherited.Select,
             Shape = inherited.Shape,
         };

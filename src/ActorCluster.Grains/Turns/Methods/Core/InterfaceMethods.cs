@@ -32,6 +32,8 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         {
             RunAsync = InterfaceCall.For(isGetter ? UncopiedState.For(call, IsScalar(typeof(TReply))) : call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
+            Implementation = target,
+            Declaration = declarations.FirstOrDefault(declared),
             IsGetter = isGetter,
             IsReadOnly = method.IsReadOnly,
             IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),
@@ -62,10 +64,11 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         GrainStreamMethod<TMessage, TItem> method, string name, Func<TInterface, TMessage, CancellationToken, IAsyncEnumerable<TItem>> call)
     {
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
-        var traits = MethodTraits.Read([TargetOf(codec.Method.Method), .. DeclarationsOf(codec.Method.Method)]);
+        var (target, declarations) = (TargetOf(codec.Method.Method), DeclarationsOf(codec.Method.Method));
+        var traits = MethodTraits.Read([target, .. declarations]);
         if (traits.Transaction is not null)
             throw new InvalidOperationException($"{codec.Method} returns a stream, so it cannot have [Transaction]. Return a list instead.");
-        add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(traits));
+        add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(traits, declarations.FirstOrDefault(codec.Method.Method), target));
     }
 
     static bool IsScalar(Type type) =>
