@@ -13,7 +13,6 @@ sealed class EventType
     const string Prefix = "event:";
 
     static readonly ConcurrentDictionary<Type, EventType> Known = new();
-    static readonly ConcurrentDictionary<Type, Dictionary<string, EventType>> Accepted = new();
 
     readonly MessageParser? _parser;
     readonly GraphSerializer _serializer;
@@ -43,24 +42,6 @@ sealed class EventType
 
     /// <exception cref="NotSupportedException">The type has no name that identifies it to subscribers.</exception>
     public static EventType Of(Type type) => Known.GetOrAdd(type, static type => new EventType(type));
-
-    /// <summary>Returns by name what a receiver of a type accepts: the type, and those in its assembly that derive from it.</summary>
-    /// <exception cref="NotSupportedException">There is no such type, or two of them have the same name.</exception>
-    public static IReadOnlyDictionary<string, EventType> AcceptedAs(Type declared) => Accepted.GetOrAdd(declared, static declared =>
-    {
-        var found = new Dictionary<string, EventType>(StringComparer.Ordinal);
-        var candidates = declared.IsSealed || TypeRules.IsFramework(declared) ? [declared] : declared.Assembly.GetTypes().Union([declared]);
-        foreach (var type in candidates.Where(type => type.IsAssignableTo(declared) && !type.IsAbstract && !type.ContainsGenericParameters))
-        {
-            foreach (var name in Of(type).Names)
-            {
-                if (!found.TryAdd(name, Of(type)))
-                    throw new NotSupportedException($"{type} and {found[name].Type} both have the name '{name}'. Give one of them a [WireName].");
-            }
-        }
-
-        return found.Count > 0 ? found : throw new NotSupportedException($"No event type in the assembly of {declared} derives from it.");
-    });
 
     /// <exception cref="NotSupportedException">The event cannot be read back unchanged.</exception>
     public ByteString Write(object value) =>

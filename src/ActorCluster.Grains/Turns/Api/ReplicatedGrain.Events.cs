@@ -11,10 +11,7 @@ public abstract partial class ReplicatedGrain
     /// <exception cref="NotSupportedException">The event cannot be read back unchanged. The message names the member.</exception>
     protected void Publish(string topic, object message) => Send(GrainTopics.Kind, topic, GrainTopics.PublishOf(topic, message));
 
-    /// <summary>
-    /// Registers the handler for the topic events of a type, and of the types in its assembly that derive from it. Call this method in the
-    /// constructor.
-    /// </summary>
+    /// <summary>Registers the handler for the topic events of a type and of those that derive from it. Call this method in the constructor.</summary>
     [OverloadResolutionPriority(Overloads.Action)]
     protected void OnEvent<TEvent>(Action<TEvent> handle)
     {

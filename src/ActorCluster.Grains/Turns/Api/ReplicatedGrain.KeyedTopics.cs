@@ -31,7 +31,7 @@ public abstract partial class ReplicatedGrain
     /// Subscribes this kind to a topic, beginning with its oldest retained event. Each grain gets the events whose key is its identity, in batches of
     /// one turn each. Call this method in the constructor.
     /// </summary>
-    /// <typeparam name="TEvent">The type of the events, or a base type in the same assembly.</typeparam>
+    /// <typeparam name="TEvent">The type of the events, or a base type.</typeparam>
     [OverloadResolutionPriority(Overloads.Action)]
     protected void OnEvents<TEvent>(KeyedTopic topic, Action<IReadOnlyList<TopicEvent<TEvent>>> handle) =>
         Add(BatchHandlers.Of<TEvent>(topic).Running(handle));

@@ -181,13 +181,7 @@ public abstract partial class ReplicatedGrain : IAddressable
     internal GrainHandler? Find(GrainCall call)
     {
         var first = Find(call.MessageType);
-        return first?.Shape?.Event is null ? first : FindEventHandler(first.Key, call);
-    }
-
-    GrainHandler? FindEventHandler(string key, GrainCall call)
-    {
-        var accepting = Array.FindAll(_handlers, other => other.Key == key && other.Shape?.Event?.Accepts(call.Message) == true);
-        return accepting is [var only] ? only : null;
+        return first?.Shape?.Event is null ? first : EventHandlers.Choose(_handlers, Methods, call);
     }
 
     private protected void Add(GrainHandler handler)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Type = System.Type;
@@ -20,13 +21,27 @@ static class EventHandlers
     /// <summary>Returns one template for each name that a handler of a type accepts.</summary>
     public static GrainHandler[] Of(Type declared) => Known.GetOrAdd(declared, static declared =>
     [
-        .. EventType.AcceptedAs(declared).Select(named =>
-            GrainHandler.Of<Empty>(named.Key) with { Read = named.Value.Read, Shape = ShapeOf(named.Value) }),
+        .. AcceptedEvents.Of(declared).ByName.SelectMany(named => named.Value, (named, accepted) =>
+            GrainHandler.Of<Empty>(named.Key) with { Read = accepted.Event.Read, Shape = ShapeOf(accepted.Event) with { Event = accepted } }),
     ]);
+
+    /// <summary>Returns the handler of an event, or null if the grain has none. If several fit, the returned one rejects the event.</summary>
+    public static GrainHandler? Choose(GrainHandler[] handlers, GrainMethods methods, GrainCall call)
+    {
+        var named = Array.FindAll(handlers, handler => handler.Key == call.MessageType);
+
+        // What the grain declares for a protobuf message itself precedes a handler that only matches through a base type.
+        if (Array.Find(named, handler => handler.Shape?.Event is null) is { } declared) return declared;
+        var (chosen, ambiguity) = AcceptedEvent.Choose(Array.ConvertAll(named, handler => handler.Shape!.Event!), call.Message);
+        if (chosen is not { IsPrimary: true } && methods.Find(call.MessageType) is { } method) return method;
+        return ambiguity is null
+            ? Array.Find(named, handler => ReferenceEquals(handler.Shape!.Event, chosen))
+            : named[0] with { Read = _ => throw new NotDeployedException(ambiguity) };
+    }
 
     static MethodShape ShapeOf(EventType type) => MethodShape.DescriptorOf(type.Type) is { } descriptor
         ? new(type.Type) { Files = [descriptor.File] }
-        : new(type.Type, typeof(Empty), new JsonEvent(type)) { Event = type.HasDiscriminator ? type : null };
+        : new(type.Type, typeof(Empty), new JsonEvent(type));
 
     sealed class JsonEvent(EventType type) : IHandWrittenArguments
     {

@@ -66,8 +66,7 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     public IReadOnlyList<FileDescriptor> Files => Shape?.Files ?? [];
 
     /// <summary>Returns whether no call could choose between two handlers.</summary>
-    public bool CollidesWith(GrainHandler other) =>
-        Key == other.Key && (Shape?.Event is null || other.Shape?.Event is null || Shape.Event == other.Shape.Event);
+    public bool CollidesWith(GrainHandler other) => Key == other.Key && !Calls.AcceptedEvent.CanShareName(Shape?.Event, other.Shape?.Event);
 
     /// <summary>Returns a handler template whose message and reply are protobuf messages.</summary>
     public static GrainHandler Of<TMessage>(string? key = null) where TMessage : class, IMessage<TMessage>, new() =>

@@ -16,8 +16,8 @@ sealed record MethodShape(Type Message, Type? Reply = null, IHandWrittenArgument
     /// <summary>Whether the method returns a stream, whose items have the type <see cref="Reply"/>.</summary>
     public bool IsStream { get; init; }
 
-    /// <summary>The type of a topic event that can share its name with other types, or null.</summary>
-    public EventType? Event { get; init; }
+    /// <summary>The topic event that the handler receives, which can share its name with others, or null.</summary>
+    public AcceptedEvent? Event { get; init; }
 
     /// <summary>The keyed topic whose batches the handler receives, or null.</summary>
     public KeyedTopic? Topic { get; init; }
