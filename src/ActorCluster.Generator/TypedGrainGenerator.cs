@@ -18,8 +18,15 @@ public sealed class TypedGrainGenerator : IIncrementalGenerator
             .Where(static file => file is not null)
             .Collect();
         var texts = context.AdditionalTextsProvider.Select(ProtoText.Read).Where(static text => text is not null).Collect();
-        var services = files.Combine(texts).Combine(context.CompilationProvider)
-            .SelectMany(static (given, _) => new ServiceReader(given.Left.Left!, given.Left.Right!, given.Right).ReadAll());
+        var implemented = context.SyntaxProvider
+            .CreateSyntaxProvider(static (node, _) => ReferencedServices.IsCandidate(node), ReferencedServices.ReadMissingBase)
+            .Where(static name => name is not null)
+            .Collect();
+        var services = files.Combine(texts).Combine(context.CompilationProvider).Combine(implemented).SelectMany(static (given, _) =>
+        {
+            var (((protos, sources), compilation), names) = given;
+            return new ServiceReader(protos!, sources!, compilation).ReadAll(names!);
+        });
         context.RegisterSourceOutput(services, static (output, service) =>
         {
             foreach (var problem in service.Problems) output.ReportDiagnostic(problem.ToDiagnostic());

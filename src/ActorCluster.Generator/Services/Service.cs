@@ -21,6 +21,9 @@ sealed record Service(
     Items<ServiceMethod> Methods,
     Items<Problem> Problems)
 {
+    /// <summary>Gets whether a referenced project has the code for callers, so that only the base class is generated.</summary>
+    public bool IsReferenced { get; init; }
+
     public string Kind => Name.ToLowerInvariant();
 }
 

@@ -14,10 +14,23 @@ sealed class ServiceReader(IReadOnlyList<ProtoFile> files, IReadOnlyList<ProtoTe
         g => g.First().Class);
     readonly INamedTypeSymbol? _grain = compilation.GetTypeByMetadataName(Grain);
 
-    public IEnumerable<Service> ReadAll() =>
-        compilation.GetTypeByMetadataName(Caller) is null
-            ? []
-            : files.SelectMany(f => f.Services.Where(s => !IsGrpcService(f, s)).Select(s => Read(f, s)));
+    /// <param name="implemented">The names of the services whose base classes the project's classes derive from.</param>
+    public IEnumerable<Service> ReadAll(IEnumerable<string> implemented)
+    {
+        if (compilation.GetTypeByMetadataName(Caller) is null) return [];
+        var own = files.SelectMany(f => f.Services.Where(s => !IsGrpcService(f, s)).Select(s => Read(f, s))).ToList();
+        if (_grain is null) return own;
+        return own.Concat(
+            from name in implemented.Except(own.Select(s => s.Name))
+            from service in ReferencedServices.Find(name, compilation)
+            select service with { Problems = ConflictsOf(service).ToItems() });
+    }
+
+    IEnumerable<Problem> ConflictsOf(Service service) =>
+        from method in service.Methods
+        let member = TakenBy(method.Name)
+        where member is not null
+        select new Problem(Rules.NameIsTaken, new[] { $"{service.FullName}.{method.Name}", member }.ToItems());
 
     /// <summary>
     /// Returns whether a service is meant for gRPC rather than for a grain: it has a streaming method, and gRPC code was generated for it.

@@ -22,8 +22,12 @@ sealed class ServiceWriter
     string Write()
     {
         if (_service.Namespace.Length > 0) _code.Open($"namespace {_service.Namespace}");
-        WriteMethods();
-        WriteReference();
+        if (!_service.IsReferenced)
+        {
+            WriteMethods();
+            WriteReference();
+        }
+
         if (_service.IsHosted) WriteBase();
         if (_service.Namespace.Length > 0) _code.Close();
         return _code.ToString();
