@@ -1,0 +1,6 @@
+namespace Market.Contracts;
+
+public interface IVoucher : IGrain
+{
+    Task<int> Use();
+}

@@ -1,0 +1,9 @@
+namespace Market.Contracts;
+
+public interface ITickets : IGrain
+{
+    Task<int> Draw();
+
+    [GroupCommit]
+    Task<int> DrawChecked();
+}

@@ -1,0 +1,6 @@
+namespace Market.Contracts;
+
+public interface IParcel : IGrain
+{
+    Task Ship(string group, Address to);
+}

@@ -1,0 +1,15 @@
+namespace Market.Contracts;
+
+public interface ISales : IGrain
+{
+    Task Watch(string topic);
+
+    [ReadOnly]
+    Task<OrderEvent[]> Seen();
+}
+
+public interface ICustomerSales : IGrain
+{
+    [ReadOnly]
+    Task<OrderEvent[]> Seen();
+}

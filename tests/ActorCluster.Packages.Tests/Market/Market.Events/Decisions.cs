@@ -1,0 +1,5 @@
+namespace Market.Events;
+
+public abstract record Decision(string By);
+
+public sealed record Approved(string By) : Decision(By);

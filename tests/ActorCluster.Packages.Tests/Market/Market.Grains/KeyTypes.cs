@@ -1,0 +1,26 @@
+namespace Market.Grains;
+
+public sealed class DeviceGrain : InMemoryGrain, IDevice
+{
+    public Task<Guid> Key() => Task.FromResult(this.GetPrimaryKey());
+}
+
+public sealed class FloorGrain : InMemoryGrain, IFloor
+{
+    public Task<long> Key() => Task.FromResult(this.GetPrimaryKeyLong());
+}
+
+public sealed class SensorGrain : InMemoryGrain, ISensor
+{
+    public Task<(Guid, string?)> Key() => Task.FromResult((this.GetPrimaryKey(out var extension), extension));
+}
+
+public sealed class AisleGrain : InMemoryGrain, IAisle
+{
+    public Task<(long, string?)> Key() => Task.FromResult((this.GetPrimaryKeyLong(out var extension), extension));
+}
+
+public sealed class StreetGrain : InMemoryGrain, IStreet
+{
+    public Task<string> Key() => Task.FromResult(this.GetPrimaryKeyString());
+}

@@ -1,0 +1,6 @@
+namespace Market.Grains;
+
+public sealed class OrderGrain : Grain<OrderState>, IOrder
+{
+    public Task Save(OrderState order) => Task.FromResult(State = order);
+}

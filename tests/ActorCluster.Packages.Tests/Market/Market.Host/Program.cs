@@ -1,0 +1,35 @@
+using ActorCluster.Grains;
+using ActorCluster.Tables.Typed;
+using ActorCluster.Workflows;
+using Market.Checks;
+using Market.Contracts;
+using Market.Grains;
+using Market.Host;
+using Market.Workflows;
+
+SkuConverter.Register();
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services
+    .AddActorCluster(builder.Configuration.GetSection("ActorCluster"))
+    .AddGrains(typeof(CartGrain).Assembly)
+    .AddGrain<CacheGrain<Address>>()
+    .AddGrain<PinnedGrain>(new GrainKindOptions { Placement = new LastNode() })
+    .AddWorkflows(typeof(Checkout).Assembly)
+    .AddTable("bookings", new TableShape<Booking>(booking => booking.Account, booking => booking.Number))
+    .AddSingleton<IIncomingGrainFilter, OnlyMembers>()
+    .AddSingleton<IOutgoingGrainFilter, ShowPass>()
+    .AddSingleton<Cards>()
+    .AddScoped<Visit>();
+if (builder.Configuration.GetValue<bool>("Market:IsCanary")) builder.Services.AddGrain<PreviewGrain>();
+builder.Services.AddSignalR().AddActorCluster();
+
+var app = builder.Build();
+app.MapGroup("/cluster").MapActorCluster();
+app.MapHub<MarketHub>("/hub");
+app.MapChecks(() =>
+{
+    var node = app.Services.GetRequiredService<ClusterNode>();
+    return new Caller(node.Name, app.Services, node.Kv, node.TableClient, node.DeadLetters, node.Repair, node.Cluster);
+});
+app.Run();
