@@ -57,9 +57,16 @@ public sealed record ActorClusterClientOptions
     public string Label { get; init; } = "client";
 
     /// <summary>
-    /// Gets the protobuf files of the application's own messages, for requests that bypass <see cref="ActorClusterClient.Grains"/>.
+    /// Gets further protobuf files of the messages that <see cref="ActorClusterClient.Cluster"/> and the client's actors receive. The client finds
+    /// those of the entry assembly and its references, and those of the messages that it sends or expects.
     /// </summary>
     public IReadOnlyList<FileDescriptor> Messages { get; init; } = [];
+
+    /// <summary>
+    /// Gets the classes and records that <see cref="ActorClusterClient.Cluster"/> and the client's actors receive as JSON. A base class or an
+    /// interface stands for the types in its assembly that derive from it. If the list is empty, the client reads any type that a node sends.
+    /// </summary>
+    public IReadOnlyList<Type> MessageTypes { get; init; } = [];
 
     /// <summary>
     /// Gets the filters for the client's grain calls. The first one is the outermost. In a hosted application, the filters from the service container

@@ -23,8 +23,8 @@ sealed record ListenerAdditions
     /// <summary>Gets the gate that checks the messages that pass the <see cref="ClientFilter"/>.</summary>
     public Func<ClientMessage, ClientPass> ClientGate { get; init; } = static _ => default;
 
-    /// <summary>Gets the assembly-qualified names of the types that may be deserialized from JSON.</summary>
-    public ImmutableHashSet<string> JsonTypes { get; init; } = ImmutableHashSet.Create<string>(StringComparer.Ordinal);
+    /// <summary>Gets the types that may be deserialized from JSON, by their assembly-qualified names.</summary>
+    public ImmutableDictionary<string, Type> JsonTypes { get; init; } = ImmutableDictionary.Create<string, Type>(StringComparer.Ordinal);
 
     /// <summary>Gets additional configuration for the listener. Any connection middleware that it adds runs after TLS.</summary>
     public Action<ListenOptions>? Further { get; init; }

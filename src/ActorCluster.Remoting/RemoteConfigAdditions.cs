@@ -33,7 +33,10 @@ public static class RemoteConfigAdditions
     /// a caller names.
     /// </summary>
     public static T WithJsonTypes<T>(this T config, params Type[] types) where T : RemoteConfig =>
-        config.With(additions => additions with { JsonTypes = additions.JsonTypes.Union(types.Select(type => type.AssemblyQualifiedName!)) });
+        config.With(additions => additions with
+        {
+            JsonTypes = additions.JsonTypes.SetItems(types.Select(type => KeyValuePair.Create(type.AssemblyQualifiedName!, type))),
+        });
 
     /// <summary>
     /// Configures connections to other systems for use in a cluster. Connection attempts time out, a failure is reported immediately and no message

@@ -49,12 +49,13 @@ public sealed partial class ClusterNode : IAsyncDisposable
     readonly Stages _stages;
     readonly MembershipHost _member;
     readonly EngineHost _engine;
+    readonly Lazy<ProtoClusterHost> _proto;
+    readonly TaskCompletionSource _shutDown = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly FeatureContext _features;
 
     /// <summary>The layers of an application node, which has none of the other hosts.</summary>
     readonly ApplicationHost? _application;
     KeyspaceHost _keyspace = null!;
-    Cluster _cluster = null!;
     NodeRowStores? _rows;
     AdminHost _admin = null!;
     NodeDeparture? _departure;
@@ -80,7 +81,8 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _access = new(() => new AccessHost(options, _tls.Value, _dated.Time, setup.Loggers));
         Observers = new ObserverRegistry(setup.Loggers, setup.Time);
         _stages = new Stages(Name, setup.Time, _logger);
-        _engine = new EngineHost(options, setup);
+        _engine = new EngineHost(options, setup, _tls, _access);
+        _proto = new(() => new ProtoClusterHost(System, options, setup, ShutDownAsync));
         _features = new FeatureContext(this, options, _dated, _cancelStart.Token);
         Memory = MemoryBudget.OfProcess(divisor: options.IsInMemory ? 2 : 1);
         // The in-memory file system fills up before the process runs out of memory. That acts as a full disk, which fails writes but not the process.
@@ -96,12 +98,15 @@ public sealed partial class ClusterNode : IAsyncDisposable
     public NodeUid Uid => _application?.Runtime.State.Self ?? _member.Identity?.Uid ?? NodeUid.None;
 
     /// <summary>
-    /// Gets the Proto.Cluster instance, for <c>Cluster.RequestAsync&lt;T&gt;(identity, kind, message, ct)</c>. Available after
-    /// <see cref="StartAsync"/>.
+    /// Gets the Proto.Cluster instance, for <c>Cluster.RequestAsync&lt;T&gt;(identity, kind, message, ct)</c>. It is available before
+    /// <see cref="StartAsync"/>, and its requests wait until the node has joined.
     /// </summary>
-    public Cluster Cluster => OfMember(_cluster);
+    public Cluster Cluster => OfMember(_proto).Value.Cluster;
 
-    /// <summary>Gets the Proto.Actor actor system. Available after <see cref="StartAsync"/>.</summary>
+    /// <summary>Gets a task that completes when the application has stopped the node by shutting its <see cref="Cluster"/> down.</summary>
+    internal Task ShutDownByApplication => _shutDown.Task;
+
+    /// <summary>Gets the Proto.Actor actor system. It is available before <see cref="StartAsync"/>, but cannot reach other nodes then.</summary>
     public ActorSystem System => _application?.System ?? _engine.System;
 
     /// <summary>Gets the key-value API. Available after <see cref="StartAsync"/>.</summary>
@@ -271,7 +276,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         new("data directory", _member.OpenDirectory, _member.CloseDirectory),
         new("log", OpenLog, _member.CloseLog) { KeepsGround = true }, // a hung log may still write, so the directory stays locked
         new("cluster port", OpenPort, _member.ClosePortAsync),
-        new("actor system", () => _engine.StartAsync(_member.Port, _tls.Value, Access), _engine.StopAsync),
+        new("actor system", () => _engine.StartAsync(_member.Port), _engine.StopAsync),
         new("membership", MakeCluster, StopClusterAsync),
         new("tokens", () => Access.Start(System, _member, () => Tables), () => Access.DisposeAsync().AsTask()),
         new("consensus", StartConsensus, _member.StopConsensusAsync),
@@ -311,6 +316,8 @@ public sealed partial class ClusterNode : IAsyncDisposable
         }
 
         _started = true;
+        System.Shutdown.Register(() => Fail(new InvalidOperationException(
+            $"The application has shut down the node's actor system ({System.StoppedReason}). Stop the host or the node instead.")));
         if (_application is null) LogStarted(Name, Uid, Membership.Incarnation, System.Address);
         else LogStartedAsApplication(Name, string.Join(", ", _options.Seeds));
         _ = JoinAsync();
@@ -414,14 +421,21 @@ public sealed partial class ClusterNode : IAsyncDisposable
         var directory = _options.IsInMemory || !_setup.Files.IsOfSystem ? null : _options.DataDirectory;
         var builds = new BuildRegistry(_member, _setup.Time);
         _keyspace = new KeyspaceHost(Name, Observers, _dated, keyspace, _options.Grains, _rows, _member, builds, directory, Fail);
-        _cluster = _keyspace.MakeCluster(System);
+        _proto.Value.Attach(_member.Provider, Runtime);
         Runtime.Audit = Access.Audit;
     }
 
     async Task StopClusterAsync()
     {
-        if (Cluster is not null) await Cluster.ShutdownAsync(reason: "the node is stopping").ConfigureAwait(false);
+        if (_proto.IsValueCreated) await _proto.Value.StopAsync().ConfigureAwait(false);
         _rows?.Dispose();
+    }
+
+    async Task ShutDownAsync()
+    {
+        await PrepareStopAsync().ConfigureAwait(false);
+        await StopAsync().ConfigureAwait(false);
+        _shutDown.TrySetResult();
     }
 
     void StartConsensus()
@@ -436,6 +450,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         Membership.Changed += _departure.Follow;
         _member.Warnings!.Watch(_rows!.LibraryMissing);
         if (Access.Issuer is { } issuer) _member.Warnings.Watch(new NodeCondition("issuer_unreachable", _ => issuer.CheckKeys()));
+        _member.Warnings.Watch(_engine.Condition);
         WatchConditions(_member.Warnings);
     }
 
@@ -476,9 +491,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     {
         try
         {
-            // Proto.Cluster starts in client mode, because ActorCluster replaces its gossip, heartbeats and consensus.
-            if (_application is null) await Cluster.StartClientAsync().ConfigureAwait(false);
-            await Joined.ConfigureAwait(false);
+            await (_application is null ? _proto.Value.StartAsync(Joined) : Joined).ConfigureAwait(false);
             LogJoined(Name, Keyspace.Members.ClusterId);
         }
         catch (OperationCanceledException) when (Volatile.Read(ref _stopping) != 0)

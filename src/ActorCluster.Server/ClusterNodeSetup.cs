@@ -33,6 +33,9 @@ public sealed record ClusterNodeSetup
     /// <summary>Gets a function that makes final changes to the Proto.Actor configuration.</summary>
     public Func<ActorSystemConfig, ActorSystemConfig> ConfigureSystem { get; init; } = static config => config;
 
+    /// <summary>Gets the messages and settings of a Proto.Cluster application. Its kinds are among the <see cref="PlainKinds"/>.</summary>
+    internal ProtoActorOptions ProtoActors { get; init; } = new(services: null);
+
     /// <summary>Gets a function that adjusts the options of the connections to other nodes.</summary>
     internal Func<LinkOptions, LinkOptions> ConfigureLinks { get; init; } = static options => options;
 

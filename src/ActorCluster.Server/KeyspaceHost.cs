@@ -3,7 +3,6 @@ using ActorCluster.Calls.Observers;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Features.Deliveries;
-using ActorCluster.Grains.Hosting;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Merging;
@@ -20,8 +19,6 @@ using ActorCluster.Raft.Storage;
 using ActorCluster.Tables.Calls;
 using ActorCluster.TableStore.Actors;
 using Proto;
-using Proto.Cluster;
-using Proto.Remote;
 
 namespace ActorCluster;
 
@@ -91,18 +88,6 @@ sealed class KeyspaceHost(
 
     /// <summary>Creates the coordinator part that stores this layer's state.</summary>
     public static ICoordinatorPart CoordinatorPart() => new PartitionMapPart();
-
-    /// <summary>Creates the Proto.Cluster instance, which finds members through the membership host and virtual actors through this host.</summary>
-    public Cluster MakeCluster(ActorSystem system)
-    {
-        foreach (var file in _runtime.Files) system.Remote().Config.Serialization.RegisterFileDescriptor(file);
-        var config = ClusterConfig.Setup("actorcluster", member.Provider, _runtime.Lookup)
-            .WithActorRequestTimeout(options.RequestTimeout)
-            .WithTrackedRequests()
-            .WithGossipInterval(TimeSpan.Zero) // its gossip is off (ClusterNode.JoinAsync), but its shutdown waits for two intervals
-            .WithClusterKinds([.. _runtime.ClusterKinds, .. setup.PlainKinds]);
-        return system.WithCluster(config).Cluster();
-    }
 
     /// <summary>Starts opening this node's replicas as the partition map assigns them.</summary>
     public void Start(ActorSystem system)

@@ -163,6 +163,7 @@ static class ClusterFindings
         "udp_unavailable" => "free the UDP port that has the number of the cluster port, then restart the node",
         "certificate_expiring" or "tls_files_invalid" => "write a valid certificate and key into the node's TLS files; it needs no restart",
         "protection_ignored" => "move the setting into the application's configuration section, then restart the application",
+        "message_rejected" => "register the type of the message on every node, or make it serializable",
         "issuer_unreachable" => "check the Issuer setting, and the network between the node and the issuer",
         _ => "see the node's log for details",
     };

@@ -28,11 +28,12 @@ sealed partial class AccessRules(ListenerAdditions additions)
     /// <summary>Checks whether a message may be delivered.</summary>
     /// <param name="message">The message, from a client or a member.</param>
     /// <param name="envelope">The envelope with the message's content.</param>
+    /// <param name="checksJson">False for a system whose <see cref="MessageTypes"/> decide which types it reads.</param>
     /// <param name="logger">The logger for rejections.</param>
     /// <returns>The reason for rejecting the message, to be returned to its sender, or null if it is delivered.</returns>
-    public string? Refusal(ClientMessage message, MessageEnvelope envelope, ILogger logger)
+    public string? Refusal(ClientMessage message, MessageEnvelope envelope, bool checksJson, ILogger logger)
     {
-        var reason = envelope.SerializerId == Serialization.SERIALIZER_ID_JSON && !additions.JsonTypes.Contains(message.TypeName)
+        var reason = checksJson && envelope.SerializerId == Serialization.SERIALIZER_ID_JSON && !additions.JsonTypes.ContainsKey(message.TypeName)
             ? $"the receiver does not accept {message.TypeName} as JSON (see WithJsonTypes)"
             : !message.Connection.IsClient ? null
             : !AllowsClient(message, envelope, logger) ? $"clients may not send {message.TypeName} to {message.TargetId}"

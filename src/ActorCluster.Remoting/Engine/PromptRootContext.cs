@@ -60,6 +60,7 @@ sealed class PromptRootContext(IRootContext context) : RootContextDecorator(cont
             DeadLetterResponse when loss.IsCancellationRequested => throw Lost(),
             DeadLetterResponse when endpoints.WhyNotConnected(target.Address) is { } reason => throw new UndeliveredException(target, reason),
             DeadLetterResponse => throw new DeadLetterException(target),
+            Cluster.GrainErrorResponse response when MessageRejections.ErrorOf(response, target.ToDiagnosticString()) is { } error => throw error,
             null => default!,
             T reply => reply,
             _ when typeof(T) == typeof(MessageEnvelope) => (T)(object)MessageEnvelope.Wrap(answer),

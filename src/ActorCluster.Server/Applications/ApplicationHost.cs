@@ -22,6 +22,7 @@ sealed class ApplicationHost
     readonly ActorClusterOptions _options;
     readonly ClusterNodeSetup _setup;
     readonly ILogger _logger;
+    readonly Lazy<ActorSystem> _system;
     readonly ByteString _secret = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(ApplicationAddress.SecretBytes));
     NodeLinks _links = null!;
     TokenFile? _tokenFile;
@@ -38,6 +39,7 @@ sealed class ApplicationHost
         _options = options;
         _setup = setup;
         _logger = setup.Loggers.CreateLogger<ClusterNode>();
+        _system = new(() => setup.ProtoActors.CreateSystem(setup.ConfigureSystem));
         MemberFeatures.Check(options, setup, _logger);
         var keyspace = options.Keyspace with { Memory = memory };
         var uid = ApplicationAddress.UidOf(_secret.Span);
@@ -50,7 +52,8 @@ sealed class ApplicationHost
 
     public GrainRuntime Runtime { get; }
 
-    public ActorSystem System { get; private set; } = null!;
+    /// <summary>Gets the actor system, which the application's services may need before the node starts.</summary>
+    public ActorSystem System => _system.Value;
 
     public NodeWarnings? Warnings { get; private set; }
 
@@ -62,7 +65,6 @@ sealed class ApplicationHost
     public void OpenLinks(LinkOptions options)
     {
         _log = EngineLog.To(_setup.Loggers);
-        System = new ActorSystem(_setup.ConfigureSystem(ActorSystemConfig.Setup().ForActorCluster()));
 
         // The cluster's secret is what a member has, so it works until the node has a token of its own.
         var token = _options.ApplicationToken?.Trim();
@@ -78,7 +80,7 @@ sealed class ApplicationHost
     {
         _tokenFile?.Dispose();
         if (_links is not null) await _links.DisposeAsync().ConfigureAwait(false);
-        if (System is not null) await System.ShutdownAsync("the node is stopping").ConfigureAwait(false);
+        if (_system.IsValueCreated) await System.ShutdownAsync("the node is stopping").ConfigureAwait(false);
         _log?.Dispose();
     }
 

@@ -43,8 +43,10 @@ public static class ActorClusterServices
         {
             var replicated = new GrainKinds();
             kinds?.Invoke(replicated);
-            return new HostedKinds(provider, provider.GetServices<GrainClass>(), replicated, plainKinds);
+            var added = provider.GetRequiredService<ProtoActorOptions>().Kinds;
+            return new HostedKinds(provider, provider.GetServices<GrainClass>(), replicated, [.. plainKinds, .. added]);
         });
+        if (plainKinds.Count > 0) ProtoActorServices.AddMessagesOf(services, options.Method.Module.Assembly);
         HostStartLogger.AddTo(services);
         services.TryAddSingleton<HostClock>();
         services.TryAddSingleton<ApplicationReadiness>();
@@ -60,6 +62,7 @@ public static class ActorClusterServices
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IStartupFilter, SharedHttpPort>(static provider => provider.GetRequiredService<SharedHttpPort>()));
         services.TryAddSingleton(static provider => provider.GetRequiredService<ClusterNode>().GrpcApi);
+        ProtoActorServices.AddTo(services);
         if (DesignTime.IsActive) return services;
 
         services.AddHostedService<BackgroundCollections>();
@@ -67,6 +70,7 @@ public static class ActorClusterServices
         // Services stop in reverse order, and the requests of both servers need the node. HttpService starts in an earlier phase.
         services.AddHostedService<ClusterNodeService>().AddHostedService<HttpService>().AddHostedService<OlderService>();
         services.AddHostedService(static provider => provider.GetRequiredService<ApplicationReadiness>());
+        ProtoActorServices.AddShutdownTo(services);
         return services.AddHostedService<DataDirectoryWatches>(); // after the node, which creates the directory
     }
 
@@ -122,6 +126,7 @@ public static class ActorClusterServices
             WhyUnready = () => readiness.WhyUnready,
             Kinds = kinds.Replicated,
             PlainKinds = kinds.Plain,
+            ProtoActors = provider.GetRequiredService<ProtoActorOptions>(),
             Time = time,
             Files = provider.GetService<IFileSystem>() ?? OsFileSystem.Instance,
             Loggers = loggers,
