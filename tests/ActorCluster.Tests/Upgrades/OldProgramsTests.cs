@@ -12,6 +12,7 @@ public class OldProgramsTests
     [InlineData("ca740df6")]
     [InlineData("a9154996")]
     [InlineData("a1344b6e")]
+    [InlineData("c7c562a8")]
     public void Every_flag_and_variable_that_a_release_offered_is_still_there(string release)
     {
         var now = ActorClusterSettings.All.Select(s => $"{s.Field} {s.Option} {s.Variable}");

@@ -8,6 +8,8 @@ public sealed class A9154996DataTests() : ReleaseDataTests("a9154996");
 
 public sealed class A1344b6eDataTests() : ReleaseDataTests("a1344b6e");
 
+public sealed class C7c562a8DataTests() : ReleaseDataTests("c7c562a8");
+
 /// <summary>Opens the data directories and restores the continuous backup that a release wrote with Data/a9154996/Write.cs.</summary>
 public abstract class ReleaseDataTests : IAsyncLifetime
 {
