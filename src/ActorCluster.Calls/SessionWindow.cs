@@ -18,7 +18,7 @@ public sealed class SessionWindow(ulong sessionId, int window = SessionWindow.La
 
     readonly bool[] _ended = new bool[window];
 
-    /// <summary>The targets of the requests in flight, by sequence number. Most sessions never come near their window, so it grows on demand.</summary>
+    /// <summary>The targets of the requests in flight, by sequence number. Few sessions fill their window, so it grows on demand.</summary>
     SessionTarget[] _targets = new SessionTarget[8];
 
     public ulong SessionId => sessionId;

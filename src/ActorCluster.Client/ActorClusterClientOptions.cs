@@ -40,8 +40,8 @@ public sealed record ActorClusterClientOptions
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Gets the maximum number of requests in flight to one partition. Further requests wait. The value can be at most 4096, which is the partition's
-    /// own limit.
+    /// Gets the maximum number of requests in flight to one partition. Further requests wait. If busy grains hold these slots, a quarter
+    /// more are available for other grains and keys. The value can be at most 4096, which is the partition's limit for one session.
     /// </summary>
     public int MaxInFlightPerPartition { get; init; } = 1024;
 
@@ -81,8 +81,9 @@ public sealed record ActorClusterClientOptions
     public ILoggerFactory Logs { get; init; } = NullLoggerFactory.Instance;
 
     /// <summary>
-    /// Gets whether a grain call throws the grain's own <c>System</c> or <c>Microsoft</c> exception, and
-    /// <see cref="OperationCanceledException"/> for a canceled token, instead of a <see cref="Protocol.RequestFailedException"/>.
+    /// Gets whether a grain call throws the grain's own <c>System</c> or <c>Microsoft</c> exception, and whether calls to grains, keys,
+    /// tables and topics throw <see cref="OperationCanceledException"/> for a canceled token, instead of a
+    /// <see cref="Protocol.RequestFailedException"/>.
     /// </summary>
     public bool OriginalExceptions { get; init; }
 

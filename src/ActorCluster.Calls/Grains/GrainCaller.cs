@@ -25,8 +25,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>The stateless workers of this process, or null if it has none.</summary>
     public StatelessWorkers? Workers { get; set; }
 
-    /// <summary>Whether a grain's framework exceptions and the caller's cancellation are thrown as themselves.</summary>
-    public bool ThrowsOriginalExceptions { get; set; }
+    /// <inheritdoc cref="PartitionCaller.ThrowsOriginalExceptions"/>
+    public bool ThrowsOriginalExceptions { get => partitions.ThrowsOriginalExceptions; set => partitions.ThrowsOriginalExceptions = value; }
 
     /// <summary>Returns the kind of the class that serves an interface's kind, or null if that is the same kind or is not known.</summary>
     public Func<string, string?> HostedKindOf { get; set; } = static _ => null;
@@ -43,12 +43,12 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
     /// <inheritdoc cref="IGrainQueryProvider.QueryAsync"/>
     public Task<GrainQueryResult> QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) => CallScope.Current?.Transaction is null
-        ? QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct)
+        ? partitions.ReportCancellationAsync(QueryRunner.RunAsync(partitions, query, after, profile.FailureException, ct), ct)
         : throw profile.FailureException(TransactionFailures.Invalid("grains cannot be queried inside a transaction; run the query before it"));
 
     /// <summary>Runs a block as a transaction. A failure is thrown.</summary>
     public Task<T> RunTransactionAsync<T>(Func<Task<T>> block, string idempotencyKey, CancellationToken ct) => idempotencyKey.Length == 0
-        ? TransactionBlock.RunAsync(partitions, profile, block, ct)
+        ? partitions.ReportCancellationAsync(TransactionBlock.RunAsync(partitions, profile, block, ct), ct)
         : Task.FromException<T>(profile.FailureException(TransactionFailures.IdempotencyKey()));
 
     /// <summary>Sends a protobuf message and returns the reply. A failure is thrown.</summary>
@@ -432,13 +432,13 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     {
         if (reply.Failure is not { } failure) return;
         var failed = profile.FailureException(failure);
-        throw (ThrowsOriginalExceptions ? OriginalOf(failure, failed, ct) : null) ?? ApplicationExceptions.ToThrow(failed, failure);
+        throw partitions.CancellationOf(failed, ct)
+            ?? (ThrowsOriginalExceptions ? OriginalOf(failure, failed) : null)
+            ?? ApplicationExceptions.ToThrow(failed, failure);
     }
 
-    static Exception? OriginalOf(Failure failure, RequestFailedException failed, CancellationToken ct)
+    static Exception? OriginalOf(Failure failure, RequestFailedException failed)
     {
-        var isCanceled = failure.Code == ErrorCode.DeadlineExceeded && ct.IsCancellationRequested;
-        if (isCanceled) return new OperationCanceledException(failed.Message, failed, ct);
         var isFromGrain = failure.Code is ErrorCode.GrainFailed or ErrorCode.ActivationFailed;
         return isFromGrain && failure.Exception is { } detail ? FrameworkExceptions.Rebuild(detail, failed) : null;
     }
