@@ -110,22 +110,22 @@ public sealed partial class ClusterNode : IAsyncDisposable
     public ActorSystem System => _application?.System ?? _engine.System;
 
     /// <summary>Gets the key-value API. Available after <see cref="StartAsync"/>.</summary>
-    public KvRouter Kv => Runtime.Kv;
+    public KvRouter Kv => field ??= WaitingForJoin(StartedRuntime().Kv);
 
     /// <summary>Gets the client that calls replicated grains with retries and sessions. Available after <see cref="StartAsync"/>.</summary>
-    public GrainClient Grains => Runtime.Grains;
+    public GrainClient Grains => StartedRuntime().Grains;
 
     /// <summary>Gets the observers of the application. They are available before the node starts.</summary>
     internal ObserverRegistry Observers { get; }
 
     /// <summary>Gets the client that inspects and repairs single grains. It is available after <see cref="StartAsync"/>.</summary>
-    public GrainRepairClient Repair => Runtime.Repair;
+    public GrainRepairClient Repair => StartedRuntime().Repair;
 
     /// <summary>Gets the client that exports and imports grains. It is available after <see cref="StartAsync"/>.</summary>
-    public GrainTransferClient Transfer => Runtime.Transfer;
+    public GrainTransferClient Transfer => StartedRuntime().Transfer;
 
     /// <summary>Gets the messages and reminders whose handlers kept failing. It is available after <see cref="StartAsync"/>.</summary>
-    public DeadLetterClient DeadLetters => Runtime.DeadLetters;
+    public DeadLetterClient DeadLetters => StartedRuntime().DeadLetters;
 
     /// <summary>Gets the dead letters and the delayed deliveries of the partitions that this node leads, without I/O.</summary>
     internal Protocol.Grains.DeliverySummary LocalDeliveries => Runtime.LocalDeliveries;
@@ -146,7 +146,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
     internal GrpcApi GrpcApi => field ??= CreateGrpcApi();
 
     /// <summary>Gets the low-level table API that the node's protocol endpoints use. Available after <see cref="StartAsync"/>.</summary>
-    public TableCaller Tables => field ??= _application is null ? _keyspace.Tables : new TableCaller(Runtime.Caller);
+    public TableCaller Tables => field ??= StartedRuntime() is var runtime && _application is null ? _keyspace.Tables : new(runtime.Caller);
 
     /// <summary>
     /// Gets the address of the Amazon DynamoDB-compatible endpoint, or null if it is disabled. Available after <see cref="StartAsync"/>.
@@ -203,9 +203,10 @@ public sealed partial class ClusterNode : IAsyncDisposable
     internal AccessHost Access => _access.Value;
 
     /// <summary>
-    /// Gets a task that completes when this node is Up in a cluster and accepts requests. Available after <see cref="StartAsync"/>.
+    /// Gets a task that completes when this node is Up in a cluster and accepts requests. Available after <see cref="StartAsync"/>, and at
+    /// any time if a host runs the node.
     /// </summary>
-    public Task Joined { get; private set; } = null!;
+    public Task Joined { get => field ?? (Lifetime is null ? null! : JoinedAfterStartAsync()); private set; }
 
     /// <summary>
     /// Gets a task that faults when the node must stop, for example after a failed disk write or sync, a violated invariant, or the detection of a

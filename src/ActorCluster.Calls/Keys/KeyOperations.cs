@@ -17,7 +17,10 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     public static readonly TimeSpan WaitingTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Gets the lease operations. A lease is a time to live that several keys share.</summary>
-    public KeyLeases Leases => field ??= new KeyLeases(caller, ErrorOf);
+    public KeyLeases Leases => field ??= new KeyLeases(caller, ErrorOf, WhenJoinedAsync);
+
+    /// <summary>Gets or sets the wait of a hosted node's operations until it has joined its cluster, or null if they do not wait.</summary>
+    internal Func<CancellationToken, Task>? AwaitJoin { get; set; }
 
     /// <summary>Gets the reason why puts and lists that name a lease cannot be sent, or null if they can.</summary>
     protected virtual Failure? WhyNoLeases => null;
@@ -62,6 +65,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     /// </summary>
     public async Task<KeyPage> ListAsync(KeyQuery query, CancellationToken ct = default)
     {
+        await WhenJoinedAsync(ct).ConfigureAwait(false);
         if (query.Lease is not null && WhyNoLeases is { } tooNew) throw Error(tooNew, null);
         var (page, failure) = await KeyPages.ReadAsync(caller, query, ct).ConfigureAwait(false);
         return page ?? throw ErrorOf(failure!, ct);
@@ -82,13 +86,17 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     /// <summary>Watches all keys that begin with a prefix.</summary>
     /// <param name="prefix">The prefix, or an empty string for all keys.</param>
     /// <param name="position">The position to start from, or null to start now.</param>
-    public KeyWatch Watch(string prefix, string? position = null) => new(waiting, new KvRange { Prefix = prefix }, null, position, Error);
+    public KeyWatch Watch(string prefix, string? position = null) =>
+        new(waiting, new KvRange { Prefix = prefix }, null, position, Error) { AwaitJoin = AwaitJoin };
 
     /// <summary>Watches one key.</summary>
     /// <param name="key">The key.</param>
     /// <param name="position">The position to start from, or null to start now.</param>
     public KeyWatch WatchKey(string key, string? position = null) =>
-        new(waiting, new KvRange { Prefix = key, To = key + '\0' }, key, position, Error); // Token permissions are checked against the prefix.
+        new(waiting, new KvRange { Prefix = key, To = key + '\0' }, key, position, Error) // Token permissions are checked against the prefix.
+        {
+            AwaitJoin = AwaitJoin,
+        };
 
     /// <summary>Acquires a lock, and waits until it is available. The caller that has waited longest gets it next.</summary>
     /// <param name="name">The lock's key, which must not be used for anything else.</param>
@@ -115,6 +123,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
             throw new ArgumentOutOfRangeException(nameof(ttl), ttl, "a lock's time to live must be at least one second");
         var put =
             new KvPut { Key = name, Value = ByteString.CopyFromUtf8(holder), TtlMs = Milliseconds(ttl), Condition = KeyCondition.Absent.Message };
+        await WhenJoinedAsync(ct).ConfigureAwait(false);
         var (reply, began) = await PutInTurnAsync(put, "", wait, ct).ConfigureAwait(false);
         if (reply.Failure?.Code == ErrorCode.PreconditionFailed) return null;
         if (reply.Failure is { Outcome: OutcomeKind.NotExecuted }) ct.ThrowIfCancellationRequested();
@@ -192,6 +201,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
 
     async Task<bool> IsDoneAsync(KvRequest request, Func<KvReply, bool> isDone, CancellationToken ct)
     {
+        await WhenJoinedAsync(ct).ConfigureAwait(false);
         var (answer, failure) = await caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
         if (failure is null) return isDone(answer!.KvReply);
         return failure is { Code: ErrorCode.PreconditionFailed, Outcome: OutcomeKind.NotExecuted } ? false : throw ErrorOf(failure, ct);
@@ -199,10 +209,13 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
 
     async Task<KvReply> CallAsync(KvRequest request, CancellationToken ct)
     {
+        await WhenJoinedAsync(ct).ConfigureAwait(false);
         if (request.Put is { Lease.Length: > 0 } && WhyNoLeases is { } tooNew) throw Error(tooNew, null);
         var (answer, failure) = await caller.CallInTimeAsync(PartitionRequest.Of(KeyOf(request), request), ct).ConfigureAwait(false);
         return failure is null ? answer!.KvReply : throw ErrorOf(failure, ct);
     }
+
+    Task WhenJoinedAsync(CancellationToken ct) => AwaitJoin?.Invoke(ct) ?? Task.CompletedTask;
 
     static string KeyOf(KvRequest request) => request.Put?.Key ?? request.Delete?.Key ?? request.Add?.Key ?? request.Extend.Key;
 }

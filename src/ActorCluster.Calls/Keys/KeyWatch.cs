@@ -109,6 +109,9 @@ public sealed class KeyWatch : IAsyncEnumerable<KeyEvent>
         }
     }
 
+    /// <inheritdoc cref="KeyOperations.AwaitJoin"/>
+    internal Func<CancellationToken, Task>? AwaitJoin { get; init; }
+
     static KeyEvent Progress { get; } = new(KeyEventKind.Progress, "", default, 0);
 
     async ValueTask<(uint Partition, KvReply Reply)> NextAsync(ChannelReader<(uint, KvReply)> answers, CancellationToken ct)
@@ -126,6 +129,7 @@ public sealed class KeyWatch : IAsyncEnumerable<KeyEvent>
     /// <summary>Returns the watched partitions and the starting position of each.</summary>
     async Task<(Places Partitions, KeyPositions Positions)> BeginAsync(CancellationToken ct)
     {
+        if (AwaitJoin is not null) await AwaitJoin(ct).ConfigureAwait(false);
         var given = _positions;
         if (given is null && !string.IsNullOrEmpty(_from)) given = KeyPositions.Parse(_from) ?? throw _error(KeyPositions.Malformed(_from), null);
         if (given is null) return await NowAsync(ct).ConfigureAwait(false);

@@ -12,8 +12,10 @@ public sealed class KeyLeases
 {
     readonly PartitionCaller _caller;
     readonly Func<Failure, CancellationToken, Exception> _error;
+    readonly Func<CancellationToken, Task> _awaitJoin;
 
-    internal KeyLeases(PartitionCaller caller, Func<Failure, CancellationToken, Exception> error) => (_caller, _error) = (caller, error);
+    internal KeyLeases(PartitionCaller caller, Func<Failure, CancellationToken, Exception> error, Func<CancellationToken, Task> awaitJoin) =>
+        (_caller, _error, _awaitJoin) = (caller, error, awaitJoin);
 
     /// <summary>Grants a lease and keeps it alive until it is disposed.</summary>
     /// <inheritdoc cref="GrantAsync" path="/param"/>
@@ -67,6 +69,7 @@ public sealed class KeyLeases
 
     async Task<KvReply> CallAsync(KvLeaseRequest request, CancellationToken ct)
     {
+        await _awaitJoin(ct).ConfigureAwait(false);
         var reply = await AskAsync(request, ct).ConfigureAwait(false);
         return reply.Failure is null ? reply : throw _error(reply.Failure, ct);
     }

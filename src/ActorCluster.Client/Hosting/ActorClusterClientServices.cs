@@ -67,15 +67,7 @@ public static class ActorClusterClientServices
         });
         // If the application also hosts a node, that node takes precedence as the grain caller.
         services.TryAddSingleton<IGrainCaller>(provider => provider.GetRequiredService<ClientConnection>());
-        services.AddSingleton(provider => Connected(provider.GetRequiredService<ClientConnection>()));
+        services.AddSingleton(provider => provider.GetRequiredService<ClientConnection>().GetConnected());
         return DesignTime.IsActive ? services : services.AddHostedService(provider => provider.GetRequiredService<ClientConnection>());
-    }
-
-    static ActorClusterClient Connected(ClientConnection connection)
-    {
-        var client = connection.Client;
-        return client.IsCompletedSuccessfully
-            ? client.GetAwaiter().GetResult()
-            : throw new InvalidOperationException($"the client is not connected yet; inject {nameof(IGrainCaller)}, which waits for the connection");
     }
 }

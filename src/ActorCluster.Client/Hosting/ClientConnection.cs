@@ -16,6 +16,7 @@ sealed partial class ClientConnection(IReadOnlyList<string> seeds, ActorClusterC
     readonly Lock _gate = new();
     readonly CancellationTokenSource _disposed = new();
     Task<ActorClusterClient>? _client;
+    volatile bool _hasStarted;
 
     public ObserverRegistry Observers { get; } = new(options.Logs, options.Time);
 
@@ -27,10 +28,26 @@ sealed partial class ClientConnection(IReadOnlyList<string> seeds, ActorClusterC
             lock (_gate)
             {
                 if (_client is null or { IsFaulted: true } or { IsCanceled: true })
-                    _client = ActorClusterClient.ConnectAsync(seeds, options, Observers, _disposed.Token);
+                {
+                    // A constructor may block on the attempt, so it must not need the caller's synchronization context.
+                    _client = Task.Run(() => ActorClusterClient.ConnectAsync(seeds, options, Observers, _disposed.Token), CancellationToken.None);
+                }
+
                 return _client;
             }
         }
+    }
+
+    /// <summary>
+    /// Returns the client for a constructor. The host creates all hosted services before it starts any, so until then this waits for one attempt
+    /// to connect. Later it does not wait, because every request of the application would block a thread during an outage.
+    /// </summary>
+    public ActorClusterClient GetConnected()
+    {
+        var client = Client;
+        if (!_hasStarted && !DesignTime.IsActive) Task.WaitAny(client);
+        return client.IsCompletedSuccessfully ? client.GetAwaiter().GetResult() : throw new InvalidOperationException(
+            $"the client is not connected yet; inject {nameof(IGrainCaller)}, which waits for the connection", client.Exception?.InnerException);
     }
 
     public Task<TReply> CallAsync<TMessage, TReply>(
@@ -65,6 +82,8 @@ sealed partial class ClientConnection(IReadOnlyList<string> seeds, ActorClusterC
         {
             LogNotConnected(e.Message);
         }
+
+        _hasStarted = true;
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -65,6 +65,8 @@ public static class ActorClusterServices
         ProtoActorServices.AddTo(services);
         if (DesignTime.IsActive) return services;
 
+        EarlierServices.AddTo(services);
+        services.TryAddSingleton<NodeLifetime>();
         services.AddHostedService<BackgroundCollections>();
 
         // Services stop in reverse order, and the requests of both servers need the node. HttpService starts in an earlier phase.
@@ -133,7 +135,10 @@ public static class ActorClusterServices
             IsDevelopment = isDevelopment,
             IgnoredProtection = ignored?.Unprotected,
             Warnings = provider.GetServices<INodeWarning>,
-        });
+        })
+        {
+            Lifetime = provider.GetRequiredService<NodeLifetime>(),
+        };
 
         // The flags of the standalone node do not work in an application, so the message does not name them.
         string Describe(OptionProblem problem) =>

@@ -11,22 +11,20 @@ namespace ActorCluster.Hosting;
 /// hosted service stops, and continues to accept and execute requests until then.
 /// </summary>
 sealed class ClusterNodeService(
-    ClusterNode node, HostedKinds kinds, DevelopmentCluster development, IHostApplicationLifetime lifetime, IServiceProvider services)
+    ClusterNode node, NodeLifetime once, DevelopmentCluster development, IHostApplicationLifetime lifetime, IServiceProvider services)
     : IHostedLifecycleService
 {
     /// <summary>A start that takes longer than this makes the application's web server respond to liveness probes in the meantime.</summary>
     static readonly TimeSpan SlowStart = TimeSpan.FromSeconds(2);
 
-    // WebApplicationFactory and the application's Run method stop the same host concurrently. Neither may return before the node has stopped.
+    // WebApplicationFactory and the application's Run method stop the same host concurrently.
     readonly Lock _gate = new();
     Task? _preparation;
-    Task? _stop;
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        await StartErrors.GuardAsync(kinds.AddClassesAsync).ConfigureAwait(false);
-        using var toldToStop = cancellationToken.UnsafeRegister(static node => ((ClusterNode)node!).CancelStart(), node);
-        var start = StartErrors.GuardIoAsync(node.StartAsync);
+        using var toldToStop = cancellationToken.UnsafeRegister(static once => ((NodeLifetime)once!).CancelStart(), once);
+        var start = once.StartAsync();
         await start.WaitAsync(SlowStart, NodeApi.TimeOf(services), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!start.IsCompleted && !cancellationToken.IsCancellationRequested && services.GetService<IServer>() is EarlyWebServer server)
             _ = server.ListenEarlyAsync(() => StartingApplication.StatusOf(node));
@@ -44,18 +42,19 @@ sealed class ClusterNodeService(
 
     public Task StopAsync(CancellationToken cancellationToken)
     {
-        lock (_gate) return _stop ??= node.StopAsync();
+        once.CancelStart();
+        return once.StopsLate ? Task.CompletedTask : once.StopAsync();
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public Task StartingAsync(CancellationToken cancellationToken)
     {
-        development.Announce(node);
+        once.NoteHostStarting();
         return Task.CompletedTask;
     }
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartedAsync(CancellationToken cancellationToken) => development.AnnounceAsync(node, cancellationToken);
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => once.StopAsync();
 
     /// <summary>Sets the exit code first, because a service manager does not restart a process that exits with 0.</summary>
     void StopAfterFailure(Task failed)

@@ -20,6 +20,9 @@ sealed partial class DevelopmentCluster(
     /// </summary>
     const int HttpPort = 4180;
 
+    /// <summary>How long the host's start waits for the first elections. The application's web server already listens.</summary>
+    static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
+
     readonly ILogger _log = logs.CreateLogger<DevelopmentCluster>();
     readonly List<LoopbackPort> _ports = [];
     DevelopmentDirectory? _directory;
@@ -53,19 +56,21 @@ sealed partial class DevelopmentCluster(
             + "DOTNET_ENVIRONMENT=Development to run a one-node cluster on this machine, or add the settings to its configuration."
         : null;
 
-    /// <summary>Logs where the development cluster can be reached, if one runs.</summary>
-    public void Announce(ClusterNode node)
+    /// <summary>Logs where the development cluster can be reached, if one runs. The dashboard's address follows the entries of the start.</summary>
+    public async Task AnnounceAsync(ClusterNode node, CancellationToken ct)
     {
         if (_options is null || _directory is null) return;
         LogRunning(_options.Listen, _directory.Path);
         if (!_directory.IsFirst) LogSeparate();
         if (string.IsNullOrEmpty(_options.Http)) return;
         var url = $"{(node.HttpTls is null ? "http" : "https")}://{_options.AdvertisedHttp}/";
-        LogDashboard(url);
-        _ = AnnounceReadyAsync(node, url);
+        var ready = AnnounceReadyAsync(node, url);
+        await ready.WaitAsync(LongestWait, TimeProvider.System, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // The dashboard shows why a cluster does not become ready.
+        if (!ready.IsCompleted) LogDashboard(url);
     }
 
-    /// <summary>Logs the URL again after the elections, whose log entries would otherwise push it off the screen.</summary>
     async Task AnnounceReadyAsync(ClusterNode node, string url)
     {
         if (await NodeReadiness.WaitAsync(node, clock.Time, CancellationToken.None).ConfigureAwait(false)) LogReady(url);

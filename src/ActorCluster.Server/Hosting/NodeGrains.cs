@@ -12,7 +12,7 @@ sealed class NodeGrains(NodeWhenJoined node, string idempotencyKey = "") : IGrai
     public IGrainCaller Once(string idempotencyKey) => new NodeGrains(node, idempotencyKey);
 
     public string HostedKindOf(string kind) =>
-        node.Node.Joined is { IsCompletedSuccessfully: true } ? IKindResolver.Of(node.Node.Grains).HostedKindOf(kind) : kind;
+        node.Node is { Starting: "", Joined.IsCompletedSuccessfully: true } ? IKindResolver.Of(node.Node.Grains).HostedKindOf(kind) : kind;
 
     async Task<GrainQueryResult> IGrainQueryProvider.QueryAsync(GrainQuerySpec query, string? after, CancellationToken ct) =>
         await ((IGrainQueryProvider)(await node.GetAsync(ct).ConfigureAwait(false)).Grains).QueryAsync(query, after, ct).ConfigureAwait(false);

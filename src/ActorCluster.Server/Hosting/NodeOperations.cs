@@ -20,11 +20,12 @@ namespace ActorCluster.Hosting;
 /// <summary>Adapts this process's node to the interfaces that the HTTP API uses.</summary>
 sealed class NodeOperations(ClusterNode node) : IKvOperations, IAdminQueries
 {
-    public KeyOperations? Keys => node.Starting.Length == 0 ? node.Kv : null;
+    /// <summary>Gets the keys once the node has joined. Before that they would wait, but a load balancer needs an immediate rejection.</summary>
+    public KeyOperations? Keys => node is { Starting: "", Joined.IsCompleted: true } ? node.Kv : null;
 
     public IGrainOperations? Grains => node.Starting.Length == 0 ? new NodeGrainOperations(node.JsonGrains, node.Kinds) : null;
 
-    public TableClient? Tables => node.Starting.Length == 0 ? node.TableClient : null;
+    public TableClient? Tables => node.Starting.Length == 0 ? node.TablesOfApis : null;
 
     public ValueTask<KvReply> ExecuteAsync(string key, KvRequest request, CancellationToken ct) => node.Starting.Length == 0
         ? node.Kv.ExecuteAsync(key, request, ct)

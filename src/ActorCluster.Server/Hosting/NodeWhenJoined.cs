@@ -1,4 +1,6 @@
 using ActorCluster.Client.Hosting;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -6,7 +8,7 @@ namespace ActorCluster.Hosting;
 
 /// <summary>
 /// Provides the application's node to clients that call through it. The node is resolved on each call, because the grains that it creates may depend
-/// on those clients. An application accepts requests before its node has joined a cluster, so calls wait for the join for up to the request timeout.
+/// on those clients. Calls wait until the node has started, and then for up to the request timeout until it has joined a cluster.
 /// </summary>
 sealed class NodeWhenJoined(IServiceProvider services)
 {
@@ -21,12 +23,18 @@ sealed class NodeWhenJoined(IServiceProvider services)
     {
         if (_isDesignTime) return new(FailAtDesignTimeAsync(ct));
         var node = Node;
-        return node.Joined is { IsCompleted: false } joined ? new(WaitAsync()) : ValueTask.FromResult(node);
+        if (node.Lifetime is { HasStopped: true })
+        {
+            return ValueTask.FromException<ClusterNode>(new GrainCallException(Failures.NotExecuted(
+                ErrorCode.NodeStopping,
+                $"{node.Name} has stopped. Make the call in the StopAsync method of a hosted service that injects {nameof(IGrainCaller)}")));
+        }
+
+        return node is { Starting: "", Joined.IsCompleted: true } ? ValueTask.FromResult(node) : new(WaitAsync());
 
         async Task<ClusterNode> WaitAsync()
         {
-            // If the node has not joined by then, the call itself reports the failure.
-            await joined.WaitAsync(RequestTimeout, NodeApi.TimeOf(services), ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await node.AwaitJoinAsync(ct).ConfigureAwait(false);
             return node;
         }
     }

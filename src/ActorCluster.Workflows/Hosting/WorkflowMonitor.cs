@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 namespace ActorCluster.Workflows;
 
 /// <summary>Raises the warnings about instances that need an operator. They hold no activation, so it counts them through the index.</summary>
-sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains) : BackgroundService
+sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains, IHostApplicationLifetime? lifetime = null) : BackgroundService
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
     static readonly TimeSpan ShortestInterval = TimeSpan.FromSeconds(2);
@@ -40,6 +40,10 @@ sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains) : Backgroun
         meter.CreateObservableGauge("actorcluster.workflows.runners", () => host.Runners.Used, description: "Instances whose code is in memory");
         meter.CreateObservableGauge(
             "actorcluster.workflows.queued", () => host.Queued, description: "Instances, steps and calls that await capacity");
+
+        // An earlier call would start the node before the hosted services that were registered before it have started.
+        using (var either = CancellationTokenSource.CreateLinkedTokenSource(lifetime?.ApplicationStarted ?? new(canceled: true), stoppingToken))
+            await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (true)
         {
             await Task.Delay(ShortestInterval, time, stoppingToken);

@@ -27,7 +27,7 @@ public sealed class DevelopmentClusterTests : IDisposable
             Assert.Equal(2, await app.Grains.Jar("a").Fill(2));
             first = IPEndPoint.Parse(app.Node.System.Address);
             Assert.Equal(IPAddress.Loopback, first.Address);
-            var url = Assert.Single(app.Log, entry => entry.Text.StartsWith("Dashboard: ", StringComparison.Ordinal)).Text["Dashboard: ".Length..];
+            var url = Assert.Single(app.Log, entry => entry.Text.Contains("Dashboard: ", StringComparison.Ordinal)).Text.Split("Dashboard: ")[1];
             Assert.DoesNotContain(app.Log, entry => entry.Text is "Hosting environment: Production" or "Now listening on: http://the cluster port");
             using var browser = new HttpClient { DefaultRequestHeaders = { { "Accept", "text/html" } } };
             Assert.Contains("<html", await browser.GetStringAsync(url));
@@ -40,6 +40,20 @@ public sealed class DevelopmentClusterTests : IDisposable
         otherProgram.Start();
         await using var again = await Create(isWeb, Environments.Development).StartAsync();
         Assert.Equal(3, await again.Grains.Jar("a").Fill(1));
+    }
+
+    [Fact]
+    public async Task A_first_start_ends_with_the_dashboard_and_the_lines_of_the_host()
+    {
+        await using var app = await Create(isWeb: true, Environments.Development).StartAsync();
+        await app.LoggedAsync("is ready. Dashboard: ").WaitAsync(WaitTimeout);
+        await app.Grains.Jar("a").Fill(1);
+
+        var shown = app.Log.Where(entry => entry.Level == LogLevel.Information).Select(entry => entry.Text).ToList();
+        Assert.DoesNotContain(shown, text => text.Contains(" in term ", StringComparison.Ordinal));
+        Assert.All(
+            shown.SkipWhile(text => !text.Contains("is ready. Dashboard: ", StringComparison.Ordinal)).Skip(1),
+            text => Assert.Matches("^(Application started|Hosting environment|Content root path)", text));
     }
 
     [Fact]
