@@ -65,7 +65,8 @@ static class SymbolRules
             return "it is bound to its process. To refer to a grain, declare it as one of the grain's own interfaces.";
         var name = NameOf(type);
         var isRuntimeObject = type.TypeKind is TypeKind.Pointer or TypeKind.FunctionPointer or TypeKind.Delegate || type.IsRefLikeType
-            || Array.Exists(NeverData, other => IsAssignableTo(type, other)) || name.StartsWith("System.Threading.", StringComparison.Ordinal)
+            || Array.Exists(NeverData, other => IsAssignableTo(type, other))
+            || (name.StartsWith("System.Threading.", StringComparison.Ordinal) && type.TypeKind != TypeKind.Enum && !IsPlainData(type))
             || name is "System.Collections.Generic.IAsyncEnumerable" or "System.Linq.ILookup" or "System.Linq.IGrouping"
                 or "System.Linq.IOrderedEnumerable" or "System.Linq.IQueryable"
             || (type is INamedTypeSymbol { TypeKind: TypeKind.Class } named && IsFramework(type) && !IsScalar(type) && !IsUntyped(type)
@@ -97,6 +98,21 @@ static class SymbolRules
     public static bool IsIgnored(ISymbol member) =>
         (JsonAttribute(member, "JsonIgnore") is { } ignore && ignore.NamedArguments.All(condition => condition.Value.Value is 1)) // Always
         || member.GetAttributes().Any(attribute => NameOf(attribute.AttributeClass) == "System.NonSerializedAttribute");
+
+    /// <summary>Returns whether a class has a default constructor, and only properties that are settable scalars.</summary>
+    static bool IsPlainData(ITypeSymbol type)
+    {
+        if (type is not INamedTypeSymbol { TypeKind: TypeKind.Class, IsGenericType: false } named) return false;
+        var properties = Hierarchy(type).SelectMany(level => level.GetMembers()).OfType<IPropertySymbol>()
+            .Where(property => property is { IsStatic: false, DeclaredAccessibility: Accessibility.Public }).ToList();
+        return HasDefaultConstructor(named) && !IsAssignableTo(type, "System.IDisposable") && properties.Count > 0
+            && properties.TrueForAll(property => property.SetMethod?.DeclaredAccessibility == Accessibility.Public && IsPlainValue(property.Type));
+    }
+
+    static bool IsPlainValue(ITypeSymbol type) => type is INamedTypeSymbol { OriginalDefinition.SpecialType: SpecialType.System_Nullable_T } nullable
+        ? IsPlainValue(nullable.TypeArguments[0])
+        : type.TypeKind == TypeKind.Enum || type.SpecialType is >= SpecialType.System_Boolean and <= SpecialType.System_String
+            || NameOf(type) is "System.DateTime" or "System.TimeSpan" or "System.DateTimeOffset" or "System.Guid";
 
     static bool IsNamed(ITypeSymbol type, string name) => name.EndsWith(type.Name, StringComparison.Ordinal) && NameOf(type) == name;
 

@@ -90,6 +90,8 @@ sealed class DataShape(Type type)
     static DataKind KindOf(Type type)
     {
         if (TypeRules.WhyUnsupported(type) is not null || type.Assembly == typeof(Workflow).Assembly) return DataKind.Opaque;
+        // Release 0.6.0 did not treat the options and enums of these namespaces as data, and a running workflow must see them as it did.
+        if (TypeRules.IsThreading(type)) return DataKind.Opaque;
         if (IsScalarType(type) || Array.Exists(Buffers, type.IsAssignableTo)) return DataKind.Value;
         if (type.IsArray) return DataKind.Sequence;
 

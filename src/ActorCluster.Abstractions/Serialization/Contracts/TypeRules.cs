@@ -29,9 +29,19 @@ static class TypeRules
             return "it is bound to its process. To refer to a grain, declare it as one of the grain's own interfaces.";
         var isRuntimeObject = type.IsPointer || type.IsFunctionPointer || type.IsByRef || type.IsByRefLike
             || Array.Exists(NeverData, type.IsAssignableTo)
-            || IsThreading(type) || Is(type, typeof(Lazy<>)) || Is(type, typeof(IAsyncEnumerable<>));
+            || (IsThreading(type) && !type.IsEnum && !IsPlainData(type)) || Is(type, typeof(Lazy<>)) || Is(type, typeof(IAsyncEnumerable<>));
         return isRuntimeObject ? NotData(type) : null;
     }
+
+    /// <summary>
+    /// Returns whether a class of .NET only holds settings or figures: it has a default constructor, and all its properties are settable scalars.
+    /// </summary>
+    public static bool IsPlainData(Type type) => type is { IsClass: true, IsAbstract: false, IsGenericType: false }
+        && type.GetConstructor([]) is not null && !type.IsAssignableTo(typeof(IDisposable))
+        && type.GetProperties(BindingFlags.Instance | BindingFlags.Public) is { Length: > 0 } properties
+        && Array.TrueForAll(properties, property => property.SetMethod?.IsPublic == true && IsPlainValue(property.PropertyType));
+
+    public static bool IsThreading(Type type) => type.Namespace?.StartsWith("System.Threading", StringComparison.Ordinal) == true;
 
     public static string NotData(Type type) =>
         $"{TypeNames.Display(type)} is not serializable data. Use a type that holds the data, add a JsonConverter, or exclude it with [JsonIgnore]. "
@@ -62,5 +72,6 @@ static class TypeRules
         for (var level = type; level is not null && level != typeof(object) && level != typeof(ValueType); level = level.BaseType) yield return level;
     }
 
-    static bool IsThreading(Type type) => type.Namespace?.StartsWith("System.Threading", StringComparison.Ordinal) == true;
+    static bool IsPlainValue(Type declared) => (Nullable.GetUnderlyingType(declared) ?? declared) is var type
+        && (Type.GetTypeCode(type) != TypeCode.Object || type == typeof(TimeSpan) || type == typeof(DateTimeOffset) || type == typeof(Guid));
 }

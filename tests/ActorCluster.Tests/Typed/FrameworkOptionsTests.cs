@@ -1,0 +1,79 @@
+using System.Threading.Channels;
+using System.Threading.RateLimiting;
+using ActorCluster.Generator.RoundTrip;
+using ActorCluster.Tests.Contracts;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.Extensions.Caching.Distributed;
+
+namespace ActorCluster.Tests.Typed;
+
+/// <summary>The compiler and the serializer accept the same plain data classes of .NET's libraries.</summary>
+public sealed class FrameworkOptionsTests
+{
+    static readonly TimeSpan Period = TimeSpan.FromMilliseconds(1500);
+
+    [Fact]
+    public void Plain_options_are_accepted_and_read_back()
+    {
+        AssertData(new TokenBucketRateLimiterOptions { TokenLimit = 5, ReplenishmentPeriod = Period, AutoReplenishment = false });
+        AssertData(new FixedWindowRateLimiterOptions { PermitLimit = 2, Window = Period, QueueProcessingOrder = QueueProcessingOrder.NewestFirst });
+        AssertData(new SlidingWindowRateLimiterOptions { SegmentsPerWindow = 3, QueueLimit = 4 });
+        AssertData(new ConcurrencyLimiterOptions { PermitLimit = 7 });
+        AssertData(new RateLimiterStatistics { CurrentAvailablePermits = 8, TotalFailedLeases = 9 });
+        AssertData(new UnboundedChannelOptions { SingleReader = true });
+        AssertData(new DistributedCacheEntryOptions { SlidingExpiration = Period });
+        AssertData(QueueProcessingOrder.NewestFirst);
+        AssertData(TaskStatus.Faulted);
+    }
+
+    [Fact]
+    public void Objects_that_only_work_in_their_process_are_rejected()
+    {
+        using var limiter = new ConcurrencyLimiter(new() { PermitLimit = 1 });
+        using var source = new CancellationTokenSource();
+        AssertRejected(limiter);
+        AssertRejected(source);
+        AssertRejected(new ParallelOptions());
+        AssertRejected(new AsyncLocal<int>());
+        AssertRejected(new TaskCompletionSource());
+        AssertRejected(new BoundedChannelOptions(1));
+    }
+
+    static void AssertData<T>(T value)
+    {
+        Assert.Empty(Diagnose<T>("public class Box { readonly Value _hidden; public Value Open { get; set; } }"));
+        var format = GrainFormat.Json<Box<T>>();
+        var copy = format.Read(format.Write(new Box<T>().With(value)));
+        Assert.Equivalent(value, copy.Open, strict: true);
+        Assert.Equivalent(value, copy.Hidden(), strict: true);
+    }
+
+    static void AssertRejected<T>(T value)
+    {
+        Assert.Equal(["ACTOR010"], Diagnose<T>("public class Box { public Value Open { get; set; } }"));
+        Assert.Throws<NotSupportedException>(() => GrainFormat.Json<T>().Write(value));
+    }
+
+    static IEnumerable<string> Diagnose<T>(string box)
+    {
+        var name = typeof(T).IsGenericType ? "System.Threading.AsyncLocal<int>" : typeof(T).FullName;
+        var compilation = ContractBuild.Compile($"using Value = {name}; {box} public interface IUses : IGrain {{ Task Put(Box box); }}");
+        Assert.DoesNotContain(compilation.GetDiagnostics(), found => found.Severity == Microsoft.CodeAnalysis.DiagnosticSeverity.Error);
+        return CSharpGeneratorDriver.Create(new RoundTripGenerator()).RunGenerators(compilation).GetRunResult().Diagnostics.Select(found => found.Id);
+    }
+
+    sealed class Box<T>
+    {
+        T? _hidden;
+
+        public T? Open { get; set; }
+
+        public T? Hidden() => _hidden;
+
+        public Box<T> With(T value)
+        {
+            (_hidden, Open) = (value, value);
+            return this;
+        }
+    }
+}
