@@ -1,3 +1,4 @@
+using ActorCluster.Generator.Misuse.Delegates;
 using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
@@ -41,8 +42,11 @@ static class BackgroundDelegates
         ? "Make the change inside work.RunTurnAsync."
         : "Use StartTimer, or call a method of the grain through a reference.";
 
+    /// <summary>Returns how the delegate of a named receiver gets a turn.</summary>
+    public static string TurnFor(string name) => name == RunInBackground ? "Move that code into work.RunTurnAsync." : FixFor(name);
+
     /// <summary>A registration in a local variable is disposed within its turn.</summary>
-    static bool KeepsCancellationCallback(IOperation receiver) =>
+    public static bool KeepsCancellationCallback(IOperation receiver) =>
         receiver is IInvocationOperation { TargetMethod: { Name: "Register" or "UnsafeRegister" } method }
         && SymbolRules.NameOf(method.ContainingType) == "System.Threading.CancellationToken" && IsNotAwaited(receiver);
 
@@ -56,11 +60,18 @@ static class BackgroundDelegates
     static bool IsNotAwaited(IOperation task) => task.Parent switch
     {
         IExpressionStatementOperation => true,
-        IAssignmentOperation { Target: IDiscardOperation or IMemberReferenceOperation } => task.Parent.Parent is not IAwaitOperation,
+        IAssignmentOperation { Target: IDiscardOperation or IMemberReferenceOperation } assignment =>
+            assignment.Parent is not IAwaitOperation && !IsAwaitedLater(assignment),
         IConversionOperation or IArgumentOperation { Parameter.ContainingSymbol.Name: "Unwrap" } => IsNotAwaited(task.Parent),
         IInvocationOperation { TargetMethod.Name: "ConfigureAwait" or "ContinueWith" or "Unwrap" } => IsNotAwaited(task.Parent),
         _ => false,
     };
+
+    /// <summary>A field can also keep a task that its own turn awaits.</summary>
+    static bool IsAwaitedLater(IAssignmentOperation assignment) => assignment.Target is IMemberReferenceOperation { Member: var member }
+        && GrainCode.FunctionAround(assignment).Descendants().OfType<IAwaitOperation>()
+            .Where(wait => wait.Syntax.SpanStart > assignment.Syntax.Span.End).SelectMany(wait => wait.Descendants())
+            .Any(part => SymbolEqualityComparer.Default.Equals((part as IMemberReferenceOperation)?.Member, member));
 
     static bool JoinsThread(IOperation operation) => operation.Parent is { } parent
         ? JoinsThread(parent)

@@ -34,6 +34,11 @@ public sealed class LostChangeAnalyzer : DiagnosticAnalyzer
         });
     }
 
+    /// <summary>Returns whether ACTOR055 reports a change in a delegate of a receiver, given all operations of the class.</summary>
+    internal static bool ReportsDelegateOf(IOperation receiver, INamedTypeSymbol grain, List<IOperation> operations) =>
+        ChangesAmong(operations).Intersect(receiver.ChildOperations.OfType<IArgumentOperation>().SelectMany(argument => argument.Descendants()))
+            .Any(change => Check(change, grain)?.Id == MisuseRules.ChangeInBackground.Id);
+
     /// <summary>Returns the changes, and the uses of the class's functions that make one directly or through each other.</summary>
     static List<IOperation> ChangesAmong(List<IOperation> operations)
     {

@@ -61,6 +61,24 @@ static class MisuseRules
         "{0} uses {1} for {2}. If the handler runs again after a failure, the value differs, so {3}. Use Turn.Current.RequestedAt or "
             + "Turn.Current.NewGuid(), or mark the called method with [Repeatable] if running it twice is harmless.");
 
+    public static readonly DiagnosticDescriptor CaughtTimeout = Warning(
+        "ACTOR074", "A grain call that times out throws no TimeoutException",
+        "This clause does not catch the timeout of {0}, which is not a TimeoutException. "
+            + "Use catch (RequestFailedException e) when (e.Error == ErrorCode.DeadlineExceeded).");
+
+    public static readonly DiagnosticDescriptor RacingContinuation = Warning(
+        "ACTOR075", "A task runs in parallel with its grain",
+        "The delegate of {0} {1}, but runs on the thread pool, in parallel with the grain's other code. "
+            + "Add [assembly: UseGrainScheduler], or await the task and continue in the method.");
+
+    public static readonly DiagnosticDescriptor BlockedScheduler = Warning(
+        "ACTOR076", "A grain blocks on a task that needs its scheduler",
+        "With [UseGrainScheduler], the task of {0} cannot run while the grain blocks here, so this wait times out or never ends. "
+            + "Await the task, or start it with Task.Run or TaskScheduler.Default.");
+
+    public static readonly DiagnosticDescriptor CallbackWithoutTurn = Warning(
+        "ACTOR077", "A callback uses a member that needs a turn", "This delegate uses {0}, which needs a turn, but {1} runs it outside of one. {2}");
+
     public static DiagnosticDescriptor Warning(string id, string title, string text, params string[] tags) =>
         new(id, title, text, "ActorCluster", DiagnosticSeverity.Warning, isEnabledByDefault: true, customTags: tags);
 }

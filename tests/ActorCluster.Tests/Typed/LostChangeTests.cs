@@ -79,7 +79,7 @@ public sealed class LostChangeTests
     [InlineData("await Task.Run(() => State.Count++);")]
     [InlineData("await (_task = Task.Run(Increment));")]
     [InlineData("var task = Task.Run(Increment); await task;")]
-    [InlineData("await Task.WhenAll(Task.Delay(1).ContinueWith(done => State.Count++));")]
+    [InlineData("await Task.WhenAll(Task.Delay(1).ContinueWith(done => State.Count++, TaskScheduler.FromCurrentSynchronizationContext()));")]
     [InlineData("var thread = new Thread(Increment); thread.Start(); thread.Join();")]
     [InlineData("var count = State.Count; _ = Task.Run(() => _field = count);")]
     [InlineData("var self = this.AsReference<ITally>(); _ = Task.Run(() => self.Run(true));")]

@@ -1,5 +1,6 @@
 using ActorCluster.Generator;
 using ActorCluster.Generator.Misuse;
+using ActorCluster.Generator.Misuse.Delegates;
 using ActorCluster.Generator.Misuse.OldCopies;
 using ActorCluster.Generator.Misuse.UnstableCalls;
 using ActorCluster.Generator.Workflows;
@@ -20,7 +21,7 @@ static class MisuseBuild
         DiagnosticAnalyzer[] analyzers =
         [
             new DiscardedCallAnalyzer(), new IneffectiveAttributeAnalyzer(), new LostChangeAnalyzer(), new OldCopyAnalyzer(), new WorkflowAnalyzer(),
-            new UnstableCallAnalyzer(),
+            new UnstableCallAnalyzer(), new EscapingDelegateAnalyzer(), new TimeoutCatchAnalyzer(),
         ];
         var analyzed = await compiled.WithAnalyzers([.. analyzers]).GetAllDiagnosticsAsync();
         Assert.DoesNotContain(analyzed, found => found.Severity == DiagnosticSeverity.Error);
