@@ -9,7 +9,7 @@ static class TurnMembers
 {
     static readonly HashSet<string> OfGrain =
     [
-        "State", "History", "Raise", "Now", "Send", "Remind", "RemindAt", "RemindEvery", "RemindByCalendar", "CancelReminder", "Publish", "Subscribe",
+        "State", "History", "Raise", "Send", "Remind", "RemindAt", "RemindEvery", "RemindByCalendar", "CancelReminder", "Publish", "Subscribe",
         "Unsubscribe", "DeleteState", "KeepChanges", "UseStorageReserve", "RunInBackground", "WaitUntilAsync",
     ];
 
