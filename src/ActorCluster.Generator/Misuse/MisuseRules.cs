@@ -73,8 +73,8 @@ static class MisuseRules
 
     public static readonly DiagnosticDescriptor BlockedScheduler = Warning(
         "ACTOR076", "A grain blocks on a task that needs its scheduler",
-        "With [UseGrainScheduler], the task of {0} cannot run while the grain blocks here, so this wait times out or never ends. "
-            + "Await the task, or start it with Task.Run or TaskScheduler.Default.");
+        "With [UseGrainScheduler], a task that {0} created before an await cannot run while the grain blocks here, so this wait can time out "
+            + "or never end. Await the task, or give it TaskScheduler.Default.");
 
     public static readonly DiagnosticDescriptor CallbackWithoutTurn = Warning(
         "ACTOR077", "A callback uses a member that needs a turn", "This delegate uses {0}, which needs a turn, but {1} runs it outside of one. {2}");

@@ -1,4 +1,12 @@
+using ActorCluster.Grains;
+using ActorCluster.Tests.Hosting;
+
 namespace ActorCluster.Tests.Typed;
+
+public interface ILateWaiter : IGrain
+{
+    Task<bool> Wait();
+}
 
 /// <summary>Tests the warnings for delegates of a grain that run in parallel with their turn, or outside of any turn.</summary>
 [Trait(Suite.Name, Suite.Long)]
@@ -58,24 +66,33 @@ public sealed class EscapingDelegateTests
     public async Task Other_tasks_are_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body)));
 
     [Theory]
-    [InlineData("Task.Factory.StartNew(() => 1).Wait(100);")]
-    [InlineData("var task = Task.Factory.StartNew(() => 1); task.Wait(TimeSpan.FromSeconds(1));")]
-    [InlineData("var task = new Task(() => { }); task.Start(); Task.WaitAny(task);")]
-    [InlineData("_field = Task.Delay(1).ContinueWith(t => 1).Result;")]
-    [InlineData("Task.Delay(1).ContinueWith(t => 1).ConfigureAwait(false).GetAwaiter().GetResult();")]
-    [InlineData("Task.WaitAll(Task.Delay(1), Task.Factory.ContinueWhenAll([Task.Delay(1)], all => 1));")]
-    [InlineData("Task.WhenAll(Task.Factory.StartNew(() => 1), Task.Delay(1)).Wait();")]
-    public Task Blocking_on_a_task_of_the_grains_scheduler_is_reported(string body) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(body, OnClass), "ACTOR076", "Await the task");
+    [InlineData("task.Wait(100);")]
+    [InlineData("_field = task.Result;")]
+    [InlineData("task.ConfigureAwait(false).GetAwaiter().GetResult();")]
+    [InlineData("Task.WaitAll(Task.Delay(1), task);")]
+    public async Task Blocking_on_a_continuation_from_before_an_await_is_reported(string wait)
+    {
+        var body = "var task = Task.Delay(9).ContinueWith(t => 1); await Task.Delay(1); " + wait;
+        await MisuseBuild.AssertWarningAsync(GrainWith(body, OnClass), "ACTOR076", "Await the task");
+        Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body)));
+    }
+
+    [Fact]
+    public async Task The_reported_wait_really_times_out()
+    {
+        await using var app = await TestApplication.Of(services => services.AddGrain<LateWaiter>()).StartAsync();
+        Assert.False(await app.Grains.GetGrain<ILateWaiter>("a").Wait());
+    }
 
     [Theory]
-    [InlineData("_field = Task.Factory.StartNew(() => 1).Result; Task.Factory.StartNew(() => 1).Wait(Timeout.Infinite);")]
-    [InlineData("Task.Run(() => 1).Wait(100); Task.Factory.StartNew(() => 1, TaskCreationOptions.LongRunning).Wait(100);")]
-    [InlineData("_field = Task.Delay(1).ContinueWith(t => 1, TaskScheduler.Default).Result;")]
+    [InlineData("Task.Factory.StartNew(() => 1).Wait(100); _field = Task.Delay(1).ContinueWith(t => 1).Result;")]
+    [InlineData("await Task.Delay(1); var task = Task.Delay(1).ContinueWith(t => 1); task.Wait(100);")]
+    [InlineData("var task = Task.Factory.StartNew(() => 1); await Task.Delay(1); task.Wait(100);")]
+    [InlineData("var task = Task.Delay(9).ContinueWith(t => 1, TaskScheduler.Default); await Task.Delay(1); _field = task.Result;")]
     [InlineData("var task = Task.Delay(1).ContinueWith(t => 1); await Task.WhenAll(task); _field = task.Result;")]
-    [InlineData("var task = Task.Delay(1).ContinueWith(t => 1); if (task.IsCompleted) _field = task.Result;")]
-    [InlineData("var task = Task.Delay(1).ContinueWith(t => 1); var next = task.ContinueWith(_ => task.Result); await next;")]
-    [InlineData("await Task.Run(() => Task.Delay(1).ContinueWith(t => 1).Result);")]
+    [InlineData("var first = Task.Delay(1); var task = first.ContinueWith(t => 1); await first; _field = task.Result;")]
+    [InlineData("var task = Task.Delay(1).ContinueWith(t => 1); await Task.Delay(1); if (task.IsCompleted) _field = task.Result;")]
+    [InlineData("await Task.Run(async () => { var task = Task.Delay(9).ContinueWith(t => 1); await Task.Delay(1); task.Wait(); });")]
     public async Task Other_waits_are_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body, OnClass)));
 
     [Theory]
@@ -165,4 +182,19 @@ public sealed class EscapingDelegateTests
             public async Task Run(List<int> ids) { {{body}} }
         }
         """;
+
+    [UseGrainScheduler]
+    public sealed class LateWaiter : InMemoryGrain, ILateWaiter
+    {
+        public async Task<bool> Wait()
+        {
+            var first = new TaskCompletionSource();
+            var task = first.Task.ContinueWith(_ => 1, TaskScheduler.Current);
+            await Task.Yield();
+            first.SetResult();
+#pragma warning disable ACTOR076 // The test checks that the warning is right.
+            return task.Wait(100);
+#pragma warning restore ACTOR076
+        }
+    }
 }

@@ -36,17 +36,13 @@ sealed class ScheduledTasks(GrainCode code)
         return name is not null && !ArgumentsOf(operation).Any(ChoosesThread) ? name : null;
     }
 
-    /// <summary>Returns the starter of a task on which an operation blocks without being able to run it inline, or null.</summary>
-    public string? BlockedOn(IOperation operation) => operation switch
-    {
-        IPropertyReferenceOperation { Property: { Name: "Result" } result, Instance: { } task } when IsOfTasks(result) =>
-            Awaited(task, operation, inlines: true),
-        IInvocationOperation { TargetMethod.Name: "GetResult", Instance: IInvocationOperation { Instance: { } task } } =>
-            Awaited(task, operation, inlines: true),
-        IInvocationOperation { TargetMethod: { Name: "Wait" or "WaitAll" or "WaitAny" } method } wait when IsOfTasks(method) =>
-            TasksOf(wait).Select(task => Awaited(task, wait, Inlines(wait))).FirstOrDefault(name => name is not null),
-        _ => null,
-    };
+    /// <summary>
+    /// Returns the starter of a continuation for which an operation waits in vain, or null. Blocked code runs only the tasks that it has started
+    /// since its last await.
+    /// </summary>
+    public string? BlockedOn(IOperation operation) =>
+        TasksBlockedOn(operation).OfType<ILocalReferenceOperation>().Select(task => EarlierStarterOf(task, operation))
+            .FirstOrDefault(starter => starter is not null);
 
     static bool IsOfTasks(ISymbol member) => SymbolNames.NamespaceOf(member) == Tasks;
 
@@ -58,41 +54,31 @@ sealed class ScheduledTasks(GrainCode code)
         _ => false,
     };
 
-    /// <summary>.NET runs a queued task on the waiting thread only if the wait has no limit.</summary>
-    static bool Inlines(IInvocationOperation wait) => wait.TargetMethod.Name != "WaitAny" && ArgumentsOf(wait).All(argument =>
-        argument.Type?.Name is not ("Int32" or "TimeSpan" or "CancellationToken")
-        || argument is { ConstantValue.Value: -1 } or IMemberReferenceOperation { Member.Name: "InfiniteTimeSpan" or "None" });
-
-    static IEnumerable<IOperation> TasksOf(IInvocationOperation call) => call.Instance is { } task
-        ? [task]
-        : ArgumentsOf(call).SelectMany(argument => argument.DescendantsAndSelf())
-            .Where(part => GrainSymbols.IsTask(part.Type) && GrainCode.FunctionAround(part) == GrainCode.FunctionAround(call))
-            .Where(part => part.Parent is not IInvocationOperation);
+    static IEnumerable<IOperation> TasksBlockedOn(IOperation operation) => operation switch
+    {
+        IPropertyReferenceOperation { Property: { Name: "Result" } result, Instance: { } task } when IsOfTasks(result) => [task],
+        IInvocationOperation { TargetMethod.Name: "GetResult", Instance: { } awaiter } => awaiter.Descendants(),
+        IInvocationOperation { TargetMethod: { Name: "Wait" or "WaitAll" } method } when IsOfTasks(method) => operation.Descendants(),
+        _ => [],
+    };
 
     bool IsStarted(IOperation created) => code.Operations.Exists(other =>
         other is IInvocationOperation { TargetMethod.Name: "Start", Instance: { } task }
         && !ArgumentsOf(other).Any(ChoosesThread) && code.SourcesOf(task).Contains(created));
 
-    string? Awaited(IOperation task, IOperation wait, bool inlines)
+    /// <summary>The task of <c>StartNew</c> is queued at once, so it runs during the await. A continuation can still be pending after it.</summary>
+    string? EarlierStarterOf(ILocalReferenceOperation task, IOperation wait)
     {
-        while (task is IConversionOperation conversion) task = conversion.Operand;
-        if (task is ILocalReferenceOperation local ? MayHaveEnded(local, wait) : GrainCode.VariableOf(task) is not null) return null;
-        if (code.SourcesOf(task).ToList() is not { Count: 1 } sources) return null;
+        var function = GrainCode.FunctionAround(wait);
+        if (code.SourcesOf(task).ToList() is not { Count: 1 } sources || GrainCode.FunctionAround(sources[0]) != function) return null;
         var source = sources[0];
-        if (GrainCode.FunctionAround(source) != GrainCode.FunctionAround(wait)) return null;
-        if (StarterOf(source) is { } starter) return inlines && starter is "StartNew" or "Task.Start" ? null : starter;
+        if (StarterOf(source) is not { } starter || !starter.StartsWith("Continue", StringComparison.Ordinal)) return null;
+        var between = function.Descendants()
+            .Where(other => other.Syntax.SpanStart >= source.Syntax.Span.End && other.Syntax.Span.End <= wait.Syntax.SpanStart).ToList();
 
-        // Following only earlier assignments ends the recursion for a variable that is assigned a task derived from itself.
-        if (source != task && source.Syntax.Span.End > task.Syntax.SpanStart) return null;
-        return source is IInvocationOperation { TargetMethod: { Name: "ConfigureAwait" or "Unwrap" or "WhenAll" or "WhenAny" } method } derived
-            ? TasksOf(derived).Select(inner => Awaited(inner, wait, inlines && method.Name == "ConfigureAwait")).FirstOrDefault(n => n is not null)
-            : null;
+        // Code that has used the task or one of its antecedents meanwhile may know that it has ended.
+        var related = source.Descendants().Append(task).Where(part => GrainSymbols.IsTask(part.Type)).Select(GrainCode.VariableOf).OfType<ISymbol>();
+        var isUsed = between.Select(GrainCode.VariableOf).Intersect(related, SymbolEqualityComparer.Default).Any();
+        return !isUsed && between.Exists(other => other is IAwaitOperation && GrainCode.FunctionAround(other) == function) ? starter : null;
     }
-
-    /// <summary>Code that has awaited something since it started a task, or that checks the task's status, may not block at all.</summary>
-    static bool MayHaveEnded(ILocalReferenceOperation task, IOperation wait) => GrainCode.FunctionAround(wait).Descendants().Any(other =>
-        other.Syntax.SpanStart > task.Local.Locations[0].SourceSpan.Start && other.Syntax.SpanStart < wait.Syntax.SpanStart
-        && (other is IAwaitOperation
-            || (other is IPropertyReferenceOperation { Property.Name: "IsCompleted" or "IsCompletedSuccessfully" or "Status" } status
-                && SymbolEqualityComparer.Default.Equals(GrainCode.VariableOf(status.Instance), task.Local))));
 }
