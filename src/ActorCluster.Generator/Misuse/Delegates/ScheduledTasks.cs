@@ -66,7 +66,7 @@ sealed class ScheduledTasks(GrainCode code)
         other is IInvocationOperation { TargetMethod.Name: "Start", Instance: { } task }
         && !ArgumentsOf(other).Any(ChoosesThread) && code.SourcesOf(task).Contains(created));
 
-    /// <summary>The task of <c>StartNew</c> is queued at once, so it runs during the await. A continuation can still be pending after it.</summary>
+    /// <summary>The task of <c>StartNew</c> is queued immediately, so it runs during the await. A continuation can be pending after it.</summary>
     string? EarlierStarterOf(ILocalReferenceOperation task, IOperation wait)
     {
         var function = GrainCode.FunctionAround(wait);
