@@ -26,7 +26,7 @@ public interface IOutgoingGrainFilter
 public sealed class OutgoingGrainCall
 {
     internal OutgoingGrainCall(string kind, string identity, string method, object? message) =>
-        (Kind, Identity, Method, Message) = (kind, identity, method, message);
+        (Kind, Identity, Method, Message) = (kind, identity, UpcastNames.Split(method)?.Method ?? method, message);
 
     /// <summary>Gets the kind of the target grain.</summary>
     public string Kind { get; }

@@ -27,6 +27,15 @@ public sealed record GrainMethod<TMessage, TReply>(string Name, GrainFormat<TMes
     /// <summary>Gets the interface through which the method is called if that has type arguments, and otherwise null.</summary>
     internal Type? GenericContract { get; } = Message.Contract is { IsGenericType: true } generic ? generic : null;
 
+    /// <summary>Gets the base interface whose hidden method is called instead of the redeclaration, or null.</summary>
+    internal Type? Upcast { get; init; }
+
+    /// <summary>Describes the method of a base interface that this method redeclares. It has the same formats and call attributes.</summary>
+    /// <param name="declaring">The interface that declares the hidden method.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public GrainMethod<TMessage, TReply> Through(Type declaring) =>
+        this with { Name = UpcastNames.Join(UpcastNames.Of(declaring), Name), Upcast = declaring };
+
     /// <summary>Returns whether a reply has this method's type. The package is ignored, because the message can have moved.</summary>
     internal bool IsReply(string type) => type.AsSpan(type.LastIndexOf('.') + 1).SequenceEqual(Reply.Name.AsSpan(Reply.Name.LastIndexOf('.') + 1));
 }

@@ -6,4 +6,4 @@ namespace ActorCluster;
 /// <c>caller.Cart("alice")</c>. The kind is the interface's name in lowercase without the leading I, unless <see cref="GrainAttribute"/> specifies
 /// another one.
 /// </summary>
-public interface IGrain;
+public interface IGrain : IGrainOrReference;

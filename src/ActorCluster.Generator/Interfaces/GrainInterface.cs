@@ -61,6 +61,9 @@ sealed record InterfaceMethod(
 
     public bool IsOneWay { get; init; }
 
+    /// <summary>The methods of base interfaces that this one redeclares. A class can implement each of them separately.</summary>
+    public Items<InterfaceMethod> Hidden { get; init; } = Items<InterfaceMethod>.None;
+
     /// <summary>The name by which the runtime finds the method's declaration.</summary>
     public string LookupName => IsOverload ? $"{Name}:{WireName}" : Name;
 

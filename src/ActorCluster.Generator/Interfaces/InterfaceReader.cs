@@ -46,13 +46,13 @@ static class InterfaceReader
         return new(
             scope, WireNames.WithoutPrefix(type.Name), fullName, WireNames.QualifiedOf(type), WireNames.KindOf(type),
             type.DeclaredAccessibility == Accessibility.Public, Has(type, "ActorCluster.GrainJsonAttribute"),
-            methods.Select(m => Read(m) with { IsOverload = methods.Count(other => other.Name == m.Name) > 1 }).ToItems(), problems.ToItems())
+            methods.Select(m => Read(m, methods)).ToItems(), problems.ToItems())
         {
             ReferenceClass = ReferenceClass(type, found),
             ExtensionClass = ExtensionClass(type),
             TypeParameters = type.TypeParameters.Select(parameter => Escaped(parameter.Name)).ToItems(),
             Constraints = Generics.ConstraintsOf(type, Full),
-            Restrictions = Restrictions.Of(type, methods),
+            Restrictions = Restrictions.Of(type, [.. methods, .. methods.SelectMany(Redeclarations.HiddenBy)]),
         };
     }
 
@@ -74,7 +74,9 @@ static class InterfaceReader
     /// <summary>Returns the members of an interface without the methods that another of them redeclares.</summary>
     public static IEnumerable<ISymbol> VisibleMembersOf(INamedTypeSymbol type)
     {
-        var members = MembersOf(type).ToList();
+        // The default implementation of a base's method, as in Task IBase.Pay() => ..., declares no method of its own.
+        var members = MembersOf(type).Where(member => member is not IMethodSymbol { MethodKind: MethodKind.ExplicitInterfaceImplementation })
+            .ToList();
         return members.Except<ISymbol>(members.OfType<IMethodSymbol>().SelectMany(Redeclarations.HiddenBy), SymbolEqualityComparer.Default);
     }
 
@@ -107,6 +109,14 @@ static class InterfaceReader
         var type when IsStream(type) && Redeclarations.HasAttribute(method, "Transaction") =>
             "a stream cannot be part of a transaction; return a list, or remove [Transaction]",
         _ => null,
+    };
+
+    static InterfaceMethod Read(IMethodSymbol method, List<IMethodSymbol> all) => Read(method) with
+    {
+        IsOverload = all.Count(other => other.Name == method.Name) > 1,
+        Hidden = Redeclarations.HiddenBy(method)
+            .Where(hidden => hidden is { DeclaredAccessibility: Accessibility.Public } and ({ IsAbstract: true } or { IsVirtual: true }))
+            .Select(Read).ToItems(),
     };
 
     static InterfaceMethod Read(IMethodSymbol method)

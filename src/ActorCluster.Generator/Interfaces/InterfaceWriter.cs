@@ -32,9 +32,11 @@ static class InterfaceWriter
         code.Line($"public {reference}({Runtime}IGrainCaller caller, string identity, {kind}) "
             + $": base(caller, identity, kind{(contract.IsGeneric ? " ?? _defaultKind" : "")}) {{ }}").Line();
         foreach (var method in contract.Methods) WriteMethod(code, contract, method);
+        // A hidden method can annotate its types differently than the redeclaration whose message it uses.
+        if (contract.Methods.Any(method => method.Hidden.Count > 0)) code.Line("#nullable disable warnings");
+        foreach (var method in contract.Methods) WriteHiddenMethods(code, method);
         code.Open($"static void {Runtime}IGrainReference<{contract.Type}>.AddMethods({Runtime}IGrainMethods<{contract.Type}> methods)");
-        foreach (var method in contract.Methods)
-            code.Line($"methods.{(method.IsStream ? "AddStream" : "Add")}({Field(method)}, \"{method.LookupName}\", {Handler(method)});");
+        foreach (var method in contract.Methods) WriteRegistrations(code, method);
         code.Close().Close().Line();
 
         var cref = contract.Type.Replace('<', '{').Replace('>', '}');
@@ -56,10 +58,10 @@ static class InterfaceWriter
 
     static void WriteMethod(CodeWriter code, GrainInterface contract, InterfaceMethod method)
     {
-        var (message, reply) = (MessageOf(method), method.Reply.Length == 0 ? Empty : method.Reply);
+        var (message, reply) = (MessageOf(method), ReplyOf(method));
         if (method.Parameters.Count > 1)
             code.Line($"internal sealed record {message}({string.Join(", ", method.Parameters.Select(p => $"{p.Type} {p.WireName}"))});").Line();
-        code.Line($"static readonly {Runtime}{(method.IsStream ? "GrainStreamMethod" : "GrainMethod")}<{message}, {reply}> {Field(method)} = new(");
+        code.Line($"static readonly {DescriptorOf(method)} {Field(method)} = new(");
         code.Line($"    \"/{contract.WireName}{(contract.IsGeneric ? $"\" + {Suffix(contract)} + \"" : "")}/{method.WireName}\",");
         code.Line($"    {Runtime}GrainArguments.Format<{message}>(typeof({contract.Type}), \"{method.LookupName}\"),");
         code.Line($"    {Format(contract, reply)}, {(method.IsReadOnly ? "true" : "false")}){(method.IsOneWay ? " { IsOneWay = true }" : "")};")
@@ -69,19 +71,56 @@ static class InterfaceWriter
         if (method.Token.Length > 0)
             parameters = parameters.Append(
                 $"global::System.Threading.CancellationToken {method.Token}{(method.TokenIsOptional ? " = default" : "")}");
+        code.Line("/// <inheritdoc/>");
+        if (method.IsOverload) code.Line($"[{Runtime}WireName(\"{method.WireName}\")]");
+        code.Line($"public {method.Returns} {Escaped(method.Name)}({string.Join(", ", parameters)}) => {Call(method, message, Field(method))};")
+            .Line();
+    }
+
+    /// <summary>Implements the hidden methods explicitly, so that a call through a base interface names that interface.</summary>
+    static void WriteHiddenMethods(CodeWriter code, InterfaceMethod method)
+    {
+        foreach (var (hidden, field) in HiddenOf(method))
+        {
+            var parameters = hidden.Parameters.Select(p => $"{p.Type} {p.Name}");
+            if (hidden.Token.Length > 0) parameters = parameters.Append($"global::System.Threading.CancellationToken {hidden.Token}");
+            code.Line($"static readonly {DescriptorOf(method)} {field} = {Field(method)}.Through(typeof({hidden.DeclaredBy}));");
+            code.Line($"{hidden.Returns} {hidden.DeclaredBy}.{Escaped(hidden.Name)}({string.Join(", ", parameters)}) => "
+                + $"{Call(hidden, MessageOf(method), field)};").Line();
+        }
+    }
+
+    static void WriteRegistrations(CodeWriter code, InterfaceMethod method)
+    {
+        // Overload resolution prefers the methods of a derived interface, even to an exact match in its base.
+        Write(Field(method), method.IsOverload ? $"(({method.DeclaredBy})grain)" : "grain");
+        foreach (var (hidden, field) in HiddenOf(method)) Write(field, $"(({hidden.DeclaredBy})grain)");
+
+        void Write(string field, string grain) =>
+            code.Line($"methods.{(method.IsStream ? "AddStream" : "Add")}({field}, \"{method.LookupName}\", {Handler(method, grain)});");
+    }
+
+    static IEnumerable<(InterfaceMethod Hidden, string Field)> HiddenOf(InterfaceMethod method) =>
+        method.Hidden.Select((hidden, index) => (hidden, $"{Field(method)}_{index}"));
+
+    /// <summary>Returns the expression with which a reference sends the parameters of a method.</summary>
+    static string Call(InterfaceMethod method, string message, string field)
+    {
         var given = method.Parameters.Count switch
         {
             0 => $"new {Empty}()",
             1 => method.Parameters[0].Name,
             _ => $"new {message}({string.Join(", ", method.Parameters.Select(p => p.Name))})",
         };
-        var start = method.IsStream ? $"{Field(method)}.Read(this._caller" : $"this._caller.CallAsync({Field(method)}";
+        var start = method.IsStream ? $"{field}.Read(this._caller" : $"this._caller.CallAsync({field}";
         var call = $"{start}, this._kind, this._identity, {given}{(method.Token.Length > 0 ? ", " + method.Token : "")})";
-        var body = method.IsValueTask ? $"new({call})" : call;
-        code.Line("/// <inheritdoc/>");
-        if (method.IsOverload) code.Line($"[{Runtime}WireName(\"{method.WireName}\")]");
-        code.Line($"public {method.Returns} {Escaped(method.Name)}({string.Join(", ", parameters)}) => {body};").Line();
+        return method.IsValueTask ? $"new({call})" : call;
     }
+
+    static string DescriptorOf(InterfaceMethod method) =>
+        $"{Runtime}{(method.IsStream ? "GrainStreamMethod" : "GrainMethod")}<{MessageOf(method)}, {ReplyOf(method)}>";
+
+    static string ReplyOf(InterfaceMethod method) => method.Reply.Length == 0 ? Empty : method.Reply;
 
     /// <summary>Returns a method's message type. Multiple parameters are sent as one message, keyed by name.</summary>
     static string MessageOf(InterfaceMethod method) => method.Parameters.Count switch
@@ -101,12 +140,10 @@ static class InterfaceWriter
     static string Suffix(GrainInterface contract) => $"{Runtime}GenericGrains.SuffixOf(typeof({contract.Type}))";
 
     /// <summary>Returns the lambda with which a host calls a method.</summary>
-    static string Handler(InterfaceMethod method)
+    static string Handler(InterfaceMethod method, string grain)
     {
         var arguments = method.Parameters.Count == 1 ? ["message"] : method.Parameters.Select(p => $"message.{p.WireName}");
         if (method.Token.Length > 0) arguments = arguments.Append("ct");
-        // Overload resolution prefers the methods of a derived interface, even to an exact match in its base.
-        var grain = method.IsOverload ? $"(({method.DeclaredBy})grain)" : "grain";
         var call = $"{grain}.{Escaped(method.Name)}({string.Join(", ", arguments)})";
         return method switch
         {

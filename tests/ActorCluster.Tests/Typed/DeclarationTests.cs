@@ -60,6 +60,11 @@ public sealed class DeclarationTests
     [InlineData("interface IBox<T> : IGrain { Task Put(T item); } interface IOrder : IBox<int> { [Transaction] new Task Put(int item); }")]
     [InlineData("interface IBox<T> : IGrain { Task Put(T item); } interface ISafe<T> : IBox<T> { [Transaction] new Task Put(T item); }")]
     [InlineData("interface IBell : IGrain { [OneWay] void Ring(); } interface IOrder : IBell { [Repeatable] new void Ring(); }")]
+    [InlineData("interface IA { Task<string?> Get(string? a, params int[] b); } interface IOrder : IGrain, IA { "
+        + "new Task<string> Get(string c, int[] d); }")]
+    [InlineData("interface IA { sealed Task Pay(int cents) => Task.CompletedTask; } interface IOrder : IGrain, IA { new Task Pay(int cents); }")]
+    [InlineData("interface IOrder : IBase { new Task Pay(int cents); Task IBase.Pay(int cents) => Pay(cents); }")]
+    [InlineData("interface IA { [Obsolete(null, true)] Task Pay(int cents); } interface IOrder : IGrain, IA { new Task Pay(int cents); }")]
     public void A_derived_interface_can_redeclare_a_method(string source) =>
         Assert.Empty(Compile("interface IBase : IGrain { Task Pay(int cents); } " + source));
 

@@ -55,14 +55,20 @@ sealed record CallSignature(bool ExpectsValue, string Parameters)
 
     /// <summary>
     /// Moves the signature of a call with an idempotency key to a field of its own. Nodes hash the message to recognize a retry, and a caller of
-    /// release 982f35f, which sends no signature, can make another attempt of the same call.
+    /// release 982f35f, which sends no signature, can make another attempt of the same call. The base interface of an upcast moves for
+    /// the same reason, because a caller of release 0.6.0 does not name it.
     /// </summary>
     public static void Detach(GrainCall call)
     {
+        if (UpcastNames.Split(call.MessageType) is var (declaring, method)) (call.Upcast, call.MessageType) = (declaring, method);
         if (!call.MessageType.StartsWith('/') || IndexIn(call.Message.Span) is not (>= 0 and var end)) return;
         var message = call.Message.Memory;
         (call.Message, call.Signature) = (UnsafeByteOperations.UnsafeWrap(message[..end]), UnsafeByteOperations.UnsafeWrap(message[end..]));
     }
+
+    /// <summary>Returns the name of a call's method as it was before <see cref="Detach"/>.</summary>
+    public static string MethodOf(GrainCall call) =>
+        call.Upcast.Length > 0 && call.MessageType.StartsWith('/') ? UpcastNames.Join(call.Upcast, call.MessageType) : call.MessageType;
 
     /// <summary>Returns the message of a call as it was before <see cref="Detach"/>.</summary>
     /// <exception cref="InvalidDataException">The signature is too large.</exception>

@@ -12,15 +12,15 @@ public static class GrainKeys
     public static string ToIdentity(long key, string? keyExtension = null) => Join(key.ToString(CultureInfo.InvariantCulture), keyExtension);
 
     /// <summary>Returns the identity of a grain or a grain reference.</summary>
-    public static string GetPrimaryKeyString(this IGrain grain) => IAddressable.Of(grain).Identity;
+    public static string GetPrimaryKeyString(this IGrainOrReference grain) => IAddressable.Of(grain).Identity;
 
     /// <summary>Returns the <see cref="Guid"/> key of a grain or a grain reference.</summary>
     /// <exception cref="FormatException">The identity is not such a key.</exception>
-    public static Guid GetPrimaryKey(this IGrain grain) => grain.GetPrimaryKey(out _);
+    public static Guid GetPrimaryKey(this IGrainOrReference grain) => grain.GetPrimaryKey(out _);
 
     /// <summary>Returns the <see cref="Guid"/> key of a grain or a grain reference, and its extension, which is null if it has none.</summary>
     /// <exception cref="FormatException">The identity is not such a key.</exception>
-    public static Guid GetPrimaryKey(this IGrain grain, out string? keyExtension)
+    public static Guid GetPrimaryKey(this IGrainOrReference grain, out string? keyExtension)
     {
         var identity = grain.GetPrimaryKeyString();
         return Guid.TryParseExact(Split(identity, out keyExtension), "N", out var key) && ToIdentity(key, keyExtension) == identity
@@ -30,11 +30,11 @@ public static class GrainKeys
 
     /// <summary>Returns the integer key of a grain or a grain reference.</summary>
     /// <exception cref="FormatException">The identity is not such a key.</exception>
-    public static long GetPrimaryKeyLong(this IGrain grain) => grain.GetPrimaryKeyLong(out _);
+    public static long GetPrimaryKeyLong(this IGrainOrReference grain) => grain.GetPrimaryKeyLong(out _);
 
     /// <summary>Returns the integer key of a grain or a grain reference, and its extension, which is null if it has none.</summary>
     /// <exception cref="FormatException">The identity is not such a key.</exception>
-    public static long GetPrimaryKeyLong(this IGrain grain, out string? keyExtension)
+    public static long GetPrimaryKeyLong(this IGrainOrReference grain, out string? keyExtension)
     {
         var identity = grain.GetPrimaryKeyString();
         return long.TryParse(Split(identity, out keyExtension), CultureInfo.InvariantCulture, out var key)
@@ -42,6 +42,24 @@ public static class GrainKeys
                 ? key
                 : throw new FormatException($"The identity '{identity}' is not an integer key; expected a decimal number without leading zeros.");
     }
+
+    // Compiled callers bind to the following overloads. IGrain derives from IGrainOrReference, so no call is ambiguous.
+
+    /// <inheritdoc cref="GetPrimaryKeyString(IGrainOrReference)"/>
+    public static string GetPrimaryKeyString(this IGrain grain) => GetPrimaryKeyString((IGrainOrReference)grain);
+
+    /// <inheritdoc cref="GetPrimaryKey(IGrainOrReference)"/>
+    public static Guid GetPrimaryKey(this IGrain grain) => GetPrimaryKey((IGrainOrReference)grain);
+
+    /// <inheritdoc cref="GetPrimaryKey(IGrainOrReference, out string)"/>
+    public static Guid GetPrimaryKey(this IGrain grain, out string? keyExtension) => GetPrimaryKey((IGrainOrReference)grain, out keyExtension);
+
+    /// <inheritdoc cref="GetPrimaryKeyLong(IGrainOrReference)"/>
+    public static long GetPrimaryKeyLong(this IGrain grain) => GetPrimaryKeyLong((IGrainOrReference)grain);
+
+    /// <inheritdoc cref="GetPrimaryKeyLong(IGrainOrReference, out string)"/>
+    public static long GetPrimaryKeyLong(this IGrain grain, out string? keyExtension) =>
+        GetPrimaryKeyLong((IGrainOrReference)grain, out keyExtension);
 
     /// <summary>Returns the identity that a grain's key has, if its own identity is another spelling of that key, and otherwise null.</summary>
     internal static string? IntendedIdentity(object grain, string identity)

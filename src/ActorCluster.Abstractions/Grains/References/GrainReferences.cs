@@ -39,7 +39,7 @@ public static class GrainReferences
     }
 
     /// <summary>Returns a reference to a grain through any interface of its class, as in <c>this.AsReference&lt;IFollower&gt;()</c>.</summary>
-    public static T AsReference<T>(this IGrain grain) where T : IGrain
+    public static T AsReference<T>(this IGrainOrReference grain) where T : IGrain
     {
         var address = IAddressable.Of(grain);
         // The kind of another interface reaches only that interface's methods.
@@ -50,9 +50,17 @@ public static class GrainReferences
     public static T GetGrain<T>(this IGrainCaller caller, GrainId id) where T : IGrain => caller.GetGrain<T>(id.Identity, id.Kind);
 
     /// <summary>Returns the ID of a grain or a grain reference. It has the kind of the grain's class, whichever interface is used.</summary>
-    public static GrainId GetGrainId(this IGrain grain)
+    public static GrainId GetGrainId(this IGrainOrReference grain)
     {
         var address = IAddressable.Of(grain);
         return new GrainId(IKindResolver.HostedKindOf(address), address.Identity);
     }
+
+    // Compiled callers bind to the following overloads. IGrain derives from IGrainOrReference, so no call is ambiguous.
+
+    /// <inheritdoc cref="AsReference{T}(IGrainOrReference)"/>
+    public static T AsReference<T>(this IGrain grain) where T : IGrain => AsReference<T>((IGrainOrReference)grain);
+
+    /// <inheritdoc cref="GetGrainId(IGrainOrReference)"/>
+    public static GrainId GetGrainId(this IGrain grain) => GetGrainId((IGrainOrReference)grain);
 }

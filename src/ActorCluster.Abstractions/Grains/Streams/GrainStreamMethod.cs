@@ -16,10 +16,17 @@ namespace ActorCluster;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GrainStreamMethod<TMessage, TItem>(string name, GrainFormat<TMessage> message, GrainFormat<TItem> item, bool isReadOnly)
 {
-    internal GrainMethod<StreamCall, StreamBatch> Step { get; } =
-        new(name, StreamCall.Format with { Contract = message.Contract }, GrainFormat.Protobuf<StreamBatch>(), isReadOnly) { Declared = message.Method };
+    internal GrainMethod<StreamCall, StreamBatch> Step { get; private init; } =
+        new(name, StreamCall.Format with { Contract = message.Contract }, GrainFormat.Protobuf<StreamBatch>(), isReadOnly)
+        {
+            Declared = message.Method,
+        };
 
     internal GrainFormat<TItem> Item => item;
+
+    /// <inheritdoc cref="GrainMethod{TMessage, TReply}.Through"/>
+    public GrainStreamMethod<TMessage, TItem> Through(Type declaring) =>
+        new(Step.Name, message, item, Step.IsReadOnly) { Step = Step.Through(declaring) };
 
     /// <summary>Returns the stream of a grain. Each enumeration calls the method again, with the arguments as they are now.</summary>
     public IAsyncEnumerable<TItem> Read(IGrainCaller caller, string kind, string identity, TMessage arguments, CancellationToken ct = default) =>

@@ -98,6 +98,7 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system,
         unknown = null;
         var methods = kinds.Contains(kind) ? MethodsOf(kind) : [];
         var found = Match(methods, name);
+        if (found is [var visible] && MatchHidden(kind, visible.Method, name) is { Length: > 0 } hidden) found = hidden;
         if (found is [var only]) return only;
         if (found.Length > 1)
         {
@@ -116,6 +117,17 @@ sealed class JsonCalls(GrainKinds kinds, GrainClient grains, ActorSystem system,
     JsonMethod[] MethodsOf(string kind) => _methods.GetOrAdd(kind, static (kind, calls) => calls.CreateMethods(kind), this);
 
     JsonMethod[] CreateMethods(string kind) => [.. kinds.MethodsOf(kind).Select(method => new JsonMethod(method, kinds.Types, isStrict))];
+
+    /// <summary>Returns the separately implemented methods of base interfaces that a name selects instead of their redeclaration.</summary>
+    JsonMethod[] MatchHidden(string kind, NamedMethod visible, string name)
+    {
+        if (name == visible.Key || name.Equals(visible.QualifiedName, StringComparison.OrdinalIgnoreCase)) return [];
+        if (!name.Contains('.') && !name.StartsWith('/')) return [];
+        var hidden =
+            from method in kinds.PrototypeOf(kind).Methods.Hidden.OfBases
+            select new JsonMethod(new NamedMethod(method.Key, method.Value.Shape!, method.Value.IsReadOnly), kinds.Types, isStrict);
+        return Match([.. hidden], name);
+    }
 
     /// <summary>Returns the methods that match a name. Wire names come first, then aliases and C# names, then names in another case.</summary>
     static JsonMethod[] Match(JsonMethod[] methods, string name)

@@ -10,7 +10,7 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Grains;
 
 /// <summary>The non-generic base class of <see cref="ReplicatedGrain{TState}"/>, through which the runtime runs a grain.</summary>
-public abstract partial class ReplicatedGrain : IAddressable
+public abstract partial class ReplicatedGrain : IAddressable, IGrainOrReference
 {
     static readonly ConcurrentDictionary<System.Type, GrainMethods> MethodsOfClasses = new();
 
@@ -180,7 +180,7 @@ public abstract partial class ReplicatedGrain : IAddressable
     /// <summary>Returns the handler of a call. Event types can share a name, and an event that fits several of them is not guessed.</summary>
     internal GrainHandler? Find(GrainCall call)
     {
-        var first = Find(call.MessageType);
+        var first = Find(CallSignature.MethodOf(call));
         return first?.Shape?.Event is null ? first : EventHandlers.Choose(_handlers, Methods, call);
     }
 

@@ -63,8 +63,8 @@ static class Manifests
         Key = method.Key,
         Aliases = { method.Keys.Skip(1).Select(key => $"/{key.Namespace}.{key.Contract}/{key.Method}") },
         OtherKinds = { kinds.OtherKindsOf(kind, method.Shape).Order(StringComparer.Ordinal) },
-        IsReadOnly = method.IsReadOnly,
-        IsGetter = kinds.FindMethod(kind, method.Key)?.IsGetter == true,
+        IsReadOnly = method.IsReadOnly && HiddenBy(method, kinds.PrototypeOf(kind)).All(hidden => hidden.IsReadOnly),
+        IsGetter = kinds.FindMethod(kind, method.Key)?.IsGetter == true && HiddenBy(method, kinds.PrototypeOf(kind)).All(hidden => hidden.IsGetter),
         TimeoutMs = (ulong)Math.Ceiling(kinds.FindMethod(kind, method.Key)?.Traits.Timeout?.TotalMilliseconds ?? 0),
         StartsTransaction = kinds.FindMethod(kind, method.Key)?.Traits.Transaction is TransactionOption.Create or TransactionOption.CreateOrJoin,
         TopicShards = (uint)(method.Shape.Topic?.Shards ?? 0),
@@ -72,4 +72,8 @@ static class Manifests
             ? $"({string.Join(", ", declared.Parameters.Select(p => $"{p.Type.Name} {p.Name}"))}) {method.Shape.Reply?.Name}"
             : "",
     };
+
+    /// <summary>Other nodes do not distinguish a method from those that it hides, so its description must hold for all of them.</summary>
+    static IEnumerable<GrainHandler> HiddenBy(NamedMethod method, ReplicatedGrain grain) =>
+        grain.Methods.Hidden.All.Where(hidden => hidden.Key == method.Key);
 }

@@ -56,6 +56,9 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     /// <summary>Finding the method of a delegate is slow, and an activation uses few of its handlers, so this reads it on demand.</summary>
     public MethodTraits Traits { get => field ?? (Declared is null ? MethodTraits.None : field = MethodTraits.Of(Declared)); init; }
 
+    /// <summary>The interface whose method the handler calls, which <see cref="Declaration"/> can hide. Null for other handlers.</summary>
+    public Type? CalledInterface { get; init; }
+
     /// <summary>Selects another handler for a deserialized message, or null to use this one.</summary>
     public Func<object, GrainHandler?>? Select { get; init; }
 

@@ -43,7 +43,10 @@ public sealed class GrainMethods
     /// <inheritdoc cref="Activate"/>
     internal MethodTraits? Deactivate { get; }
 
-    internal IEnumerable<GrainHandler> All => _handlers.Values;
+    internal HiddenMethods Hidden { get; } = new();
+
+    /// <summary>The handlers. The first one with a key is that of the visible method.</summary>
+    internal IEnumerable<GrainHandler> All => _handlers.Values.Concat(Hidden.All);
 
     /// <summary>
     /// Finds a method by its key, by an alias, or by the key that it has in another namespace. <see cref="GrainHandler.Key"/> of the result is
@@ -98,41 +101,35 @@ public sealed class GrainMethods
     /// <summary>Adds the methods of all grain interfaces that the class implements.</summary>
     internal void AddInterfaces()
     {
+        List<(string Visible, GrainHandler Handler)> upcasts = [];
         var derived = GrainKindName.InterfacesOf(_class).ToList();
         foreach (var generated in derived) Add(generated, Register);
         foreach (var generated in GrainKindName.AllInterfacesOf(_class).ExceptBy(derived.Select(i => i.Contract), i => i.Contract))
             Add(generated, RegisterInherited);
+        foreach (var (key, hidden) in upcasts)
+            if (Find(key) is { } visible) Hidden.AddUpcast(visible, hidden);
 
         void Add(GrainInterfaceAttribute generated, Action<GrainHandler> register) =>
             typeof(GrainMethods).GetMethod(nameof(AddInterface), BindingFlags.NonPublic | BindingFlags.Instance)!
                 .MakeGenericMethod(generated.Contract, generated.Reference)
-                .Invoke(this, BindingFlags.DoNotWrapExceptions, null, [register], null);
+                .Invoke(this, BindingFlags.DoNotWrapExceptions, null, [DeferringUpcasts(register)], null);
+
+        Action<GrainHandler> DeferringUpcasts(Action<GrainHandler> register) => handler =>
+        {
+            if (UpcastNames.Split(handler.Key) is var (_, visible)) upcasts.Add((visible, handler));
+            else register(handler);
+        };
     }
 
     void AddInterface<TInterface, TReference>(Action<GrainHandler> register)
         where TInterface : class where TReference : IGrainReference<TInterface> =>
         TReference.AddMethods(new InterfaceMethods<TInterface>(_class, register));
 
-    /// <summary>
-    /// A call through a base interface has that interface's JSON options, but the key of the derived one, so it cannot evade a filter that
-    /// compares names.
-    /// </summary>
     void RegisterInherited(GrainHandler inherited)
     {
         var declared = inherited.Shape!.Arguments!.Method.Method;
-        if (All.FirstOrDefault(Serves) is not { } own) return;
-        var handler = own with
-        {
-            Read = inherited.Read,
-            Write = inherited.Write,
-            RunAsync = inherited.RunAsync,
-
-            // A class can implement a redeclaration and the method that it hides separately.
-            NeverAwaits = inherited.NeverAwaits,
-            Implementation = inherited.Implementation,
-            Select = inherited.Select,
-            Shape = inherited.Shape,
-        };
+        if (_handlers.Values.FirstOrDefault(Serves) is not { } own) return;
+        var handler = Hidden.AddInherited(own, inherited);
         foreach (var key in MethodKey.AllOf(inherited.Key, inherited.Shape))
             if (!_keys.Exists(known => known.Key.Matches(key) && known.Handler.Key == own.Key)) _keys.Add((key, handler));
 
@@ -149,11 +146,18 @@ public sealed class GrainMethods
 
     GrainHandler? Resolve(string name)
     {
+        var resolved = UpcastNames.Split(name) is var (declaring, method)
+            ? Find(method) is { } visible ? Hidden.Find(visible, declaring) : null
+            : Hidden.OfBases.GetValueOrDefault(name) ?? Match(name);
+        if (resolved is not null && name.Length <= MaxResolvedLength && _resolved.Count < MaxResolved) _resolved[name] = resolved;
+        return resolved;
+    }
+
+    GrainHandler? Match(string name)
+    {
         // A name that matches two methods is not guessed.
         if (MethodKey.Parse(name) is not { } called || _keys.FindAll(known => known.Key.Matches(called)) is not [var (own, handler)]) return null;
-        var resolved = handler.Shape?.Arguments is null ? WithReplyInPackage(handler, own.Namespace, called.Namespace) : handler;
-        if (name.Length <= MaxResolvedLength && _resolved.Count < MaxResolved) _resolved[name] = resolved;
-        return resolved;
+        return handler.Shape?.Arguments is null ? WithReplyInPackage(handler, own.Namespace, called.Namespace) : handler;
     }
 
     /// <summary>A caller checks the full name of a protobuf reply, so a reply that moved with its service gets the caller's package.</summary>

@@ -22,7 +22,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
     {
         // The host does not use method.Message, because references that release 982f35f generated have a format that checks no names.
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
-        var declared = codec.Method.Method;
+        var declared = CalledBy(method, codec.Method.Method);
         var target = TargetOf(declared);
         var declarations = DeclarationsOf(declared);
         var isGetter = HasDefaultOptions && target is not null && PureGetters.IsPure(target);
@@ -35,11 +35,12 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             Implementation = target,
             Declaration = declarations.FirstOrDefault(declared),
             IsGetter = isGetter,
-            IsReadOnly = method.IsReadOnly,
+            IsReadOnly = method is { IsReadOnly: true, Upcast: null },
             IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),
             HasScalarArguments = codec.Method.Parameters.All(parameter => IsScalar(parameter.Type)),
             HasScalarReply = typeof(TReply) == typeof(Empty) || IsScalar(typeof(TReply)),
-            Traits = MethodTraits.Read([target, .. declarations, .. declarations.Select(one => one.DeclaringType), typeof(TInterface)]),
+            Traits = TraitsOf(declared, [.. declarations, .. declarations.Select(one => one.DeclaringType), typeof(TInterface)]),
+            CalledInterface = declared.DeclaringType,
             Shape = new MethodShape(typeof(TMessage), typeof(TReply), codec),
         });
 
@@ -64,11 +65,29 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         GrainStreamMethod<TMessage, TItem> method, string name, Func<TInterface, TMessage, CancellationToken, IAsyncEnumerable<TItem>> call)
     {
         var codec = new ArgumentCodec<TMessage>(new MethodContract(typeof(TInterface), name));
-        var (target, declarations) = (TargetOf(codec.Method.Method), DeclarationsOf(codec.Method.Method));
-        var traits = MethodTraits.Read([target, .. declarations]);
+        var declared = CalledBy(method.Step, codec.Method.Method);
+        var declarations = DeclarationsOf(declared);
+        var traits = TraitsOf(declared, [.. declarations]);
         if (traits.Transaction is not null)
             throw new InvalidOperationException($"{codec.Method} returns a stream, so it cannot have [Transaction]. Return a list instead.");
-        add(new StreamHandler<TInterface, TMessage, TItem>(method, codec, call).Create(traits, declarations.FirstOrDefault(codec.Method.Method), target));
+        var handler = new StreamHandler<TInterface, TMessage, TItem>(method, codec, call)
+            .Create(traits, declarations.FirstOrDefault(declared), TargetOf(declared));
+        add(handler with { IsReadOnly = method.Step is { IsReadOnly: true, Upcast: null }, CalledInterface = declared.DeclaringType });
+    }
+
+    /// <summary>Returns the method that a descriptor calls: the visible one, or one that it hides.</summary>
+    static MethodInfo CalledBy<TMessage, TReply>(GrainMethod<TMessage, TReply> method, MethodInfo visible) =>
+        method.Upcast is null ? visible : Redeclarations.WithHidden(visible).First(hidden => hidden.DeclaringType == method.Upcast);
+
+    /// <summary>A read-only redeclaration that has an implementation of its own promises nothing about the method that it hides.</summary>
+    MethodTraits TraitsOf(MethodInfo declared, MemberInfo?[] places)
+    {
+        var target = TargetOf(declared);
+        var promises = Redeclarations.WithHidden(declared).Concat(places.OfType<MethodInfo>().Where(other => TargetOf(other) == target));
+        return MethodTraits.Read([target, .. places]) with
+        {
+            IsReadOnly = promises.Append(target).Any(method => method?.IsDefined(typeof(ReadOnlyAttribute), inherit: true) == true),
+        };
     }
 
     static bool IsScalar(Type type) =>

@@ -20,6 +20,17 @@ sealed record MethodTraits(bool IsReadOnly, bool IsReentrant, TransactionOption?
     public static MethodTraits Of(Delegate handler) =>
         handler.Method.DeclaringType is null ? None : OfDelegates.GetOrAdd(handler.Method, static method => Read(method));
 
+    /// <summary>Adds the attributes of a redeclaration, because this method may forward to it. Being read-only is not among them.</summary>
+    public MethodTraits WithFallback(MethodTraits other) => this with
+    {
+        IsReentrant = IsReentrant || other.IsReentrant,
+        Transaction = Transaction ?? other.Transaction,
+        Timeout = Timeout ?? other.Timeout,
+        HasGroupCommit = HasGroupCommit || other.HasGroupCommit,
+        IsRepeatable = IsRepeatable || other.IsRepeatable,
+        IsAtMostOnce = IsAtMostOnce || other.IsAtMostOnce,
+    };
+
     /// <param name="places">The implementation, followed by the declarations and types whose attributes apply to it. The first value wins.</param>
     /// <exception cref="InvalidOperationException">The timeout is invalid.</exception>
     public static MethodTraits Read(params MemberInfo?[] places)
