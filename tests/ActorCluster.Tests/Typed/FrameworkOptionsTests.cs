@@ -39,13 +39,22 @@ public sealed class FrameworkOptionsTests
         AssertRejected(new BoundedChannelOptions(1));
     }
 
+    /// <summary>Releases do not store such a field, so a deployment that edits its initializer takes effect.</summary>
+    [Fact]
+    public void A_private_field_comes_from_its_initializer_and_a_change_to_it_is_rejected()
+    {
+        var format = GrainFormat.Json<Policy>();
+        Assert.Equal("{}", format.Write(new Policy()).ToStringUtf8());
+        Assert.Throws<NotSupportedException>(() => format.Write(new Policy().WithLimit(2)));
+        Assert.Throws<NotSupportedException>(() => format.Write(new Policy().WithExpiration(TimeSpan.FromDays(1))));
+    }
+
     static void AssertData<T>(T value)
     {
         Assert.Empty(Diagnose<T>("public class Box { readonly Value _hidden; public Value Open { get; set; } }"));
         var format = GrainFormat.Json<Box<T>>();
-        var copy = format.Read(format.Write(new Box<T>().With(value)));
+        var copy = format.Read(format.Write(new Box<T> { Open = value }));
         Assert.Equivalent(value, copy.Open, strict: true);
-        Assert.Equivalent(value, copy.Hidden(), strict: true);
     }
 
     static void AssertRejected<T>(T value)
@@ -62,18 +71,26 @@ public sealed class FrameworkOptionsTests
         return CSharpGeneratorDriver.Create(new RoundTripGenerator()).RunGenerators(compilation).GetRunResult().Diagnostics.Select(found => found.Id);
     }
 
-    sealed class Box<T>
+    sealed class Policy
     {
-        T? _hidden;
+        readonly ConcurrencyLimiterOptions _limits = new() { PermitLimit = 1 };
+        readonly DistributedCacheEntryOptions _cache = new() { SlidingExpiration = Period };
 
-        public T? Open { get; set; }
-
-        public T? Hidden() => _hidden;
-
-        public Box<T> With(T value)
+        public Policy WithLimit(int permits)
         {
-            (_hidden, Open) = (value, value);
+            _limits.PermitLimit = permits;
             return this;
         }
+
+        public Policy WithExpiration(TimeSpan time)
+        {
+            _cache.SlidingExpiration = time;
+            return this;
+        }
+    }
+
+    sealed class Box<T>
+    {
+        public T? Open { get; set; }
     }
 }

@@ -18,8 +18,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
     readonly bool _isValueType = type.IsValueType;
     Plan? _plan;
 
-    public override bool IsData { get; } =
-        !TypeRules.IsFramework(type) || type.IsValueType || type.IsGenericType || LibraryContracts.Covers(type) || TypeRules.IsPlainData(type);
+    public override bool IsData => !TypeRules.IsFramework(Type) || Type.IsValueType || Type.IsGenericType || LibraryContracts.Covers(Type);
 
     /// <summary>Gets the contract of the declared type, which must be concrete.</summary>
     public ObjectContract Contract => field ??= new(catalog, Type, info);
