@@ -31,7 +31,7 @@ public class LostLeadershipTests
     static async Task<long> GetAsync(TestNode node, string kind) =>
         (await node.Runtime.Grains.CallAsync<CounterValue>(kind, "x", new CounterGet(), TestCluster.Soon())).Value;
 
-    static async Task HandOverAsync(TestCluster cluster, TestNode to)
+    internal static async Task HandOverAsync(TestCluster cluster, TestNode to)
     {
         var partition = to.Runtime.State.Map!.Find("x");
         using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(100));

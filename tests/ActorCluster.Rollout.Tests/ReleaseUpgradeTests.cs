@@ -9,7 +9,7 @@ namespace ActorCluster.Rollout.Tests;
 [Collection(nameof(ApplicationCluster))]
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 {
-    const uint CurrentCapability = 9;
+    const uint CurrentCapability = 10;
 
     static readonly string[] BranchMethods = ["Block", "Callback", "Deposit", "Key", "Reentrant", "Stream", "Topic", "Transaction"];
     static readonly string[] LoanMethods = [.. BranchMethods, "InMemory", "KeyedTopic", "Placed", "Workflow"];

@@ -42,7 +42,7 @@ sealed class HostingActor(GrainHosting hosting, IGrainLocks locks) : IActor
                 context.Respond(_guests.Survey(survey));
                 break;
             case PlacedGrain { Host.AdoptsFrom: not null } request:
-                context.Respond(_guests.Adopt(request.Id, request.Host));
+                context.Respond(_guests.Adopt(request.Id, request.Host, request.IsPlain));
                 break;
             case PlacedGrain { Host: not null } request:
                 _guests.Take(request.Id, request.Host);

@@ -4,7 +4,7 @@ using Proto.Cluster;
 namespace Proto.Remote;
 
 /// <summary>
-/// Ends the requests whose message or reply cannot be read. It responds with a <see cref="GrainErrorResponse"/>, because Proto.Cluster repeats a
+/// Ends the requests whose message or reply cannot be read. It responds with a <see cref="GrainErrorResponse"/>, because Proto.Cluster retries a
 /// request without pause after a <see cref="DeadLetterResponse"/>, also on a node of an earlier release.
 /// </summary>
 static class MessageRejections

@@ -48,7 +48,7 @@ public static class GrainServices
     /// <summary>Hosts the grains of one class.</summary>
     /// <param name="services">The application's services, which must include a node (<see cref="ActorClusterServices"/>).</param>
     /// <param name="kind">The kind, or null to take it from the class's service, interface or <c>[Grain("kind")]</c> attribute.</param>
-    /// <param name="options">The options of the kind, for replicated grains only.</param>
+    /// <param name="options">The options of the kind. Only <see cref="GrainKindOptions.Idle"/> applies to a plain virtual actor.</param>
     /// <exception cref="ArgumentException">The class is not a grain class, or it has no kind.</exception>
     public static IServiceCollection AddGrain<TGrain>(this IServiceCollection services, string? kind = null, GrainKindOptions? options = null)
         where TGrain : class
@@ -57,8 +57,7 @@ public static class GrainServices
         return services.AddSingleton(StartErrors.Guard(() =>
         {
             if (!IsGrain(type)) throw new ArgumentException($"{type} is not a grain class: derive it from Grain<TState>, or implement IActor");
-            if (options is not null && !type.IsAssignableTo(typeof(ReplicatedGrain)))
-                throw new ArgumentException($"{type} is a plain virtual actor, which has no options", nameof(options));
+            if (options is not null && !type.IsAssignableTo(typeof(ReplicatedGrain))) CheckPlain(type, options);
             if (kind is null && !HasKind(type))
                 throw new ArgumentException($"{type} has no kind: implement a grain interface, or add [Grain(\"kind\")]");
             return new GrainClass(kind ?? GrainKindName.Of(type), type, options);
@@ -68,10 +67,18 @@ public static class GrainServices
     /// <summary>Hosts the grains of one class with options. It can be called before or after <see cref="AddGrains"/> for the same class.</summary>
     /// <param name="services">The application's services, with a node (<see cref="ActorClusterServices"/>).</param>
     /// <param name="options">The options of the class's kind.</param>
-    /// <exception cref="ArgumentException">The class is not a replicated grain, or it has no kind.</exception>
+    /// <exception cref="ArgumentException">The class is not a grain class, it has no kind, or an option does not apply to it.</exception>
     [OverloadResolutionPriority(-1)] // AddGrain<T>(null) keeps its meaning.
     public static IServiceCollection AddGrain<TGrain>(this IServiceCollection services, GrainKindOptions options) where TGrain : class =>
         services.AddGrain<TGrain>(kind: null, options);
+
+    static void CheckPlain(Type type, GrainKindOptions options)
+    {
+        if (options != new GrainKindOptions { Idle = options.Idle })
+            throw new ArgumentException($"{type} is a plain virtual actor, which has no options but Idle", nameof(options));
+        if (options.Idle <= TimeSpan.Zero && options.Idle != Timeout.InfiniteTimeSpan)
+            throw new ArgumentException($"Idle of {type} is {options.Idle}; it must be above 0, or Timeout.InfiniteTimeSpan", nameof(options));
+    }
 
     static bool IsGrain(Type type) => type.IsAssignableTo(typeof(ReplicatedGrain)) || type.IsAssignableTo(typeof(IActor));
 

@@ -93,7 +93,8 @@ sealed partial class HostedKinds(IServiceProvider services, IEnumerable<GrainCla
             if (options is null) return;
             if (!_options.TryAdd(kind, options) && _options[kind] != options)
                 throw new ArgumentException("AddGrain was called twice with different options; put them into one GrainKindOptions");
-            replicated.Configure(kind, options);
+            if (!_plainClasses.ContainsKey(kind)) replicated.Configure(kind, options);
+            else if (options.Idle is { } idle) replicated.SetPlainIdle(kind, idle);
         }
         catch (Exception e) when (e is ArgumentException or InvalidOperationException)
         {

@@ -78,6 +78,7 @@ sealed partial class ProtoClusterHost : IClusterProvider
             throw new InvalidOperationException($"The kind '{twice.Key}' is registered twice. Remove one registration, or rename its kind.");
 
         foreach (var kind in kinds.Where(kind => kind.StrategyBuilder is not null)) LogStrategyIgnored(kind.Name);
+        foreach (var kind in _setup.ProtoActors.Kinds.Concat(_configured)) _setup.Kinds.SetPlainIdle(kind.Name, _setup.ProtoActors.Idle);
         var hasOwnTopics = kinds.Exists(kind => kind.Name == TopicActor.Kind);
         if (!hasOwnTopics) kinds.Add(new ClusterKind(TopicActor.Kind, Props.FromProducer(() => new DurableTopic(runtime.Kv))));
         Cluster.System.Extensions.GetRequired<MessageTypes>().ReadsUnregisteredJson = hasOwnTopics && !_setup.ProtoActors.IsConfigured;

@@ -68,7 +68,7 @@ sealed class Evictor : IDisposable
 
     public void Dispose() => _memory.Exceeded -= Request;
 
-    bool MayEnd(Activation activation) => !_hosts.OptionsOf(activation.Kind).IsSingleton;
+    bool MayEnd(Activation activation) => !_hosts.OptionsOf(activation.Kind).IsSingleton && !_hosts.RunsUntilStopped(activation.Kind);
 
     void Request()
     {

@@ -11,11 +11,14 @@ namespace ActorCluster.Grains.Hosting;
 sealed record GuestLeader(Attachment Attachment, string Id, IGrainLog Log, CancellationTokenRegistration Loss);
 
 /// <summary>An activation on this node that is not in this node's own directory. <see cref="Guests"/> owns it.</summary>
-sealed class Guest(Activation activation, PID pid)
+sealed class Guest(Activation activation, PID pid, PlainReplyGate? gate)
 {
     public Activation Activation => activation;
 
     public PID Pid => pid;
+
+    /// <summary>Gets the gate of a plain virtual actor, or null for a grain. A plain actor must get none of the runtime's messages.</summary>
+    public PlainReplyGate? Gate => gate;
 
     /// <summary>Gets or sets its latest epoch, which rises with each adoption.</summary>
     public Epoch Epoch { get; set; } = activation.Epoch;

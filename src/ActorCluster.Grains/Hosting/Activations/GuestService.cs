@@ -25,7 +25,7 @@ sealed class GuestService(ActorSystem system, NodeContext node, GuestIndex guest
         return request.WhatCase switch
         {
             What.Call => CallAsync(pid, message, deadline),
-            What.Unload => new(new PlacedReply { Failure = Unload(pid, request.Id, request.Unload) }),
+            What.Unload => new(new PlacedReply { Failure = Unload(pid, request) }),
             _ => new(Fail(ErrorCode.InvalidArgument, $"node {node.Name} does not support this type of request for {request.Id}")),
         };
     }
@@ -60,10 +60,12 @@ sealed class GuestService(ActorSystem system, NodeContext node, GuestIndex guest
         }
     }
 
-    Failure? Unload(PID pid, string id, UnloadGrain unload)
+    Failure? Unload(PID pid, PlacedGrain request)
     {
+        var (id, unload) = (request.Id, request.Unload);
         if (ReferenceEquals(system.ProcessRegistry.Get(pid), system.DeadLetter))
             return Failures.NotExecuted(ErrorCode.StaleEpoch, $"{pid.Id} has ended");
+        if (request.IsPlain && unload.IdleMs > 0) return null; // This node's own sweep stops an idle plain actor.
         if (unload.AfterTurn) system.Root.Send(pid, Retire.ToMove);
         else if (unload.IdleMs > 0) system.Root.Send(pid, new Passivate((long)unload.IdleMs, unload.Text));
         else system.Root.Send(Host, new Guests.Unload(id, ReasonOf(unload), unload.Text));

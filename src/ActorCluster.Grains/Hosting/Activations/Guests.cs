@@ -10,9 +10,9 @@ namespace ActorCluster.Grains.Hosting;
 
 /// <summary>
 /// Ties the activations that other leaders have placed on this node to their attachments. Such a guest receives its calls from its leader and
-/// commits its turns there. It ends when the leader unloads it, when the attachment ends, and when this node stops. An in-memory grain instead
-/// outlasts its leader, also if that was this node: it waits among the <see cref="Orphans"/> until the next leader adopts it. This class runs in
-/// the host actor.
+/// commits its turns there. It ends when the leader unloads it, when the attachment ends, and when this node stops. An in-memory grain or a
+/// plain virtual actor instead outlasts its leader, also if that was this node: it waits among the <see cref="Orphans"/> until the next leader
+/// adopts it. This class runs in the host actor.
 /// </summary>
 sealed class Guests
 {
@@ -76,15 +76,16 @@ sealed class Guests
         else if (_host.HasRoom(runsHere: true, waits, () => Take(id, request, waits + 1), Respond)) Start(id, request, stored);
     }
 
-    /// <summary>Continues an in-memory grain under the leader that requests it.</summary>
-    public PlacedReply Adopt(string id, HostGrain request)
+    /// <summary>Continues a survivor under the leader that requests it.</summary>
+    public PlacedReply Adopt(string id, HostGrain request, bool isPlain)
     {
         var epoch = Epoch.From(request.State.Epoch);
         var guest = _survivors.GetValueOrDefault((request.State.Kind, request.State.Identity));
         if (_orphans.IsSuperseded(request.State.Identity, epoch) || guest?.Epoch >= epoch)
             return new PlacedReply { Failure = Failures.NotExecuted(ErrorCode.StaleEpoch, $"{id} has a later leader") };
 
-        var isOutdated = guest?.Epoch < Epoch.From(request.AdoptsFrom);
+        // A deployment can turn a kind of plain actors into one of in-memory grains.
+        var isOutdated = guest?.Epoch < Epoch.From(request.AdoptsFrom) || (guest?.Gate is not null) != isPlain;
         if (guest is null || isOutdated)
         {
             if (guest is not null) End(guest, DeactivationReason.LeadershipLost, "another activation may have replaced it");
@@ -95,11 +96,12 @@ sealed class Guests
         var log = new RemoteGrainLog(_execution, leader, id);
         Detach(guest);
         guest.Epoch = epoch;
-        _context.Send(guest.Pid, new Adopted(id, epoch, log));
+        if (guest.Gate is { } gate) gate.Adopt(log);
+        else _context.Send(guest.Pid, new Adopted(id, epoch, log));
         _index.Adopted[id] = guest.Pid;
         Attach(guest, leader, id, log);
         _orphans.Remove(guest);
-        return new PlacedReply();
+        return new PlacedReply { ActorId = isPlain ? guest.Pid.Id : "" };
     }
 
     /// <summary>Takes the in-memory grains of a range from their earlier leaders.</summary>
@@ -111,8 +113,8 @@ sealed class Guests
         return new PlacedReply { HasSurvivors = surveyed.Count > 0 };
     }
 
-    /// <summary>Keeps an in-memory grain of a partition that this node has stopped leading.</summary>
-    public void TakeOver(Activation released) => Orphan(Add(released, _host.PidOf(released)));
+    /// <summary>Keeps a survivor of a partition that this node has stopped leading. A plain virtual actor has a gate.</summary>
+    public void TakeOver(Activation released, PlainReplyGate? gate) => Orphan(Add(released, _host.PidOf(released), gate));
 
     /// <summary>Handles the end of an activation, and returns false if it is not a guest.</summary>
     public bool Ended(ActivationEnded ended)
@@ -157,8 +159,10 @@ sealed class Guests
         var nowMs = _node.NowMs;
         foreach (var guest in _guests.Values)
         {
-            var idleMs = _kinds.OptionsOf(guest.Activation.Kind).IdleOr(_node.Options.Idle).TotalMilliseconds;
-            var isDue = nowMs - guest.Activation.LastUsedMs >= idleMs && nowMs - guest.ConfirmedMs >= 2 * idleMs;
+            // A plain actor may never be idle, and its timers run without its leader.
+            var idle = guest.Gate is null ? _kinds.OptionsOf(guest.Activation.Kind).IdleOr(_node.Options.Idle) : _node.Options.Idle;
+            var idleMs = idle.TotalMilliseconds;
+            var isDue = (guest.Gate is not null || nowMs - guest.Activation.LastUsedMs >= idleMs) && nowMs - guest.ConfirmedMs >= 2 * idleMs;
             if (!isDue || guest.Leader is not { } leader) continue;
             guest.ConfirmedMs = nowMs;
             var read = leader.Log.ReadVersionAsync(null, 0, _node.Deadlines.After(_node.Options.RequestTimeout));
@@ -241,9 +245,9 @@ sealed class Guests
     Guest? Find(Activation activation) =>
         _guests.Count > 0 && _guests.TryGetValue(activation.Address.Id, out var guest) && guest.Activation == activation ? guest : null;
 
-    Guest Add(Activation activation, PID pid)
+    Guest Add(Activation activation, PID pid, PlainReplyGate? gate = null)
     {
-        var guest = new Guest(activation, pid);
+        var guest = new Guest(activation, pid, gate);
         _guests.Add(pid.Id, guest);
         _index.Count = _guests.Count;
         activation.State = ActivationState.Active;
@@ -259,7 +263,7 @@ sealed class Guests
         var lost = new Unload(id, DeactivationReason.LeadershipLost, $"its partition's leader at {leader.Address} was lost");
         guest.Leader = new GuestLeader(leader, id, log, leader.Lost.UnsafeRegister(_ => root.Send(self, lost), null));
         guest.ConfirmedMs = _node.NowMs;
-        if (guest.Activation is { Survives: true } survivor)
+        if (guest is { Activation: { Survives: true } survivor, Gate: null })
             _index.Direct[(survivor.Kind, survivor.Identity)] = new DirectGuest(guest.Pid, guest.Leader);
     }
 
@@ -280,6 +284,7 @@ sealed class Guests
 
     void End(Guest guest, DeactivationReason why, string reason)
     {
+        guest.Gate?.Close();
         _host.Stop(guest.Activation, why);
         Forget(guest, GrainEventKind.Deactivated, reason);
     }

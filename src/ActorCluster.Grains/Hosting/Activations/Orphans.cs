@@ -40,7 +40,7 @@ sealed class Orphans(NodeContext node, IContext context, Action<Guest, string> e
     public void Add(Guest guest)
     {
         if (!_sinceMs.TryAdd(guest, node.NowMs)) return;
-        context.Send(guest.Pid, new Orphaned());
+        if (guest.Gate is null) context.Send(guest.Pid, new Orphaned());
         _unlocated.Enqueue(guest);
         LocateNext();
     }

@@ -46,6 +46,12 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
     /// <summary>Returns whether the grains of a kind outlast their leaders.</summary>
     public bool KeepsSurvivors(string kind) => node.Options.KeepsSurvivors && node.Capability >= Capabilities.Survivors && IsInMemory(kind);
 
+    /// <summary>Gets whether plain virtual actors outlast their leaders. An earlier release would start a second one without a fence.</summary>
+    public bool KeepsPlainSurvivors => node.Options.KeepsSurvivors && node.Capability >= Capabilities.PlainSurvivors;
+
+    /// <summary>Returns whether a kind has plain virtual actors that the runtime never stops, as in Proto.Cluster.</summary>
+    public bool RunsUntilStopped(string kind) => kinds.PlainKinds.GetValueOrDefault(kind)?.Idle == TimeSpan.MaxValue;
+
     /// <summary>Returns the failure for a call whose code is on no available node, and counts its grain as waiting.</summary>
     public Failure Unavailable(string kind, string identity, string what)
     {
@@ -90,7 +96,8 @@ sealed class KindHosts(NodeContext node, GrainKinds kinds, ApplicationLabel appl
             : null;
 
     /// <summary>Returns the shortest time after which a grain of any node's kinds is idle.</summary>
-    public TimeSpan ShortestIdle(TimeSpan usual) => Names.Select(kind => OptionsOf(kind).IdleOr(usual)).Append(usual).Min();
+    public TimeSpan ShortestIdle(TimeSpan usual) =>
+        Names.Concat(kinds.PlainKinds.Keys).Select(kind => OptionsOf(kind).IdleOr(usual)).Append(usual).Min();
 
     public bool IsInMemory(string kind) =>
         HasCode(kind) ? kinds.IsInMemory(kind) : Catalog.Find(kind)?.Manifest.IsInMemory == true;

@@ -32,7 +32,9 @@ sealed class GrainDirectory : IActivationOutcomes
     readonly ActivationTable _table = new(int.MaxValue);
 
     readonly Dictionary<Activation, List<PID>> _waiting = [];
-    readonly Dictionary<string, Activation> _plainByPid = new(StringComparer.Ordinal);
+
+    /// <summary>The plain actors on this node, including those that have become guests.</summary>
+    readonly Dictionary<string, (Activation Activation, PlainReplyGate Gate)> _plainByPid = new(StringComparer.Ordinal);
 
     public GrainDirectory(
         IContext context, NodeContext node, KindHosts hosts, DirectoryIndex index, GrainFinder finder, ActivationHost host, Guests guests,
@@ -47,7 +49,7 @@ sealed class GrainDirectory : IActivationOutcomes
         _guests = guests;
         _replicated = replicated;
         _survivors = survivors;
-        _plain = new PlainActivator(node, this);
+        _plain = new PlainActivator(node, this, PlainStarted);
         Singletons = new Singletons(context, node, hosts, _table);
     }
 
@@ -107,12 +109,14 @@ sealed class GrainDirectory : IActivationOutcomes
     /// <summary>Handles the stop of a watched actor.</summary>
     public void Terminated(PID actor)
     {
-        if (!_plainByPid.TryGetValue(actor.Id, out var plain)) return;
+        if (!_plainByPid.Remove(actor.Id, out var plain)) return;
+        var ended = _host.IsPassivating(plain.Activation)
+            ? new ActivationEnded(plain.Activation, GrainEventKind.Passivated, "idle")
+            : new ActivationEnded(plain.Activation, GrainEventKind.Deactivated, "it stopped");
 
-        // This system message overtakes the activation's own report, which carries the reason, so queue behind that message.
-        _context.Send(_context.Self, _host.IsPassivating(plain)
-            ? new ActivationEnded(plain, GrainEventKind.Passivated, "idle")
-            : new ActivationEnded(plain, GrainEventKind.Deactivated, "it stopped"));
+        // Its last replies need a leader that still lists it. This system message also overtakes the activation's own report, which carries the
+        // reason, so queue behind that message.
+        _context.ReenterAfter(plain.Gate.Sent, () => _context.Send(_context.Self, ended));
     }
 
     public void StartFailed(Activation plain, Exception reason)
@@ -157,18 +161,12 @@ sealed class GrainDirectory : IActivationOutcomes
         if (activation.PlacedOn is not null || _finder.IsReplicated(activation.Kind))
         {
             activation.Pid = pid;
-            _index.Add(activation);
-        }
-        else
-        {
-            // Only plain actors are watched. A watch costs memory, and a replicated grain reports its own end.
-            _plainByPid[pid.Id] = activation;
-            _context.Watch(pid);
+            if (AdoptedPlain(activation) is null) _index.Add(activation);
         }
 
         Publish(activation, what, reason);
         if (!_waiting.Remove(activation, out var waiting)) return;
-        var found = _finder.Found(activation);
+        var found = Found(activation);
         foreach (var sender in waiting) _context.Send(sender, found);
     }
 
@@ -178,13 +176,31 @@ sealed class GrainDirectory : IActivationOutcomes
         Forget(activation, GrainEventKind.ActivationFailed, failure.Message, failure);
     }
 
-    /// <summary>Stops an activation whose leadership has ended, or keeps it as a guest if it is an in-memory grain on this node.</summary>
+    void PlainStarted(Activation activation, PID pid, PlainReplyGate gate)
+    {
+        if (activation.State == ActivationState.Activating)
+        {
+            // Only plain actors are watched. A watch costs memory, and a replicated grain reports its own end.
+            _plainByPid[pid.Id] = (activation, gate);
+            _context.Watch(pid);
+        }
+
+        Activated(activation, pid, GrainEventKind.Activated, "requested");
+    }
+
+    PlacedActivation? AdoptedPlain(Activation activation) =>
+        activation.PlacedOn is not null && _index.Placed.GetValueOrDefault(activation.Address.Id) is { IsPlain: true } placed ? placed : null;
+
+    Located Found(Activation activation) => AdoptedPlain(activation) is { } plain ? _finder.Found(plain) : _finder.Found(activation);
+
+    /// <summary>Stops an activation whose leadership has ended, or keeps it as a guest if it is a survivor on this node.</summary>
     void Release(Activation activation)
     {
-        if (activation is { Survives: true, PlacedOn: null, Pid: not null })
+        var gate = activation.Pid is null ? _plainByPid.GetValueOrDefault(activation.Address.Id).Gate : null;
+        if (activation is { Survives: true, PlacedOn: null } && (activation.Pid is not null || gate is not null))
         {
             _index.Remove(activation);
-            _guests.TakeOver(activation);
+            _guests.TakeOver(activation, gate);
             return;
         }
 
@@ -202,8 +218,14 @@ sealed class GrainDirectory : IActivationOutcomes
             if (isAlive)
             {
                 if (!locate.Peek) activation.Used(_node.NowMs);
-                if (activation.Pid is not null) _index.Add(activation);
-                _context.Respond(_finder.Found(activation));
+                if (activation.Pid is { } pid)
+                {
+                    // Only its own node can verify that for an adopted plain actor. The proxy asks it, and ends if the actor is gone.
+                    if (AdoptedPlain(activation) is null) _index.Add(activation);
+                    else if (locate.Refused is not null) _context.Send(pid, new Passivate(long.MaxValue, "a caller did not reach it"));
+                }
+
+                _context.Respond(Found(activation));
                 return;
             }
 
@@ -230,7 +252,7 @@ sealed class GrainDirectory : IActivationOutcomes
         var activation = _table.Begin(locate.Kind, locate.Identity, partition.Id, _node.NowMs);
         _host.Add(activation, runsHere);
         _waiting[activation] = [sender];
-        if (plain is not null) _plain.Begin(_context, activation, plain, partition);
+        if (plain is not null) _replicated.AdoptPlain(activation, partition, this, () => _plain.Begin(_context, activation, plain, partition));
         else _replicated.Begin(activation, partition, locate.Caller, this);
     }
 

@@ -57,6 +57,16 @@ sealed class GrainFinder(ActorSystem system, NodeContext node, GrainKinds kinds,
         return found;
     }
 
+    /// <summary>Returns the location of an adopted plain actor. It has the epoch in the actor's name, by which callers report a failure.</summary>
+    public Located Found(PlacedActivation plain)
+    {
+        var found = Found(plain.Activation);
+        (found.Address, found.Id) = (plain.Host!.Address, plain.ActorId);
+        if (GrainAddress.TryParse(plain.ActorId, out var actor, out _)) found.Epoch = actor.Epoch.ToMessage();
+        found.Why = $"it began on {found.Node}, which led partition {found.Partition} then; {node.Name} leads it now";
+        return found;
+    }
+
     public Located Found(uint partition, string id, Epoch epoch, bool active) => new()
     {
         Address = system.Address,

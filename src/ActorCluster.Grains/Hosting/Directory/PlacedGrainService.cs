@@ -88,6 +88,11 @@ sealed class PlacedGrainService(ActorSystem system, NodeContext node, DirectoryI
         }
 
         var (read, failure) = await placed.Log.ReadVersionAsync(look.Session, look.Hash, deadline);
+
+        // A plain actor has no version that would show a successor, so the confirmation must belong to the term that adopted it.
+        var epoch = placed.Activation.Epoch;
+        if (placed.IsPlain && !placed.Log.Replica.Leads(epoch.Generation, epoch.Term))
+            failure ??= Failures.NotExecuted(ErrorCode.StaleEpoch, $"{placed.Activation.Address.Id} has a later leader");
         return new PlacedReply { Applied = read.Stored, Version = read.Version, Failure = failure };
     }
 

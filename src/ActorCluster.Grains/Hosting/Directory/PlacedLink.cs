@@ -175,6 +175,7 @@ sealed class PlacedLink(
     {
         request.Id = _id;
         request.IsAdopted = placed.IsAdopted;
+        request.IsPlain = placed.IsPlain;
         return _host.AskAsync(request, patience);
     }
 

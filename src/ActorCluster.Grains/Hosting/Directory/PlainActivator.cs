@@ -8,7 +8,10 @@ using Proto.Cluster;
 namespace ActorCluster.Grains.Hosting;
 
 /// <summary>Activates plain virtual actors of the partitions that this node leads.</summary>
-sealed class PlainActivator(NodeContext node, IActivationOutcomes outcomes)
+/// <param name="node">This node.</param>
+/// <param name="outcomes">Receives the failures.</param>
+/// <param name="started">Receives an actor that has started, with the gate of its replies.</param>
+sealed class PlainActivator(NodeContext node, IActivationOutcomes outcomes, Action<Activation, PID, PlainReplyGate> started)
 {
     /// <summary>Notifies the host actor that a plain actor could not start.</summary>
     internal sealed record StartFailed(Activation Activation, Exception Reason);
@@ -45,13 +48,15 @@ sealed class PlainActivator(NodeContext node, IActivationOutcomes outcomes)
             }
 
             var (root, self) = (context.System.Root, context.Self);
+            var gate = new PlainReplyGate(activation, replica, node);
+            activation.HasDeactivationWork = true; // Any actor may handle Stopping, which a node's stop then waits for.
             var props = kind.Props
                 .WithReceiverMiddleware(next => (ctx, envelope) =>
                 {
                     activation.Used(node.NowMs);
                     return next(ctx, envelope);
                 })
-                .WithSenderMiddleware(new PlainReplyGate(replica, node.Deadlines, node.Options.ActivationTimeout).Gate)
+                .WithSenderMiddleware(gate.Gate)
                 .WithGuardianSupervisorStrategy(new PlainGrainSupervision(reason => root.Send(self, new StartFailed(activation, reason))));
             PID pid;
             try
@@ -70,7 +75,7 @@ sealed class PlainActivator(NodeContext node, IActivationOutcomes outcomes)
             var touched = root.RequestAsync<Touched>(pid, new Touch(), node.Deadlines.After(node.Options.ActivationTimeout));
             context.ReenterAfter(touched, done =>
             {
-                if (done.IsCompletedSuccessfully) outcomes.Activated(activation, pid, GrainEventKind.Activated, "requested");
+                if (done.IsCompletedSuccessfully) started(activation, pid, gate);
                 // This queues behind the supervisor's report, which has the actual cause.
                 else
                     context.Send(

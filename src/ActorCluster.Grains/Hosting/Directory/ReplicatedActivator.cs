@@ -65,6 +65,32 @@ sealed class ReplicatedActivator(
         });
     }
 
+    /// <summary>Adopts the plain virtual actor that an earlier leader has left on any node.</summary>
+    /// <param name="activation">The activation.</param>
+    /// <param name="partition">Its partition.</param>
+    /// <param name="outcomes">Receives the adopted activation or the failure.</param>
+    /// <param name="otherwise">Starts a new actor, once no earlier one can continue.</param>
+    public void AdoptPlain(Activation activation, PartitionView partition, IActivationOutcomes outcomes, Action otherwise)
+    {
+        if (!hosts.KeepsPlainSurvivors || node.State.Replica(partition.Group) is not { } replica)
+        {
+            otherwise();
+            return;
+        }
+
+        activation.Survives = true;
+        var deadline = node.Deadlines.After(node.Options.ActivationTimeout);
+        var read = replica.ReadAsync(activation.Identity, static machine => machine.Part<GrainStatePart>().SurvivorFences, deadline);
+        context.ReenterAfter(read.AsTask(), async done =>
+        {
+            var (fences, failure) = await done;
+            if (activation.State != ActivationState.Activating) return;
+            var start = new Start(activation, partition.Root, StoredGrain.New, new LocalGrainLog(replica, activation), "", null, outcomes);
+            if (failure is not null) outcomes.Failed(activation, failure);
+            else Place(start, placed => survivors.AdoptAsync(placed, fences!), otherwise, isPlain: true);
+        });
+    }
+
     /// <summary>Resolves the lock that an earlier activation has left. No activation begins on a locked grain, whose state is not known.</summary>
     void BeginAfter(Activation activation, Protocol.Grains.GrainLock locked, IActivationOutcomes outcomes, Action begin)
     {
@@ -112,14 +138,14 @@ sealed class ReplicatedActivator(
     }
 
     /// <summary>Lets a function find the node of an activation, and continues with <paramref name="otherwise"/> if it finds none.</summary>
-    void Place(Start start, Func<PlacedActivation, Task<(Member? Host, Failure? Failure)>> find, Action otherwise)
+    void Place(Start start, Func<PlacedActivation, Task<(Member? Host, Failure? Failure)>> find, Action otherwise, bool isPlain = false)
     {
         // Register the activation before another node hosts it, because its first turn may commit before that node's response arrives. The entry is
         // removed when the activation ends.
         var activation = start.Activation;
         activation.PlacedOn = "";
         var collections = start.Stored.Collections?.Source.Rows is { } rows ? new LentCollections(rows, activation, node) : null;
-        var placed = directory.Placed[activation.Address.Id] = new PlacedActivation(activation, start.Log, collections);
+        var placed = directory.Placed[activation.Address.Id] = new PlacedActivation(activation, start.Log, collections) { IsPlain = isPlain };
         context.ReenterAfter(find(placed), async finding =>
         {
             var (member, failure) = await finding;

@@ -85,9 +85,15 @@ sealed class SurvivorSearch(NodeContext node, KindHosts hosts, Attachments attac
             placed.Host = attachments.Of(host);
             placed.IsAdopted = true;
             var request = RequestOf(activation, mayContinue ? lowest : activation.Epoch);
+            request.IsPlain = placed.IsPlain;
             var (outcome, response, _) = await placed.Host.AskAsync(request, node.Options.ActivationTimeout);
             var reply = response?.PlacedReply;
-            if (reply is { Failure: null }) return (host, null);
+            if (reply is { Failure: null })
+            {
+                placed.ActorId = reply.ActorId;
+                return (host, null);
+            }
+
             var hasDenied = reply?.Failure.Code == ErrorCode.NotFound;
             if (hasDenied && reply?.HasSurvivors == false) Forget(host);
             if (hasDenied) continue;

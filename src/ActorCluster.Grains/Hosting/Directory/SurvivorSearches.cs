@@ -49,7 +49,7 @@ sealed class SurvivorSearches(NodeContext node, KindHosts hosts, Attachments att
     /// <summary>Keeps a grain from being adopted, wherever it waits.</summary>
     public void Dismiss(string kind, string identity)
     {
-        if (!hosts.KeepsSurvivors(kind)) return;
+        if (!(hosts.IsKnown(kind) ? hosts.KeepsSurvivors(kind) : hosts.KeepsPlainSurvivors)) return;
         if (_dismissed.Count == MaxDismissed) _dismissed.Clear();
         _dismissed.Add((kind, identity));
     }

@@ -179,7 +179,8 @@ sealed class CallRouter(
         mover.PrepareActivation(request);
         var identity = ClusterIdentity.Create(request.Identity, request.Kind);
         var (activation, failure) = await lookup.FindAsync(identity, attempt.From?.ReplyAddress ?? "", !isReplicated, attempt.Deadline);
-        if (activation is not null && (activation.Address != system.Address || IsOfEarlierTerm(activation, term)))
+        // A plain actor keeps its node and its name when a later leader adopts it.
+        if (isReplicated && activation is not null && (activation.Address != system.Address || IsOfEarlierTerm(activation, term)))
         {
             // The activation belongs to an earlier leader, possibly this node, and may reply late or never. The next attempt looks it up again.
             await ForgetAsync(request, activation);

@@ -13,7 +13,7 @@ public static class Capabilities
     /// <summary>
     /// The level of this build. Levels up to 9 are released and closed, so a new kind of command or a new meaning of one needs a higher level.
     /// </summary>
-    public const uint Current = ComparedCalls;
+    public const uint Current = PlainSurvivors;
 
     /// <summary>The level that introduced <c>RenewDecision</c>. The first level was 1.</summary>
     public const uint Renewal = 2;
@@ -122,6 +122,9 @@ public static class Capabilities
 
     /// <summary>The level from which a member takes calls for the in-memory grains that it runs for another leader.</summary>
     public const uint DirectCalls = 9;
+
+    /// <summary>The level from which a plain virtual actor outlasts the leader of its partition, and the fences of survivors cover it.</summary>
+    public const uint PlainSurvivors = 10;
 
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>

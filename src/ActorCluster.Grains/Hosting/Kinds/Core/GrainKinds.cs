@@ -244,7 +244,14 @@ public sealed class GrainKinds
     /// <summary>Whether any kind has stateless workers.</summary>
     internal bool HasWorkers => _kinds.Values.Any(kind => kind.Form == GrainForm.Worker);
 
-    internal GrainKindOptions OptionsOf(string kind) => Find(kind)?.Options ?? GrainKindOptions.Default;
+    internal GrainKindOptions OptionsOf(string kind) => Find(kind)?.Options ?? PlainKinds.GetValueOrDefault(kind) ?? GrainKindOptions.Default;
+
+    /// <summary>Gets the options of the kinds of plain virtual actors that have their own idle time.</summary>
+    internal Dictionary<string, GrainKindOptions> PlainKinds { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Sets the idle time of a kind of plain virtual actors, which may be infinite.</summary>
+    internal void SetPlainIdle(string kind, TimeSpan idle) =>
+        PlainKinds[kind] = new GrainKindOptions { Idle = idle == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : idle };
 
     /// <summary>Returns whether a kind's grains want to be notified of undeliverable messages.</summary>
     internal bool HandlesUndelivered(string kind) => Find(kind)?.Prototype.Find(Undelivered.Descriptor.FullName) is not null;

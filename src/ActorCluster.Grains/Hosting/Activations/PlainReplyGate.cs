@@ -1,0 +1,64 @@
+using ActorCluster.Grains.Execution;
+using ActorCluster.Keyspace.Actors;
+using Proto;
+
+namespace ActorCluster.Grains.Hosting;
+
+/// <summary>
+/// Gates the replies of a plain virtual actor. After the handler has produced a reply, the reply waits until a majority confirms the leader that
+/// lists the activation. The next activation begins only after that leader has dropped it or has been replaced. So if an identity has two
+/// activations, only the newer one replies (guarantee G3), regardless of clock behavior and of how long a node was paused.
+/// </summary>
+/// <param name="activation">The activation.</param>
+/// <param name="replica">The replica of its partition, which this node led when it began.</param>
+/// <param name="node">This node.</param>
+sealed class PlainReplyGate(Activation activation, PartitionReplica replica, NodeContext node)
+{
+    static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
+
+    volatile IGrainLog? _adopter;
+    volatile bool _isClosed;
+
+    /// <summary>Gets a task that completes when the replies so far have been sent.</summary>
+    public Task Sent { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Has a later leader confirm the replies, including those that wait.</summary>
+    public void Adopt(IGrainLog leader) => _adopter = leader;
+
+    /// <summary>Stops waiting for a later leader, because none will adopt the activation.</summary>
+    public void Close() => _isClosed = true;
+
+    /// <summary>The sender middleware for the actor's props. Messages to any target other than the current sender are sent immediately.</summary>
+    public Sender Gate(Sender next) => (context, target, envelope) =>
+        target.Equals(context.Sender) ? Sent = AnswerAsync(Sent, next, context, target, envelope) : next(context, target, envelope);
+
+    async Task AnswerAsync(Task before, Sender next, ISenderContext context, PID target, MessageEnvelope envelope)
+    {
+        var self = context.Self;
+        var confirming = ConfirmAsync(node.Deadlines.After(node.Options.ActivationTimeout));
+        await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Keep replies in order; a failed one blocks no other.
+        // On failure, respond as a stopped actor would, so that the caller looks up the next activation.
+        await next(context, target, await confirming ? envelope : new MessageEnvelope(new DeadLetterResponse { Target = self }, null));
+    }
+
+    /// <summary>The reply of a survivor waits for the next leader, because the caller's retry would change the same memory twice.</summary>
+    async Task<bool> ConfirmAsync(CancellationToken deadline)
+    {
+        while (!await IsCurrentAsync(deadline))
+        {
+            if (!activation.Survives || _isClosed || deadline.IsCancellationRequested) return false;
+            await Task.Delay(RetryPause, node.Time, CancellationToken.None);
+        }
+
+        return true;
+    }
+
+    async ValueTask<bool> IsCurrentAsync(CancellationToken deadline)
+    {
+        if (_adopter is { } leader) return (await leader.ReadVersionAsync(null, 0, deadline)).Failure is null;
+
+        // The confirmation may belong to a later term, before which another leader may have replaced the activation.
+        var (_, failure) = await replica.ReadAsync(static _ => true, deadline);
+        return failure is null && replica.Leads(activation.Epoch.Generation, activation.Epoch.Term);
+    }
+}

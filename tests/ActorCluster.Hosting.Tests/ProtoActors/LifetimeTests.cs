@@ -1,0 +1,56 @@
+using ActorCluster.Grains;
+using ActorCluster.Grains.Actors;
+using ActorCluster.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Proto;
+using Proto.Cluster;
+
+namespace ActorCluster.Hosting.Tests.ProtoActors;
+
+public sealed class LifetimeTests
+{
+    [Fact]
+    public async Task An_actor_with_the_lifetime_of_Proto_Cluster_stops_only_with_its_node()
+    {
+        var hasSaved = false;
+        var saver = Props.FromFunc(async context =>
+        {
+            if (context.Message is not Stopping) return;
+            await Task.Delay(TimeSpan.FromMilliseconds(200));
+            Volatile.Write(ref hasSaved, true);
+        });
+        await using var hosts = new Hosts(1, services => services
+            .AddGrain<Lamp>("brief")
+            .AddGrain<Lamp>("kept", new GrainKindOptions { Idle = Timeout.InfiniteTimeSpan })
+            .AddProtoActors(proto => proto.AddKind<Lamp>("proto").AddKind("saver", saver)))
+        {
+            Configure = node => node.Grains = node.Grains with { Idle = TimeSpan.FromSeconds(1), MaxActivations = 4 },
+        };
+        await hosts.StartAsync();
+        var (cluster, passivated) = (hosts.Clusters[0], false);
+        cluster.System.EventStream.Subscribe<GrainEvent>(e =>
+        {
+            if (e is { What: GrainEventKind.Passivated, Kind: "brief" }) Volatile.Write(ref passivated, true);
+        });
+
+        foreach (var kind in new[] { "kept", "proto", "brief" }) await ToggleAsync("x", kind);
+        await UntilAsync(() => Volatile.Read(ref passivated));
+        await UntilAsync(() => cluster.GetAsync("x", "saver", Soon), pid => pid is not null);
+        await ToggleAsync("y", "proto");
+        var full = await Assert.ThrowsAsync<GrainActivationException>(() => ToggleAsync("z", "proto"));
+        Assert.Equal(ErrorCode.Overloaded, full.Failure.Code);
+        foreach (var kind in new[] { "kept", "proto" }) Assert.Equal(2, (await ToggleAsync("x", kind)).Count);
+
+        await hosts.StopAsync(0);
+        Assert.True(Volatile.Read(ref hasSaved));
+
+        Task<Toggled> ToggleAsync(string identity, string kind) => cluster.RequestAsync<Toggled>(identity, kind, new Toggle(), Soon);
+    }
+
+    [Fact]
+    public void No_other_option_applies_to_a_plain_actor()
+    {
+        foreach (var options in new GrainKindOptions[] { new() { MaxCalls = 1 }, new() { Idle = TimeSpan.Zero } })
+            Assert.Throws<ArgumentException>(() => new ServiceCollection().AddGrain<Lamp>("lamp", options));
+    }
+}
