@@ -82,7 +82,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         Observers = new ObserverRegistry(setup.Loggers, setup.Time);
         _stages = new Stages(Name, setup.Time, _logger);
         _engine = new EngineHost(options, setup, _tls, _access);
-        _proto = new(() => new ProtoClusterHost(System, options, setup, ShutDownAsync));
+        _proto = new(() => new ProtoClusterHost(System, options, setup, AwaitStartAsync, ShutDownAsync));
         _features = new FeatureContext(this, options, _dated, _cancelStart.Token);
         Memory = MemoryBudget.OfProcess(divisor: options.IsInMemory ? 2 : 1);
         // The in-memory file system fills up before the process runs out of memory. That acts as a full disk, which fails writes but not the process.

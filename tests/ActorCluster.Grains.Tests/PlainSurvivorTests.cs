@@ -112,7 +112,10 @@ public sealed class PlainSurvivorTests
         await CountAsync(second);
 
         Volatile.Write(ref isShort, true);
-        await UntilAsync(() => second.Events.Any(e => e.What == GrainEventKind.Passivated));
+        await UntilAsync(() => first.Events.Any(e => e.What == GrainEventKind.Passivated), () => string.Join('\n', first.Events));
+
+        // The leader's own sweep may find the actor gone before the report arrives.
+        await UntilAsync(() => second.Events.Last().What is GrainEventKind.Passivated or GrainEventKind.Deactivated);
         Assert.Equal(1, await CountAsync(first));
         Assert.DoesNotContain("Passivate", _received.Keys);
     }

@@ -5,7 +5,11 @@ using Proto.Cluster.Identity;
 namespace ActorCluster;
 
 /// <summary>Makes the requests and lookups of Proto.Cluster wait until the node has joined, for up to the request timeout.</summary>
-sealed class JoiningCluster(string name, TimeSpan timeout, TimeProvider time) : IIdentityLookup
+/// <param name="name">The name of the node.</param>
+/// <param name="awaitStart">Waits until the node has started, and starts it if the host may be waiting for the caller.</param>
+/// <param name="timeout">The request timeout.</param>
+/// <param name="time">The node's clock.</param>
+sealed class JoiningCluster(string name, Func<CancellationToken, Task> awaitStart, TimeSpan timeout, TimeProvider time) : IIdentityLookup
 {
     readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -28,6 +32,16 @@ sealed class JoiningCluster(string name, TimeSpan timeout, TimeProvider time) : 
 
     async ValueTask<bool> HasJoinedAsync(CancellationToken ct)
     {
+        if (_joined.Task.IsCompleted) return true;
+        try
+        {
+            await awaitStart(ct).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            return false; // Proto.Cluster reports a canceled request as a timeout.
+        }
+
         await _joined.Task.WaitAsync(timeout, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _joined.Task.IsCompleted;
     }

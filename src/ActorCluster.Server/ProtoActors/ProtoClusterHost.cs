@@ -34,12 +34,14 @@ sealed partial class ProtoClusterHost : IClusterProvider
     /// <param name="system">The node's actor system, which has its remote.</param>
     /// <param name="options">The node's settings.</param>
     /// <param name="setup">The application's kinds and options.</param>
+    /// <param name="awaitStart">Waits for the node's start on behalf of an early request.</param>
     /// <param name="stopNode">Stops the node after the application has called <see cref="Cluster.ShutdownAsync"/>.</param>
-    public ProtoClusterHost(ActorSystem system, ActorClusterOptions options, ClusterNodeSetup setup, Func<Task> stopNode)
+    public ProtoClusterHost(
+        ActorSystem system, ActorClusterOptions options, ClusterNodeSetup setup, Func<CancellationToken, Task> awaitStart, Func<Task> stopNode)
     {
         (_options, _setup, _stopNode) = (options, setup, stopNode);
         _logger = setup.Loggers.CreateLogger<ClusterNode>();
-        _joining = new JoiningCluster(options.Name, options.RequestTimeout, setup.Time);
+        _joining = new JoiningCluster(options.Name, awaitStart, options.RequestTimeout, setup.Time);
         var given = setup.ProtoActors.ClusterChanges(
             ClusterConfig.Setup("actorcluster", this, _joining).WithActorRequestTimeout(options.RequestTimeout));
         if (given.ClusterProvider != this || given.IdentityLookup != _joining)
@@ -145,7 +147,7 @@ sealed partial class ProtoClusterHost : IClusterProvider
     }
 
     static InvalidOperationException StartedByApplication() => new(
-        "The node starts its Cluster with the host. Remove the call of StartMemberAsync or StartClientAsync, or await Cluster.JoinedCluster.");
+        "The node starts its Cluster with the host. Remove the call of StartMemberAsync or StartClientAsync, or await ClusterNode.Joined instead.");
 
     [LoggerMessage(
         Level = LogLevel.Warning,

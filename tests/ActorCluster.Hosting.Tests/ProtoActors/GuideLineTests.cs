@@ -43,6 +43,17 @@ public sealed class GuideLineTests(GuideLineTests.Lamps lamps) : IClassFixture<G
     }
 
     [Fact]
+    public async Task The_envelopes_of_generated_Proto_Cluster_grains_reach_every_actor()
+    {
+        await using var client = await _hosts.ConnectAsync();
+        foreach (var cluster in _hosts.Clusters.Append(client.Cluster))
+        {
+            var response = await cluster.RequestAsync<object>("generated", "lamp", new GrainRequestMessage(0, new Toggle()), Soon);
+            Assert.IsType<Toggled>(Assert.IsType<GrainResponseMessage>(response).ResponseMessage);
+        }
+    }
+
+    [Fact]
     public async Task An_unregistered_request_fails_with_the_remedy_and_shows_in_health()
     {
         var (lamp, caller) = await RemoteAsync("request");
@@ -148,7 +159,7 @@ public sealed class GuideLineTests(GuideLineTests.Lamps lamps) : IClassFixture<G
     {
         var cluster = _hosts.Clusters[0];
         foreach (var start in new[] { cluster.StartMemberAsync, cluster.StartClientAsync })
-            Assert.Contains("JoinedCluster", (await Assert.ThrowsAsync<InvalidOperationException>(start)).Message, StringComparison.Ordinal);
+            Assert.Contains("Remove the call", (await Assert.ThrowsAsync<InvalidOperationException>(start)).Message, StringComparison.Ordinal);
         Assert.Equal(0, await cluster.RequestAsync<int>("started", "lamp", "count", Soon));
     }
 }

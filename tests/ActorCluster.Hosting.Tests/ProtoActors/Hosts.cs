@@ -55,16 +55,17 @@ public sealed class Hosts(int count, Action<IServiceCollection> register) : IAsy
         node.Cluster.MemberList.GetAllMembers().Length == nodes.Length
         && (nodes.Length < count || node.Keyspace.Led.Count() == node.Keyspace.Map!.Partitions.Count / count)));
 
-    public async Task StopAsync(int number)
+    public async Task StopAsync(int number, bool onlyDisposes = false)
     {
         if (_hosts[number] is not { } host) return;
         _hosts[number] = null;
-        if (host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested) await host.StopAsync(Soon);
+        var hasStarted = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested;
+        if (hasStarted && !onlyDisposes) await host.StopAsync(Soon);
         await ((IAsyncDisposable)host).DisposeAsync();
     }
 
     public Task<ActorClusterClient> ConnectAsync(ActorClusterClientOptions? options = null) =>
         ActorClusterClient.ConnectAsync(_addresses, (options ?? new()) with { RequestTimeout = WaitTimeout }, Soon);
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(Enumerable.Range(0, count).Select(StopAsync));
+    public async ValueTask DisposeAsync() => await Task.WhenAll(Enumerable.Range(0, count).Select(number => StopAsync(number)));
 }

@@ -1,4 +1,5 @@
 using Proto;
+using Proto.Cluster;
 
 namespace ActorCluster.Hosting.Tests.ProtoActors;
 
@@ -17,6 +18,9 @@ public sealed class Lamp : IActor
                 break;
             case Toggle.Types.Twice:
                 context.Respond(new Toggled { Count = _count += 2, Instance = _instance });
+                break;
+            case GrainRequestMessage { RequestMessage: Toggle }:
+                context.Respond(new GrainResponseMessage(new Toggled()));
                 break;
             case Dim dim:
                 context.Respond(new Dimmed(dim.Percent));

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -9,6 +10,7 @@ using Proto.Cluster.Partition;
 using Proto.Cluster.PubSub;
 using Proto.DependencyInjection;
 using Proto.Remote;
+using Proto.Utils;
 
 namespace ActorCluster.Hosting.Tests.ProtoActors;
 
@@ -43,6 +45,36 @@ public sealed class RegistrationTests
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
+    /// <summary>Keeps the host from reaching the node until it has a reply.</summary>
+    sealed class WaitingCaller(Cluster cluster) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => cluster.Subscribe("news", "reader", "lamp", cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    [Fact]
+    public async Task An_application_with_its_own_topic_kind_keeps_its_messages_and_can_subscribe_before_the_node_starts()
+    {
+        ClusterKind topics = new(TopicActor.Kind, Props.FromProducer(() => new TopicActor(new EmptyKeyValueStore<Subscribers>())));
+        await using var hosts = new Hosts(1, services => services.AddGrain<Lamp>("lamp"))
+        {
+            Before = services => services.AddHostedService<WaitingCaller>().AddActorCluster(_ => { }, kinds: null, [topics]),
+        };
+        await hosts.StartAsync();
+        await using (var client = await hosts.ConnectAsync())
+        {
+            await client.Cluster.Publisher().PublishBatch("news", new PubSubBatch { Envelopes = { new Dim(1), new Toggle() } }, Soon);
+            await UntilAsync(() => client.Cluster.RequestAsync<int>("reader", "lamp", "count", Soon), count => count == 1);
+        }
+
+        // The container also disposes of the actor system, which must not happen to a node that still runs.
+        var node = hosts.Nodes[0];
+        await hosts.StopAsync(0, onlyDisposes: true);
+        Assert.False(node.Failed.IsCompleted);
+        Assert.Equal("the node is stopping", node.System.StoppedReason);
+    }
+
     [Fact]
     public async Task Kinds_with_middleware_services_and_records_work_on_three_nodes_and_subscriptions_outlast_their_topics()
     {
@@ -71,6 +103,11 @@ public sealed class RegistrationTests
         Assert.Matches("Hook.*cannot be serialized", unwritten.Message);
         await Assert.ThrowsAsync<NotSupportedException>(() => client.Cluster.Gossip.GetState<Empty>("any"));
         await Assert.ThrowsAsync<NotSupportedException>(() => client.Cluster.Gossip.SetStateAsync("any", new Empty()));
+
+        // During a rolling upgrade, another node names a later version of the assembly.
+        var later = typeof(Dim).AssemblyQualifiedName!.Replace("Version=", "Version=9", StringComparison.Ordinal);
+        var json = ByteString.CopyFromUtf8("""{"Percent":5}""");
+        Assert.Equal(new Dim(5), hosts.Nodes[0].System.Serialization().Deserialize(later, json, Proto.Remote.Serialization.SERIALIZER_ID_JSON));
 
         var (caller, dimmed) = (hosts.Clusters[0], 0);
         await caller.Subscribe("news", "reader", "lamp", Soon);
