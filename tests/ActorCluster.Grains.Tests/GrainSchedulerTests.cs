@@ -111,7 +111,7 @@ public sealed class GrainSchedulerTests
         Assert.Equal(1, await BasketOf(cluster, kind).Stored());
     }
 
-    /// <summary>This program needs two threads at once, which is why the scheduler cannot be the default.</summary>
+    /// <summary>This program needs two concurrent threads, which is why the scheduler cannot be the default.</summary>
     [Theory]
     [InlineData("ordinary")]
     [InlineData("exempt")]

@@ -1,4 +1,5 @@
 // The context of the snippets in docs/guides/grain-failures.md. Each comment stands for the snippet that contains its text.
+using System.Net.Http;
 using ActorCluster;
 
 /*[GrainException]*/
@@ -53,3 +54,7 @@ public sealed class AuthorState
 }
 
 /*class AuthorGrain*/
+
+/*class PriceListGrain*/
+
+/*class StockGrain*/
