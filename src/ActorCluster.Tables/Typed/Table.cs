@@ -75,9 +75,8 @@ public sealed class Table<T>
         if (items.Count == 0) return;
         var puts = items.Select(item => (ItemFor: _mapper.ToPut(item), Condition: ConditionOf(condition, AttributesOf(values?.Invoke(item)))))
             .ToArray();
-        var connection = await _connect(ct);
-        var (caller, directory) = connection;
-        await connection.WithAsync([Name], async () =>
+        var (caller, directory) = await _connect(ct);
+        await directory.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
             var writes = Array.ConvertAll(puts, put => new ItemWrite { Put = put.ItemFor(table), Condition = put.Condition });
@@ -86,7 +85,7 @@ public sealed class Table<T>
             await Task.WhenAll(writes.Chunk(MostAtOnce).Select(some => caller.WriteAllAsync(
                 table, some, (_, written) => refused = written.Items.FirstOrDefault(i => i.Refusal != WriteRefusal.Accepted) ?? refused, ct)));
             return refused is null ? true : throw new WriteRefusedException(refused.Refusal, refused.Message);
-        }, ct);
+        });
     }
 
     /// <summary>
@@ -156,13 +155,12 @@ public sealed class Table<T>
 
     internal async Task<ItemRead> ReadAsync(TableItem<T> item, CancellationToken ct)
     {
-        var connection = await _connect(ct);
-        var (caller, directory) = connection;
-        return await connection.WithAsync([Name], async () =>
+        var (caller, directory) = await _connect(ct);
+        return await directory.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
             return (await caller.ReadAsync(table, [KeyOf(table, item)], [], ct))[0];
-        }, ct);
+        });
     }
 
     internal T ToObject(Item item) => _mapper.ToObject<T>(item);
@@ -188,16 +186,15 @@ public sealed class Table<T>
 
     internal async Task<ItemWritten> WriteAsync(TypedWrite typed, CancellationToken ct)
     {
-        var connection = await _connect(ct);
-        var (caller, directory) = connection;
-        return await connection.WithAsync([Name], async () =>
+        var (caller, directory) = await _connect(ct);
+        return await directory.WithAsync([Name], async () =>
         {
             var (table, write) = await typed.BindAsync(directory, ct);
             var written = _token.Length > 0
                 ? await WriteOnceAsync(caller, table, write, ct)
                 : (await caller.WriteAsync(table, [write], ct)).Items[0];
             return written.Refusal == WriteRefusal.Accepted ? written : throw new WriteRefusedException(written.Refusal, written.Message);
-        }, ct);
+        });
     }
 
     TypedWrite WriteOf(Func<TableDefinition, ItemWrite> make, string? condition, ExpressionAttributes attributes) =>
@@ -210,13 +207,12 @@ public sealed class Table<T>
     async Task<IReadOnlyList<T?>> GetAsync(IReadOnlyList<TableItem<T>> items, ReadKeys read, CancellationToken ct)
     {
         if (items.Count == 0) return [];
-        var connection = await _connect(ct);
-        var (caller, directory) = connection;
-        var found = await connection.WithAsync([Name], async () =>
+        var (caller, directory) = await _connect(ct);
+        var found = await directory.WithAsync([Name], async () =>
         {
             var table = (await directory.FindAsync(Name, ct)).Definition;
             return await read(caller, table, items.Select(item => KeyOf(table, item)));
-        }, ct);
+        });
         return [.. found.Select(one => one.Found ? ToObject(Item.Parser.ParseFrom(one.Item)) : default)];
     }
 
@@ -279,10 +275,9 @@ public sealed class Table<T>
         var attributes = AttributesOf(options.Values);
         var filter = options.Filter is null ? null : ExpressionParser.Condition(options.Filter, attributes, "FilterExpression");
         attributes.ThrowIfUnused();
-        var connection = await _connect(ct);
-        var (caller, directory) = connection;
+        var (caller, directory) = await _connect(ct);
         var ranges = new TableRanges(caller);
-        return await connection.WithAsync([Name], async () =>
+        return await directory.WithAsync([Name], async () =>
         {
             var (table, index) = await directory.FindWithIndexAsync(Name, options.Index, ct);
             return await read(ranges, table, index, new PageRequest
@@ -293,7 +288,7 @@ public sealed class Table<T>
                 Limit = limit,
                 Visible = index is null ? [] : Projections.VisibleIn(table, index),
             });
-        }, ct);
+        });
     }
 
     ExpressionAttributes AttributesOf(object? values) => new(null, values is null ? null : _mapper.ToValues(values)) { TakesReservedWords = true };
