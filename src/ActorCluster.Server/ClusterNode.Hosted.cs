@@ -14,7 +14,8 @@ public sealed partial class ClusterNode
     /// <summary>In a host, waits until the node has started, and starts it if the host may be waiting for the caller.</summary>
     internal Task AwaitStartAsync(CancellationToken ct) => _started || Lifetime is null ? Task.CompletedTask : Lifetime.StartForCallerAsync(ct);
 
-    /// <summary>Waits for the start, and then for up to the request timeout for the join. A call itself reports that the node has not joined.</summary>
+    /// <summary>Waits for the start, and then for up to the request timeout for the join.</summary>
+    /// <remarks>A call itself reports that the node has not joined.</remarks>
     internal async Task AwaitJoinAsync(CancellationToken ct)
     {
         await AwaitStartAsync(ct).ConfigureAwait(false);

@@ -36,5 +36,6 @@ readonly record struct HandlerOutcome(object? Reply, Exception? Error)
 
     static ValueTask<object?> InvokeAsync(Turn turn, Activity? trace) => turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace);
 
-    static ValueTask<object?> InvokeScheduledAsync(Turn turn, Activity? trace) => new(ScheduledCode.RunAsync(() => InvokeAsync(turn, trace).AsTask()));
+    static ValueTask<object?> InvokeScheduledAsync(Turn turn, Activity? trace) =>
+        new(ScheduledCode.RunAsync(() => InvokeAsync(turn, trace).AsTask()));
 }
