@@ -6,7 +6,8 @@ using Market.Workflows;
 SkuConverter.Register();
 
 var builder = WebApplication.CreateBuilder(args);
-var options = new ActorClusterClientOptions { RequestTimeout = Check.Timeout, Messages = [MessagesReflection.Descriptor] };
+var options = new ActorClusterClientOptions { RequestTimeout = Check.Timeout, Messages = [MessagesReflection.Descriptor, LampReflection.Descriptor] };
+builder.Services.AddHostedService<WarmUp>();
 builder.Services.AddActorClusterClient(builder.Configuration["Seeds"]!.Split(','), options).AddSingleton<IOutgoingGrainFilter, ShowPass>();
 builder.Services.AddSignalR().AddActorCluster();
 

@@ -1,7 +1,11 @@
 namespace Market.Contracts;
 
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class MembersOnlyAttribute : Attribute;
+
 public interface IClub : IGrain
 {
+    [MembersOnly]
     Task<string> Enter(string name);
 
     /// <summary>Enters another club, as a grain.</summary>

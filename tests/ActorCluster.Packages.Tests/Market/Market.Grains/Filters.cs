@@ -5,7 +5,9 @@ public sealed class OnlyMembers : IIncomingGrainFilter
     public bool Covers(string kind) => kind == "club";
 
     public Task InvokeAsync(IncomingGrainCall call, Func<Task> next) =>
-        call.Headers.ContainsKey("pass") ? next() : throw new GrainRefusedException("A valid pass is required.");
+        call.InterfaceMethod!.IsDefined(typeof(MembersOnlyAttribute), inherit: false) && !call.Headers.ContainsKey("pass")
+            ? throw new GrainRefusedException("A valid pass is required.")
+            : next();
 }
 
 public sealed class ClubState

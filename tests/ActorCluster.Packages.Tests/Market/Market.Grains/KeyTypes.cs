@@ -1,9 +1,12 @@
 namespace Market.Grains;
 
-public sealed class DeviceGrain : InMemoryGrain, IDevice
+/// <summary>A base class that reads its key, although it implements no grain interface.</summary>
+public abstract class EntityGrain : InMemoryGrain
 {
     public Task<Guid> Key() => Task.FromResult(this.GetPrimaryKey());
 }
+
+public sealed class DeviceGrain : EntityGrain, IDevice;
 
 public sealed class FloorGrain : InMemoryGrain, IFloor
 {

@@ -11,8 +11,10 @@ SkuConverter.Register();
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services
+    .AddHostedService<WarmUp>()
     .AddActorCluster(builder.Configuration.GetSection("ActorCluster"))
     .AddGrains(typeof(CartGrain).Assembly)
+    .AddGrain<Lamp>("lamp")
     .AddGrain<CacheGrain<Address>>()
     .AddGrain<PinnedGrain>(new GrainKindOptions { Placement = new LastNode() })
     .AddWorkflows(typeof(Checkout).Assembly)

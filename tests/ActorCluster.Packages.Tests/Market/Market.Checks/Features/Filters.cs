@@ -7,6 +7,7 @@ sealed class Filters : Check
     {
         var refusal = await Fails(ErrorCode.Refused, OutcomeKind.NotExecuted, () => Grains.Club(id).Enter("ann"));
         Assert.Contains("A valid pass is required.", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(await Grains.Club(id).Calls());
 
         RequestContext.Set("tenant", "acme");
         Assert.Equal("ann of acme with the pass of acme", await Grains.Club(id).Enter("ann"));

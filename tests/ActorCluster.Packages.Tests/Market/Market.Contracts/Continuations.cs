@@ -1,0 +1,6 @@
+namespace Market.Contracts;
+
+public interface ICollector : IGrain
+{
+    Task<int> Collect(int carts);
+}
