@@ -22,8 +22,9 @@ sealed class Sql : Check
             Assert.True(mirror.Status.PointTime is not null, $"The mirror has no point: {mirror.Status.Problem}");
             await using var database = new SqliteConnection($"Data Source={file}");
             await database.OpenAsync(ct);
-            await using var views = new SqliteCommand("SELECT count(*) FROM sqlite_schema WHERE name = 'order'", database);
-            Assert.Equal(1L, await views.ExecuteScalarAsync(ct));
+            // The view gets its columns with the first point that has an order.
+            await using var columns = new SqliteCommand("SELECT count(*) FROM pragma_table_info('order') WHERE name = 'total'", database);
+            Assert.Equal(1L, await columns.ExecuteScalarAsync(ct));
             await using var sum = new SqliteCommand($"""SELECT sum(total) FROM "order" WHERE customer = '{id}'""", database);
             Assert.Equal(78L, await sum.ExecuteScalarAsync(ct));
         });
