@@ -26,9 +26,10 @@ static class CanceledCalls
             {
                 return await operation.ConfigureAwait(false);
             }
-            catch (RequestFailedException e) when (caller.CancellationOf(e, ct) is { } canceled)
+            catch (RequestFailedException e)
             {
-                throw canceled;
+                if (caller.CancellationOf(e, ct) is { } canceled) throw new OperationCanceledException(canceled.Message, e, ct);
+                throw;
             }
         }
     }

@@ -146,6 +146,7 @@ public sealed class StrayCallbackTests : IDisposable
         Assert.Equal("0; ; 0 reminders", await subscriber.Describe());
     }
 
+#pragma warning disable MA0147 // The handlers of events and timers are async void methods.
     /// <summary>Subscribes as a grain would in its handler, and returns the action that makes the source call back.</summary>
     static Action Subscribe(string source, Action callback)
     {
@@ -189,6 +190,7 @@ public sealed class StrayCallbackTests : IDisposable
             callback();
         }
     }
+#pragma warning restore MA0147
 
     static TaskCompletionSource<T> NewSignal<T>() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 

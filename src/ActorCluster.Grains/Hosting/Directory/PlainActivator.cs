@@ -1,4 +1,3 @@
-using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Keyspace;
 using ActorCluster.Protocol;
