@@ -146,6 +146,26 @@ public sealed class StrayCallbackTests : IDisposable
         Assert.Equal("0; ; 0 reminders", await subscriber.Describe());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_reports_of_a_progress_commit_with_their_turn_or_fail_a_reentrant_call(bool isReentrant)
+    {
+        await using var cluster = await StartAsync("progress");
+        var subscriber = cluster.Nodes[0].Runtime.Grains.GetGrain<ISubscriber>("a", "progress");
+        var script = Script(async grain =>
+        {
+            IProgress<int> progress = new Progress<int>(_ => grain.State.Count++);
+            await Task.Run(() => Enumerable.Range(0, 20).ToList().ForEach(progress.Report));
+            await Task.Yield();
+        });
+
+        if (isReentrant) await Assert.ThrowsAsync<GrainCallException>(() => subscriber.RunInterleaved(script));
+        else await subscriber.Run(script);
+
+        Assert.Equal($"{(isReentrant ? 0 : 20)}; ; 0 reminders", await subscriber.Describe());
+    }
+
 #pragma warning disable MA0147 // The handlers of events and timers are async void methods.
     /// <summary>Subscribes as a grain would in its handler, and returns the action that makes the source call back.</summary>
     static Action Subscribe(string source, Action callback)

@@ -84,7 +84,7 @@ sealed class BackgroundTasks(CallDispatcher calls) : SynchronizationContext
         }
         finally
         {
-            if (captured is not null) calls.Runner.Context.Post(_ => captured.CheckBetweenTurns(), null);
+            if (captured is not null) calls.Runner.Context.PostOutsideTurn(_ => captured.CheckBetweenTurns());
             done.CompleteWithoutContext(true);
         }
     }

@@ -24,20 +24,19 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     }
 
     /// <summary>Continues the turn of a group's suspended call in its own batch. The handler may have returned meanwhile.</summary>
-    public void HandOver(Batch group, Batch rest) => Context.Post(
+    public void HandOver(Batch group, Batch rest) => Context.PostOutsideTurn(
         _ =>
         {
             group.Successor = rest;
             rest.Current = group.Suspended;
             Advance(rest);
-        },
-        null);
+        });
 
     /// <summary>Runs a call within the open turn of a batch. If that turn has ended by then, the call does not start.</summary>
-    public void StartNested(Batch batch, Invocation call, Action ended) => Context.Post(_ => _ = RunNestedAsync(batch, call, ended), null);
+    public void StartNested(Batch batch, Invocation call, Action ended) => Context.PostOutsideTurn(_ => _ = RunNestedAsync(batch, call, ended));
 
     /// <summary>Ends the turn of a transaction, and reports its changes, or null if it was abandoned.</summary>
-    public void Seal(Batch batch, Action<TurnResult?> sealedWith) => Context.Post(
+    public void Seal(Batch batch, Action<TurnResult?> sealedWith) => Context.PostOutsideTurn(
         _ =>
         {
             const string Name = "a transaction";
@@ -45,18 +44,16 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
             if (changes?.Error is { } error) services.FaultLog.Threw(Grain.Kind, Grain.Identity, Name, error);
             if (changes is not null) batch.Add(changes);
             sealedWith(changes);
-        },
-        null);
+        });
 
     /// <summary>Runs the remaining continuations of a reentrant call that has replied.</summary>
-    public void Detach(Invocation call) => call.Segments?.Continuations.Detach(code => Context.Post(
+    public void Detach(Invocation call) => call.Segments?.Continuations.Detach(code => Context.PostOutsideTurn(
         _ =>
         {
             if (turns.SharedObjects is not { } shared) code();
             else if (shared.RunOutsideTurns(code))
                 services.FaultLog.ChangeDiscarded(Grain.Kind, Grain.Identity, $"a task that outlived {call.Handler.Key}");
-        },
-        null));
+        }));
 
     /// <summary>Runs turns until one has to wait, or until the batch is complete.</summary>
     void Advance(Batch batch)
@@ -254,7 +251,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         batch.KeepsTurn = true;
         call.Turn.Bind(work);
         batch.OpenGates(isCommitted: true);
-        segments.Continuations.WhenReady(() => Context.Post(ResumeInTurn, null));
+        segments.Continuations.WhenReady(() => Context.PostOutsideTurn(ResumeInTurn));
 
         void ResumeInTurn(object? state)
         {

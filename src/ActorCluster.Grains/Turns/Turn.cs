@@ -220,10 +220,13 @@ public sealed class Turn : ICallingTurn
     }
 
     /// <summary>Makes a turn the current one until the scope is disposed.</summary>
-    internal static Scope Enter(Turn? turn)
+    internal static Scope Enter(Turn? turn) => EnterScope(turn?.Requests);
+
+    /// <summary>Makes the scope of a turn or of its transaction block the current one, until the result is disposed.</summary>
+    internal static Scope EnterScope(CallScope? requests)
     {
         var scope = new Scope(CallScope.Current);
-        CallScope.Current = turn?.Requests;
+        CallScope.Current = requests;
         return scope;
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Calls;
 using ActorCluster.Grains.Turns;
 
 namespace ActorCluster.Grains.Execution;
@@ -19,7 +20,12 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
     /// <summary>The number of the work item that runs now; 0 when none does.</summary>
     public long RunningItem => Volatile.Read(ref _runningItem);
 
-    public override void Post(SendOrPostCallback d, object? state) => Post(new Callback(d, state));
+    /// <summary>Queues application code. A callback that a running turn posts, as <see cref="Progress{T}"/> does, belongs to that turn.</summary>
+    public override void Post(SendOrPostCallback d, object? state) =>
+        Post(new Callback(d, state, Turn.Current is { IsRunning: true } turn && turn.Grain == grain ? CallScope.Current : null));
+
+    /// <summary>Queues the runtime's own code, which must not inherit the turn of the thread that posts it.</summary>
+    public void PostOutsideTurn(SendOrPostCallback code) => Post(new Callback(code, state: null, scope: null));
 
     public void Post(WorkItem item)
     {
@@ -113,8 +119,12 @@ sealed class ActivationContext(ReplicatedGrain grain, ExecutionServices services
         public abstract void Run();
     }
 
-    sealed class Callback(SendOrPostCallback callback, object? state) : WorkItem
+    sealed class Callback(SendOrPostCallback callback, object? state, CallScope? scope) : WorkItem
     {
-        public override void Run() => callback(state);
+        public override void Run()
+        {
+            using Turn.Scope? entered = scope is null ? null : Turn.EnterScope(scope);
+            callback(state);
+        }
     }
 }

@@ -17,11 +17,11 @@ sealed class StrayCode(ReplicatedGrain grain)
     /// <summary>The operations on collections share their work, so that a loop that empties a queue ends.</summary>
     UnitOfWork? _collections;
 
-    volatile int _uses;
+    int _uses;
     volatile int _lastLoss;
 
-    /// <summary>Gets how often code has received work that is never committed.</summary>
-    public int Uses => _uses;
+    /// <summary>Gets how many uses may have lost a change without an exception that a task observes.</summary>
+    public int Uses => Volatile.Read(ref _uses);
 
     /// <summary>Reports a use, and returns the work that takes the place of a turn's.</summary>
     /// <exception cref="InvalidOperationException">A grain has started the code.</exception>
@@ -29,14 +29,19 @@ sealed class StrayCode(ReplicatedGrain grain)
     public UnitOfWork Use(GrainMember member)
     {
         var error = Report(member);
-        if (MustThrow(member)) throw MisuseExceptions.Mark(error);
+        if (MustThrow(member))
+        {
+            // No task observes a callback that other code has posted to the grain's context, so a call that waits for it must fail.
+            if (CallScope.Current is null) _lastLoss = Interlocked.Increment(ref _uses);
+            throw MisuseExceptions.Mark(error);
+        }
 
         UnitOfWork work;
         (int Use, UnitOfWork? Work) oldest = default;
         lock (_unchecked)
         {
             work = member == GrainMember.Collection ? WorkOfCollections(error) : NewWork();
-            _unchecked.Enqueue((++_uses, work));
+            _unchecked.Enqueue((Interlocked.Increment(ref _uses), work));
             if (_unchecked.Count > UncheckedUses) oldest = _unchecked.Dequeue();
         }
 
@@ -49,17 +54,17 @@ sealed class StrayCode(ReplicatedGrain grain)
     public void Discard(GrainMember member)
     {
         Use(member);
-        _lastLoss = _uses;
+        _lastLoss = Uses;
     }
 
     /// <summary>Returns the failure of a call that began after a number of <see cref="Uses"/>, or null if no change was lost since then.</summary>
     public Exception? LossSince(int uses)
     {
-        if (_uses == uses) return null;
+        if (Uses == uses) return null;
         UnitOfWork[] later;
         lock (_unchecked) later = [.. _unchecked.Where(entry => entry.Use > uses).Select(entry => entry.Work)];
         return _lastLoss <= uses && !Array.Exists(later, HasChanged) ? null : new InvalidOperationException(
-            $"While this call ran, a callback changed {grain.Kind}/{grain.Identity} outside of a turn, so that change was lost. "
+            $"While this call ran, a callback used {grain.Kind}/{grain.Identity} outside of a turn, so its change was lost. "
             + "Have the callback pass its result to the handler, or call the grain.");
     }
 
