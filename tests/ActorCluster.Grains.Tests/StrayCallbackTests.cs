@@ -166,6 +166,19 @@ public sealed class StrayCallbackTests : IDisposable
         Assert.Equal($"{(isReentrant ? 0 : 20)}; ; 0 reminders", await subscriber.Describe());
     }
 
+    [Fact]
+    public async Task The_handler_of_an_event_can_call_its_grain_through_AsReference()
+    {
+        await using var cluster = await StartAsync("calls-back");
+        var subscriber = cluster.Nodes[0].Runtime.Grains.GetGrain<ISubscriber>("a", "calls-back");
+        Func<Task> handler = null!;
+        await subscriber.Run(Script(grain => Task.FromResult(handler = () => grain.AsReference<ISubscriber>().Count())));
+
+        await handler();
+
+        Assert.Equal("1; ; 0 reminders", await subscriber.Describe());
+    }
+
 #pragma warning disable MA0147 // The handlers of events and timers are async void methods.
     /// <summary>Subscribes as a grain would in its handler, and returns the action that makes the source call back.</summary>
     static Action Subscribe(string source, Action callback)

@@ -45,6 +45,9 @@ public abstract partial class ReplicatedGrain : IAddressable, IGrainOrReference
     /// <summary>Gets the time at which the current turn began, by the leader's clock.</summary>
     public DateTimeOffset Now => Turn.Current?.Now ?? default;
 
+    /// <summary>A callback that has no turn calls its grain through <c>this.AsReference</c>.</summary>
+    IGrainCaller IAddressable.Caller => new TurnCaller(Client);
+
     internal GrainAddress Address => new(Kind, Identity, Epoch);
 
     /// <summary>All handlers of the grain.</summary>
