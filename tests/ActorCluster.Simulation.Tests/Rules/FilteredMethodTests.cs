@@ -11,13 +11,20 @@ public sealed class NeedsRoleAttribute(string role) : Attribute
 
 public interface IArchiveReader : IGrain
 {
+    [NeedsRole("member")]
     Task Read();
+
+    [NeedsRole("guest")]
+    Task Count();
 }
 
 public interface IGuardedArchive : IArchiveReader
 {
     [NeedsRole("reader")]
     new Task Read();
+
+    [NeedsRole("clerk")]
+    new Task Count();
 
     [NeedsRole("auditor")]
     IAsyncEnumerable<int> List();
@@ -32,6 +39,7 @@ public sealed class FilteredMethodTests : RuleTest
 {
     readonly HashSet<string> _incoming = [];
     readonly HashSet<string> _outgoing = [];
+    readonly HashSet<string> _roles = [];
 
     [Fact]
     public void Filters_get_the_method_of_the_interface_and_of_the_class() => Run(Register, async () =>
@@ -55,19 +63,29 @@ public sealed class FilteredMethodTests : RuleTest
         await Client.GetGrain<IArchiveReader>("a", "archive").Read();
 
         Assert.Equal(["Read: reader, owner"], _incoming);
+        Assert.Equal(["member", "owner", "reader"], _roles.Order());
+    });
+
+    [Fact]
+    public void A_hidden_method_with_its_own_implementation_is_its_own_interface_method() => Run(Register, async () =>
+    {
+        await ((IArchiveReader)Client.GetGrain<IGuardedArchive>("a", "archive")).Count();
+
+        Assert.EndsWith("Count: guest, ", Assert.Single(_incoming), StringComparison.Ordinal);
     });
 
     static string RoleOf(MethodInfo? method) => method?.GetCustomAttribute<NeedsRoleAttribute>()?.Role ?? "";
 
     GrainKinds Register(GrainKinds kinds) =>
-        kinds.Add("archive", () => new Archive()).AddFilter(new Incoming(_incoming)).AddFilter(new Outgoing(_outgoing));
+        kinds.Add("archive", () => new Archive()).AddFilter(new Incoming(_incoming, _roles)).AddFilter(new Outgoing(_outgoing));
 
-    sealed class Incoming(HashSet<string> seen) : IIncomingGrainFilter
+    sealed class Incoming(HashSet<string> seen, HashSet<string> roles) : IIncomingGrainFilter
     {
         public bool Covers(string kind) => kind == "archive";
 
         public Task InvokeAsync(IncomingGrainCall call, Func<Task> next)
         {
+            roles.UnionWith(call.GetAttributes<NeedsRoleAttribute>().Select(needed => needed.Role));
             seen.Add($"{call.ImplementationMethod!.Name}: {RoleOf(call.InterfaceMethod)}, {RoleOf(call.ImplementationMethod)}");
             return next();
         }
@@ -90,6 +108,10 @@ public sealed class FilteredMethodTests : RuleTest
         public Task Read() => Task.CompletedTask;
 
         public IAsyncEnumerable<int> List() => AsyncEnumerable.Repeat(1, 1);
+
+        public Task Count() => Task.CompletedTask;
+
+        Task IArchiveReader.Count() => Task.CompletedTask;
 
         public Task Append() => Task.CompletedTask;
     }

@@ -13,14 +13,14 @@ sealed class StreamHandler<TInterface, TMessage, TItem>(
 {
     const int MaxIdLength = 64;
 
-    public GrainHandler Create(MethodTraits traits, MethodInfo declaration, MethodInfo? implementation)
+    public GrainHandler Create(MethodTraits traits, MethodInfo[] declarations, MethodInfo? implementation)
     {
         var wait = new GrainHandler(method.Step.Name, Read, static reply => new(StreamBatch.Descriptor.FullName, ((IMessage)reply).ToByteString()))
         {
             RunAsync = RunAsync,
             IsReadOnly = true,
             IsLongPoll = true,
-            Declaration = declaration,
+            Declarations = declarations,
             Implementation = implementation,
             Shape = new MethodShape(typeof(TMessage), typeof(TItem), codec) { IsStream = true },
         };

@@ -60,10 +60,10 @@ public sealed class IncomingGrainCall
     public string Method => Turn.Grain.Find(_request.MessageType)?.Key ?? _request.MessageType;
 
     /// <summary>
-    /// Gets the method of the grain interface, or null for a protobuf message or an event. If a derived interface redeclares the method, this is
-    /// the redeclaration, whichever interface the caller used.
+    /// Gets the method of the grain interface, or null for a protobuf message or an event. If several declarations share one implementation,
+    /// this is the most derived one, whichever interface the caller used. To authorize a call, use <see cref="GetAttributes"/>.
     /// </summary>
-    public MethodInfo? InterfaceMethod => _request.Handler.Declaration;
+    public MethodInfo? InterfaceMethod => _request.Handler.Declarations.FirstOrDefault();
 
     /// <summary>Gets the method or lambda of the grain's class that handles the call, or null if the runtime handles it.</summary>
     public MethodInfo? ImplementationMethod => _request.Handler.Implementation;
@@ -82,6 +82,17 @@ public sealed class IncomingGrainCall
 
     /// <summary>Gets the reply after the handler has returned. Do not modify it.</summary>
     public object? Reply { get; internal set; }
+
+    /// <summary>
+    /// Returns the attributes of the implementation, of the grain's class, and of every declaration of the method and its interface. The caller
+    /// cannot avoid one by choosing another interface.
+    /// </summary>
+    public IEnumerable<TAttribute> GetAttributes<TAttribute>() where TAttribute : Attribute
+    {
+        var declarations = _request.Handler.Declarations;
+        MemberInfo?[] places = [ImplementationMethod, Turn.Grain.GetType(), .. declarations, .. declarations.Select(one => one.DeclaringType)];
+        return places.OfType<MemberInfo>().Distinct().SelectMany(place => place.GetCustomAttributes<TAttribute>(inherit: true));
+    }
 
     /// <summary>The argument for the next run of the handler.</summary>
     internal object Argument => _argument ??= _request.Handler.Read(_plainMessage ?? CallSignature.MessageOf(_request.Call!));

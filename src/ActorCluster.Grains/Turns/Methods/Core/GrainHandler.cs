@@ -50,13 +50,13 @@ sealed record GrainHandler(string Key, Func<ByteString, object> Read, Func<objec
     /// <summary>The application's method that handles the message, or null if the runtime does.</summary>
     public MethodInfo? Implementation { get => field ?? Declared?.Method; init; }
 
-    /// <summary>The method of a grain interface that the handler serves, or null.</summary>
-    public MethodInfo? Declaration { get; init; }
+    /// <summary>The interface method that the handler serves, followed by those that redeclare it or that it hides.</summary>
+    public MethodInfo[] Declarations { get; init; } = [];
 
     /// <summary>Finding the method of a delegate is slow, and an activation uses few of its handlers, so this reads it on demand.</summary>
     public MethodTraits Traits { get => field ?? (Declared is null ? MethodTraits.None : field = MethodTraits.Of(Declared)); init; }
 
-    /// <summary>The interface whose method the handler calls, which <see cref="Declaration"/> can hide. Null for other handlers.</summary>
+    /// <summary>The interface whose method the handler calls, which a redeclaration can hide. Null for other handlers.</summary>
     public Type? CalledInterface { get; init; }
 
     /// <summary>Selects another handler for a deserialized message, or null to use this one.</summary>

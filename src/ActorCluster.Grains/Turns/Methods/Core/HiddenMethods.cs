@@ -44,7 +44,6 @@ sealed class HiddenMethods
     static GrainHandler Combine(GrainHandler own, GrainHandler other) => other with
     {
         Key = own.Key,
-        Declaration = own.Declaration,
         IsReadOnly = AreSeparate(own, other) ? other.IsReadOnly : own.IsReadOnly,
         IsGetter = other.IsGetter && (AreSeparate(own, other) || own.IsGetter),
         Traits = AreSeparate(own, other) ? other.Traits.WithFallback(own.Traits) : own.Traits,

@@ -33,7 +33,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             RunAsync = InterfaceCall.For(isGetter ? UncopiedState.For(call, IsScalar(typeof(TReply))) : call),
             NeverAwaits = target is not null && SynchronousMethods.NeverAwaits(target),
             Implementation = target,
-            Declaration = declarations.FirstOrDefault(declared),
+            Declarations = ForFilters(declared),
             IsGetter = isGetter,
             IsReadOnly = method is { IsReadOnly: true, Upcast: null },
             IgnoresToken = Array.TrueForAll(declared.GetParameters(), parameter => parameter.ParameterType != typeof(CancellationToken)),
@@ -71,7 +71,7 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
         if (traits.Transaction is not null)
             throw new InvalidOperationException($"{codec.Method} returns a stream, so it cannot have [Transaction]. Return a list instead.");
         var handler = new StreamHandler<TInterface, TMessage, TItem>(method, codec, call)
-            .Create(traits, declarations.FirstOrDefault(declared), TargetOf(declared));
+            .Create(traits, ForFilters(declared), TargetOf(declared));
         add(handler with { IsReadOnly = method.Step is { IsReadOnly: true, Upcast: null }, CalledInterface = declared.DeclaringType });
     }
 
@@ -108,6 +108,10 @@ sealed class InterfaceMethods<TInterface>(Type @class, Action<GrainHandler> add)
             select method;
         return [.. related];
     }
+
+    /// <summary>Returns all declarations of a method. The first one is the most derived of those that have its implementation.</summary>
+    MethodInfo[] ForFilters(MethodInfo declared) =>
+        [.. DeclarationsOf(declared).Union(Redeclarations.WithHidden(declared)).OrderByDescending(other => TargetOf(other) == TargetOf(declared))];
 
     /// <summary>Returns the implementation of a method, which a base interface may declare.</summary>
     MethodInfo? TargetOf(MethodInfo declared)
