@@ -65,6 +65,9 @@ static class MessageSerializers
     {
         readonly JsonSerializer _writer = new(serialization);
 
+        /// <summary>The application can set the options after the serializers have been replaced.</summary>
+        System.Text.Json.JsonSerializerOptions Options => field ??= MessageJson.From(serialization.JsonSerializerOptions);
+
         public bool CanSerialize(object obj) => obj is not IMessage;
 
         public string GetTypeName(object message) => _writer.GetTypeName(message);
@@ -73,7 +76,7 @@ static class MessageSerializers
         {
             try
             {
-                return _writer.Serialize(obj);
+                return UnsafeByteOperations.UnsafeWrap(System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(obj, obj.GetType(), Options));
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
@@ -90,7 +93,7 @@ static class MessageSerializers
             if (type is null) return Reject(types, types.Problems.NotRegistered(typeName));
             try
             {
-                return System.Text.Json.JsonSerializer.Deserialize(bytes.Span, type, serialization.JsonSerializerOptions)
+                return System.Text.Json.JsonSerializer.Deserialize(bytes.Span, type, Options)
                     ?? throw new SerializationException("The message is null.");
             }
             catch (Exception e) when (e is not OutOfMemoryException)
