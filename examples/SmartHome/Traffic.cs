@@ -10,7 +10,7 @@ sealed class Traffic
 
     public Receiver Count(Receiver next) => (context, envelope) =>
     {
-        Counts.AddOrUpdate(envelope.Message.GetType().Name, 1, (_, count) => count + 1);
+        Counts.AddOrUpdate(envelope.Message.GetType().FullName!, 1, (_, count) => count + 1);
         return next(context, envelope);
     };
 }

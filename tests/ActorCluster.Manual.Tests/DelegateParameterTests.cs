@@ -15,6 +15,7 @@ public sealed class DelegateParameterTests
         "BackgroundWork.RunTurnAsync", "EventSourcedGrain`1.Apply", "WorkflowContext.OnUpdate", "SqlMirrorServices.AddSqlMirror",
         "GrainRuntime.Start", "PartitionRequest.Of", "TableAdmin.ChangeAsync", "TableAdmin.DeleteAsync", "TableCaller.WriteAllAsync",
         "GroupSimulation.Run", "SimNetwork.Post", "SimNetwork.Send", "SimTrace.set_Listener", "SimWorld.After",
+        "ProtoActorServices.AddProtoActors",
     ];
 
     /// <summary>The layers below the grains, which run no application code, and the tools of the build.</summary>

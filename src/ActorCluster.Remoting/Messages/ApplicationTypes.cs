@@ -39,7 +39,7 @@ static class ApplicationTypes
 
     /// <summary>The protobuf compiler writes one static class for each file.</summary>
     static FileDescriptor? FileOf(Type type) =>
-        type is { IsAbstract: true, IsSealed: true } && type.Name.EndsWith("Reflection", StringComparison.Ordinal)
+        type is { IsAbstract: true, IsSealed: true } && type.FullName!.EndsWith("Reflection", StringComparison.Ordinal)
             && type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static) is { } property
             && property.PropertyType == typeof(FileDescriptor)
             ? (FileDescriptor?)property.GetValue(null)

@@ -55,7 +55,7 @@ public sealed class SmartHomeTests : IDisposable
         var third = await ToggleAllAsync(killed);
         Assert.Equal(second.Select(lamp => lamp with { IsOn = !lamp.IsOn, Toggles = lamp.Toggles + 1 }), third);
         await MetersShowAsync(third, killed);
-        Assert.Contains("Toggle", (await _http.GetFromJsonAsync<Dictionary<string, int>>($"{_urls[others[0]]}/traffic"))!);
+        Assert.Contains("SmartHome.Toggle", (await _http.GetFromJsonAsync<Dictionary<string, int>>($"{_urls[others[0]]}/traffic"))!);
     }
 
     async Task StartAsync(int node)
