@@ -16,6 +16,6 @@ app.MapHub<MarketHub>("/hub");
 app.MapChecks(() =>
 {
     var client = app.Services.GetRequiredService<ActorClusterClient>();
-    return new Caller(Caller.Client, app.Services, client.Kv, client.Tables, client.DeadLetters, client.Repair, client.Cluster);
+    return new Caller(Caller.Client, app.Services, client.Kv, client.Tables, client.DeadLetters, client.Repair, client.Transfer, client.Cluster);
 });
 app.Run();

@@ -5,7 +5,7 @@ public sealed class OnlyMembers : IIncomingGrainFilter
     public bool Covers(string kind) => kind == "club";
 
     public Task InvokeAsync(IncomingGrainCall call, Func<Task> next) =>
-        call.InterfaceMethod!.IsDefined(typeof(MembersOnlyAttribute), inherit: false) && !call.Headers.ContainsKey("pass")
+        call.GetAttributes<MembersOnlyAttribute>().Any() && !call.Headers.ContainsKey("pass")
             ? throw new GrainRefusedException("A valid pass is required.")
             : next();
 }

@@ -17,6 +17,9 @@ builder.Services
     .AddGrain<Lamp>("lamp")
     .AddGrain<CacheGrain<Address>>()
     .AddGrain<PinnedGrain>(new GrainKindOptions { Placement = new LastNode() })
+    .AddGrain<WalletGrain>(new GrainKindOptions()
+        .MigrateFrom<WalletV0, WalletV1>(0, old => new() { Cents = old.Dollars * 100 })
+        .MigrateFrom<WalletV1, WalletState>(1, old => new() { Balance = new Money(old.Cents / 100m, Currency.Dollar) }))
     .AddWorkflows(typeof(Checkout).Assembly)
     .AddTable("bookings", new TableShape<Booking>(booking => booking.Account, booking => booking.Number))
     .AddSingleton<IIncomingGrainFilter, OnlyMembers>()
@@ -32,6 +35,6 @@ app.MapHub<MarketHub>("/hub");
 app.MapChecks(() =>
 {
     var node = app.Services.GetRequiredService<ClusterNode>();
-    return new Caller(node.Name, app.Services, node.Kv, node.TableClient, node.DeadLetters, node.Repair, node.Cluster);
+    return new Caller(node.Name, app.Services, node.Kv, node.TableClient, node.DeadLetters, node.Repair, node.Transfer, node.Cluster);
 });
 app.Run();

@@ -4,6 +4,7 @@ using ActorCluster.Workflows;
 using Market.Contracts;
 using Market.Events;
 using Market.Grains;
+using Market.UnitTests;
 using Market.Workflows;
 using Xunit;
 
@@ -24,3 +25,6 @@ using (var test = GrainTest.OfKinds((kinds, _) => kinds.Add<AccountGrain>("accou
     Assert.Equal("expired", await run.GetResultAsync());
     Assert.Equal(100, await test.Account("ann").Balance());
 }
+
+Simulations.CheckFailures();
+Simulations.CheckDeployment();

@@ -1,0 +1,8 @@
+namespace Market.Workflows;
+
+[Workflow("review", StaysCanceled = true)]
+public sealed class Review : Workflow<string[], string[]>
+{
+    public override Task<string[]> RunAsync(WorkflowContext flow, string[] teams) =>
+        Task.WhenAll(teams.Select(async team => $"{team}: {(await flow.WaitForKeyedSignal<Decision>(team))!.By}"));
+}
