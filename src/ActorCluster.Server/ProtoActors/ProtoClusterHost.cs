@@ -111,6 +111,8 @@ sealed partial class ProtoClusterHost : IClusterProvider
 
     Task IClusterProvider.StartClientAsync(Cluster cluster)
     {
+        // Programs cast the lookup to ReplicatedIdentityLookup, so the one that waits for the start must not remain.
+        cluster.IdentityLookup = _joining.Lookup!;
         (_members.Self.Host, _members.Self.Port) = cluster.System.GetAddress();
         _members.Self.Kinds.Add(cluster.GetClusterKinds());
         return _provider!.StartClientAsync(cluster);
