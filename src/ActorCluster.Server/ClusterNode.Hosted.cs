@@ -33,7 +33,7 @@ public sealed partial class ClusterNode
     GrainRuntime StartedRuntime([CallerMemberName] string member = "")
     {
         if (_started) return Runtime;
-        Lifetime?.Block(AwaitJoinAsync);
+        Lifetime?.WaitSynchronously(AwaitJoinAsync);
 
         // The runtime creates the client for repairs last.
         return (_application?.Runtime ?? _keyspace?.Runtime) is { Repair: not null } runtime ? runtime : throw new InvalidOperationException(

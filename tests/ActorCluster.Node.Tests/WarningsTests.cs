@@ -180,7 +180,7 @@ public sealed class WarningsTests
             "join_rejected", "log_long", "memory_full", "native_library_missing", "open_files", "peer_quarantined", "peer_unreachable",
             "restore_unfinished", "seeds_unreadable", "snapshot_failing", "suspect", "time_zone_missing", "udp_unavailable", "unserved_grains",
             "topic_keys_parked", "topic_nearly_full", "grain_crashes", "diskless_majority", "deliveries_held", "restore_abandoned",
-            "application_crashes", "application_impaired", "kinds_contested", "impaired", "grain_misuse",
+            "application_crashes", "application_impaired", "kinds_contested", "impaired", "grain_misuse", "message_rejected",
         ];
         string[] expected = [.. inactive.Select(condition => $"{condition}\"}} 0"), "partition_full\"} 1"];
         Assert.Equal(expected.Order(StringComparer.Ordinal), measured.Order(StringComparer.Ordinal));

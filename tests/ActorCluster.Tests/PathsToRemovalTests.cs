@@ -40,7 +40,11 @@ public partial class PathsToRemovalTests
             "a process of another cluster that responded to this node's own request; never a member, and only for this node"),
 
         // Shutdown of the cluster on a node, or of its process.
-        ("ActorCluster.Server/ClusterNode.cs", "the node is stopping", OwnDoing),
+        ("ActorCluster.Server/ProtoActors/ProtoClusterHost.cs", "the node is stopping", OwnDoing),
+        (
+            "ActorCluster.Server/ProtoActors/ProtoActorServices.cs",
+            "lifetime.StopApplication()",
+            "the application's own code has shut its Cluster down; Proto.Cluster's heartbeats, which could do that too, never expire"),
         ("ActorCluster.Server/Hosting/ClusterNodeService.cs", "lifetime.StopApplication();", "the node has failed, for one of the reasons below"),
         ("ActorCluster.Server/Hosting/ClusterNodeService.cs", "Environment.ExitCode", "it only sets the exit code after that failure"),
         (

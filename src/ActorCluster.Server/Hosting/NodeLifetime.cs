@@ -78,7 +78,7 @@ sealed partial class NodeLifetime(IServiceProvider services, EarlierServices ear
     }
 
     /// <summary>Blocks on a wait for the node, for a property that cannot return a task. The start's own code does not wait.</summary>
-    public void Block(Func<CancellationToken, Task> wait)
+    public void WaitSynchronously(Func<CancellationToken, Task> wait)
     {
         if (_isPartOfStart.Value) return;
         var start = wait(CancellationToken.None);
