@@ -445,6 +445,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _member.StartConsensus(System, _options.Raft with
         {
             KeepTailBytes = Math.Min(_options.Raft.KeepTailBytes, Memory.TailOf(groups)),
+            KeepForAbsentBytes = _options.Raft.KeepForAbsentBytes, // Setting the tail would change the default.
             MaxInflightBytes = Math.Min(_options.Raft.MaxInflightBytes, Memory.InflightOf(groups)),
         });
         _departure = new NodeDeparture(_options, _member, _keyspace.State, Failed, _setup.Time, _logger);

@@ -7,7 +7,7 @@ namespace ActorCluster;
 /// <summary>
 /// Measures the memory that a node's state and logs use. When the logs exceed half of their budget, it requests snapshots, one group at a time, so
 /// that writes need not wait for the groups' regular snapshots. It does the same for rows that belong on disk, which stay in memory until the next
-/// snapshot.
+/// snapshot. Entries that are kept for absent members use only what is left of the logs' budget, so they never cause a rejection.
 /// </summary>
 sealed class MemoryWatch : IDisposable
 {
@@ -45,9 +45,16 @@ sealed class MemoryWatch : IDisposable
         if (Interlocked.Exchange(ref _looking, 1) != 0) return;
         _memory.State.Measured(_state.Bytes);
         var groups = _raft.Groups;
-        var logs = 0L;
-        for (var i = 0; i < groups.Count; i++) logs += groups[i].Status.LogBytes;
+        var (logs, kept) = (0L, 0L);
+        for (var i = 0; i < groups.Count; i++)
+        {
+            var status = groups[i].Status;
+            logs += status.LogBytes - status.KeptLogBytes;
+            kept += status.KeptLogBytes;
+        }
+
         _memory.Logs.Measured(logs);
+        if (kept > 0 && logs + kept > _memory.Logs.Limit) Release(groups, logs + kept - _memory.Logs.Limit);
         if (logs > _memory.Logs.Limit / 2 && !IsWaiting()) Shorten(groups, logs / groups.Count);
         else if (WithMostRecent() is { } replica && !IsWaiting()) Ask(replica.Group);
         Volatile.Write(ref _looking, 0);
@@ -64,9 +71,20 @@ sealed class MemoryWatch : IDisposable
         {
             _last = (_last + 1) % groups.Count;
             var status = groups[_last].Status;
-            if (status.LogBytes < mean || status.AppliedIndex <= status.SnapshotIndex) continue;
+            if (status.LogBytes - status.KeptLogBytes < mean || status.AppliedIndex <= status.SnapshotIndex) continue;
             Ask(groups[_last]);
             return;
+        }
+    }
+
+    /// <summary>Discards at least the given bytes of kept entries, in as few groups as possible, because each then has to send a snapshot.</summary>
+    void Release(IReadOnlyList<IReplicaGroup> groups, long bytes)
+    {
+        foreach (var status in groups.Select(group => group.Status).OrderByDescending(status => status.KeptLogBytes))
+        {
+            if (bytes <= 0 || status.KeptLogBytes == 0) return;
+            _raft.ReleaseKeptEntries(status.Id);
+            bytes -= status.KeptLogBytes;
         }
     }
 

@@ -27,7 +27,7 @@ public sealed class CoreFuzzTests
     [InlineData(3, 2, true)]
     public void Safety_holds_under_random_schedules_and_healed_groups_agree(int voters, int joining, bool leases)
     {
-        var (acknowledged, forgotten, byLease) = (0, 0, 0);
+        var (acknowledged, forgotten, byLease, kept) = (0, 0, 0, 0);
         for (ulong seed = 1; seed <= (ulong)Seeds; seed++)
         {
             try
@@ -36,6 +36,7 @@ public sealed class CoreFuzzTests
                 acknowledged += run.Go();
                 forgotten += run.Forgotten;
                 byLease += run.ReadsByLease;
+                kept += run.Kept;
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
@@ -45,6 +46,7 @@ public sealed class CoreFuzzTests
 
         Assert.True(acknowledged > Seeds * 5, $"only {acknowledged} commands were acknowledged: the runs test too little");
         Assert.True(joining == 0 || forgotten > Seeds, $"only {forgotten} replicas were forgotten: the runs test too little");
+        Assert.True(voters < 3 || kept > 0, "no replica kept entries for an absent member: the runs test too little");
         if (leases) Assert.True(byLease > Seeds, $"only {byLease} reads were served under a lease; the runs cover too little");
     }
 
@@ -56,6 +58,7 @@ public sealed class CoreFuzzTests
         {
             KeepTailEntries = 3,
             KeepForSnapshotBytes = seed % 3 == 0 ? 300 : c.KeepForSnapshotBytes,
+            KeepForAbsentBytes = (long)(seed % 5) * 200,
             MaxInflightMessages = 4,
             MaxAppendBytes = 200,
             StalledWriteTicks = 40,
@@ -71,6 +74,9 @@ public sealed class CoreFuzzTests
 
         /// <summary>Gets the number of replicas that were deleted.</summary>
         public int Forgotten { get; private set; }
+
+        /// <summary>Gets how often a replica kept entries for a member that lacked them.</summary>
+        public int Kept { get; private set; }
 
         int _nextCommand = 1;
 
@@ -124,7 +130,8 @@ public sealed class CoreFuzzTests
                 case < 94: Read(uid); break;
                 case < 95:
                     if (replica.WritesUnderWay == 0 && replica.AppliesWaiting == 0 && replica.Core.AppliedIndex >= replica.Core.FirstIndex)
-                        replica.TakeSnapshot();
+                        replica.TakeSnapshot(sizeBytes: 600);
+                    if (replica.Core.KeptLogBytes > 0 && ++Kept % 8 == 0) replica.Core.ReleaseKeptEntries();
                     break;
                 case < 96 when _random.Chance(0.1): _world.Core(uid).TransferLeadership(default); break;
                 case < 97 when _random.Chance(0.1): _world.Core(uid).LeaderLost(_world.Core(uid).Leader); break;

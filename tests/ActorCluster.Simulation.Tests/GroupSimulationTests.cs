@@ -24,7 +24,7 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
         "snapshot installed", "snapshot taken", "stopped by a disk error", "suspect replica repaired", "torn write", "write ended NotExecuted",
         "write ended Unknown",
         "read confirmed by support", "support was not enough", "read of a sleeping group", "withdrawal listed", "withdrawals missed",
-        "group slept",
+        "group slept", "entries kept for an absent member",
         "slept and woken by peer loss",
         "restarted replica of a sleeping group found its leader",
         "node stood still and woke its groups",

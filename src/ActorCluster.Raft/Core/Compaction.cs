@@ -3,14 +3,25 @@ using ActorCluster.Protocol.Raft;
 namespace ActorCluster.Raft.Core;
 
 /// <summary>Discards the log entries that a local snapshot covers (Raft paper, section 7), except for those that followers still need.</summary>
-sealed class Compaction(RaftConfig config, RaftLog log, RoleState roleState, Membership membership, OwnSnapshot snapshot)
+sealed class Compaction(RaftConfig config, RaftLog log, RoleState roleState, Membership membership, OwnSnapshot snapshot, NeededEntries needed)
 {
+    /// <summary>What a byte of a snapshot's files costs to transfer. They are compressed, and the receiver writes their rows several times.</summary>
+    const int FileCostFactor = 8;
+
+    /// <summary>The index up to which the log would have been compacted if no member lacked its entries.</summary>
+    ulong _keptTo;
+
+    long _keptBytes;
+
+    /// <summary>Gets the size of the entries that are kept only for members that are absent or catching up.</summary>
+    public long KeptBytes => _keptTo > log.BaseIndex ? _keptBytes : 0;
+
     /// <summary>Gets the latest snapshot that covers the start of the log, or null.</summary>
     public SnapshotMeta? Snapshot => snapshot.Newest;
 
     /// <summary>
-    /// Compacts the log after a local snapshot has become durable. Keeps a tail for slightly lagging followers, and the entries that follow a
-    /// snapshot that is being sent to a follower.
+    /// Compacts the log after a local snapshot has become durable. Keeps a tail for slightly lagging followers, the entries that follow a
+    /// snapshot that is being sent to a follower, and those that an absent member lacks.
     /// </summary>
     public void Take(SnapshotMeta meta)
     {
@@ -19,7 +30,30 @@ sealed class Compaction(RaftConfig config, RaftLog log, RoleState roleState, Mem
         Invariant.Check(log.Matches(meta.Index, meta.Term), $"the snapshot's term {meta.Term} does not match the log's term at index {meta.Index}");
         snapshot.Take(meta);
         membership.ForgetBefore(meta.Index);
-        log.Compact(TailStart(FloorFor(meta)));
+        _keptTo = TailStart(FloorFor(meta), config.KeepTailEntries, config.KeepTailBytes);
+        log.Compact(FloorForAbsent(meta));
+        _keptBytes = log.Bytes - log.BytesAfter(_keptTo);
+    }
+
+    /// <summary>Discards the kept entries once no member needs them.</summary>
+    public void Tick()
+    {
+        if (KeptBytes > 0 && needed.First is var first && (first == 0 || first > _keptTo)) ReleaseKept();
+    }
+
+    /// <summary>Discards the entries that are kept for absent members, which then receive a snapshot.</summary>
+    public void ReleaseKept() => log.Compact(_keptTo);
+
+    /// <summary>Returns the index up to which the log can be compacted while keeping what a member lacks, if that is cheaper than a snapshot.</summary>
+    ulong FloorForAbsent(SnapshotMeta taken)
+    {
+        var first = needed.First;
+        if (first == 0 || first > _keptTo) return _keptTo;
+        var limit = Math.Min(config.KeepForAbsentBytes, (long)(taken.SizeBytes + (FileCostFactor * taken.FilesBytes)));
+        var floor = TailStart(_keptTo, int.MaxValue, limit);
+
+        // A part of the missing entries is of no use. If it is unknown which are missing, the newest ones are the most likely to suffice.
+        return first == NeededEntries.Unknown ? floor : first > floor ? first - 1 : _keptTo;
     }
 
     /// <summary>
@@ -43,14 +77,14 @@ sealed class Compaction(RaftConfig config, RaftLog log, RoleState roleState, Mem
     }
 
     /// <summary>Returns the index up to which the log can be compacted while keeping a bounded tail that ends at <paramref name="index"/>.</summary>
-    ulong TailStart(ulong index)
+    ulong TailStart(ulong index, int maxEntries, long maxBytes)
     {
         long bytes = 0;
         var entries = 0;
-        while (index > log.BaseIndex && entries < config.KeepTailEntries)
+        while (index > log.BaseIndex && entries < maxEntries)
         {
             bytes += RaftLog.SizeOf(log[index]);
-            if (bytes > config.KeepTailBytes) break;
+            if (bytes > maxBytes) break;
             entries++;
             index--;
         }

@@ -3,7 +3,7 @@ using ActorCluster.Protocol.Raft;
 namespace ActorCluster.Raft.Core;
 
 /// <summary>Schedules and sends the leader's heartbeats.</summary>
-sealed class Heartbeats(RaftConfig config, TickClock clock, RaftLog log, Membership membership, Lease lease, Outbox outbox)
+sealed class Heartbeats(RaftConfig config, TickClock clock, RaftLog log, Membership membership, Lease lease, NeededEntries needed, Outbox outbox)
 {
     int _elapsed;
 
@@ -32,13 +32,21 @@ sealed class Heartbeats(RaftConfig config, TickClock clock, RaftLog log, Members
         AreUrgent = false;
         var members = membership.Members;
         var priority = (uint)members.HighestPriorityOfOthers(clock.ActiveSince);
+        var neededFrom = needed.First;
         foreach (var member in members.All)
         {
             if (member == members.Self) continue;
 
             // Cap the commit index at the match index, because the follower's log may differ beyond it.
             var commit = Math.Min(log.Committed, member.Match);
-            var heartbeat = new Heartbeat { LeaderCommit = commit, ReadContext = readContext, Sleep = sleepAttempt, Priority = priority };
+            var heartbeat = new Heartbeat
+            {
+                LeaderCommit = commit,
+                ReadContext = readContext,
+                Sleep = sleepAttempt,
+                Priority = priority,
+                NeededFrom = neededFrom,
+            };
             lease.AskFor(heartbeat);
             outbox.Send(outbox.NewMessage(member.Uid, heartbeat));
         }

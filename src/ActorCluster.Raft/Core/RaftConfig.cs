@@ -89,6 +89,9 @@ public sealed record RaftConfig(GroupId Group, NodeUid Self)
     /// </summary>
     public long KeepForSnapshotBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>The maximum bytes of the entries before a snapshot that are kept for an absent member, in addition to the tail.</summary>
+    internal long KeepForAbsentBytes { get; init; }
+
     /// <summary>The epochs of the replica's node, or null if that node does not respond to pings.</summary>
     internal ISupportEpochs? SupportEpochs { get; init; }
 

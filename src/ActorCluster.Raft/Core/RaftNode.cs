@@ -23,6 +23,7 @@ public sealed class RaftNode
     readonly RaftLog _log;
     readonly RoleState _roleState;
     readonly Membership _membership;
+    readonly NeededEntries _needed;
     readonly Compaction _compaction;
     readonly PendingWrites _writes;
     readonly Outbox _outbox;
@@ -57,6 +58,7 @@ public sealed class RaftNode
         var transfer = new Transfer(config);
         _membership = new Membership(config, ConfigHistory.Recover(recovered), _log, _roleState, transfer);
         var snapshot = new OwnSnapshot(recovered.Snapshot);
+        _needed = new NeededEntries(_log, _roleState, _membership);
         var suspicion = new SelfSuspicion(recovered.Suspicion, random);
 
         // Output and timing.
@@ -67,7 +69,7 @@ public sealed class RaftNode
         var timer = new ElectionTimer(config, random, priorities);
         var turns = new ElectionTurns(config, _clock, _membership, priorities);
         var appendsDue = new AppendsDue();
-        var heartbeats = new Heartbeats(config, _clock, _log, _membership, _lease, _outbox);
+        var heartbeats = new Heartbeats(config, _clock, _log, _membership, _lease, _needed, _outbox);
         _reads = new Reads(config, _clock, _log, _roleState, _membership, _lease, appendsDue, _outbox);
         _receivedSupport = new ReceivedSupport(config, _log, _roleState, _membership);
         _sleep = new Sleep(config, _clock, _log, _roleState, _membership, transfer, suspicion, _writes, _reads, timer, heartbeats, appendsDue);
@@ -92,7 +94,7 @@ public sealed class RaftNode
         _following = new Following(
             _log, _roleState, _membership, snapshot, suspicion, _writes, _lease, _givenSupport, priorities, timer, _eligibility, _sleep, _outbox,
             roles, leaderLog);
-        _compaction = new Compaction(config, _log, _roleState, _membership, snapshot);
+        _compaction = new Compaction(config, _log, _roleState, _membership, snapshot, _needed);
         roles.BecomeFollower();
     }
 
@@ -130,6 +132,9 @@ public sealed class RaftNode
 
     /// <summary>Gets the size in bytes of the entries in memory.</summary>
     public long LogBytes => _log.Bytes;
+
+    /// <summary>Gets the part of <see cref="LogBytes"/> that is kept only for members that are absent or catching up.</summary>
+    internal long KeptLogBytes => _compaction.KeptBytes;
 
     /// <summary>Gets the voters of the current configuration. In a joint configuration, these are the new voters.</summary>
     public IReadOnlyList<NodeUid> Voters => _membership.Members.Voters;
@@ -225,7 +230,10 @@ public sealed class RaftNode
         {
             case RaftMessage.BodyOneofCase.VoteRequest: _voting.Handle(message, from); break;
             case RaftMessage.BodyOneofCase.AppendRequest: _following.Handle(message.AppendRequest, from); break;
-            case RaftMessage.BodyOneofCase.Heartbeat: _following.Handle(message.Heartbeat, from); break;
+            case RaftMessage.BodyOneofCase.Heartbeat:
+                _following.Handle(message.Heartbeat, from);
+                _needed.Take(message.Heartbeat);
+                break;
             case RaftMessage.BodyOneofCase.InstallSnapshot: _following.Handle(message.InstallSnapshot, from); break;
             case RaftMessage.BodyOneofCase.ReadIndexResponse: _reads.Handle(message.ReadIndexResponse); break;
             case RaftMessage.BodyOneofCase.TimeoutNow: _elections.TakeOver(); break;
@@ -257,6 +265,7 @@ public sealed class RaftNode
         if (_sleep.IsAsleep) return;
         _clock.Advance();
         _reads.Tick();
+        _compaction.Tick();
         if (_roleState.IsLeader) _leading.Tick();
         else _elections.Tick();
     }
@@ -385,9 +394,12 @@ public sealed class RaftNode
 
     /// <summary>
     /// Reports that a local snapshot and its marker in the node's log are durable. The log before the snapshot is compacted, except for a tail for
-    /// slightly lagging followers and the entries that follow a snapshot that is being sent to a follower.
+    /// slightly lagging followers, the entries that follow a snapshot that is being sent to a follower, and those that an absent member lacks.
     /// </summary>
     public void SnapshotTaken(SnapshotMeta meta) => _compaction.Take(meta);
+
+    /// <summary>Discards the entries that are kept for absent members, because the node needs their memory.</summary>
+    internal void ReleaseKeptEntries() => _compaction.ReleaseKept();
 
     /// <summary>
     /// Reports that a leader's snapshot is complete and durable in the snapshot store. It contains committed state, so it is valid even if its sender

@@ -471,6 +471,7 @@ public sealed partial class RaftHost : IAsyncDisposable
         MaxPendingReads = Options.MaxPendingReads,
         KeepTailEntries = Options.KeepTailEntries,
         KeepTailBytes = Options.KeepTailBytes,
+        KeepForAbsentBytes = Options.KeepForAbsentBytes,
         SupportEpochs = Support,
     };
 
@@ -540,6 +541,12 @@ public sealed partial class RaftHost : IAsyncDisposable
     public void AskForSnapshot(GroupId id)
     {
         if (Find(id) is ReplicaGroup { Pid: { } pid }) _system.Root.Send(pid, SnapshotWanted.Instance);
+    }
+
+    /// <summary>Makes a group discard the entries that it keeps for absent members (see <see cref="GroupStatus.KeptLogBytes"/>).</summary>
+    public void ReleaseKeptEntries(GroupId id)
+    {
+        if (Find(id) is ReplicaGroup { Pid: { } pid }) _system.Root.Send(pid, KeptEntriesUnwanted.Instance);
     }
 
     /// <summary>Notifies all groups that the node at an address is unreachable.</summary>

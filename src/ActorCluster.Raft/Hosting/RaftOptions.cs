@@ -5,6 +5,11 @@ namespace ActorCluster.Raft.Actors;
 /// <summary>The settings shared by all Raft groups of a node.</summary>
 public sealed record RaftOptions
 {
+    readonly int? _snapshotEntries;
+    readonly int? _keepTailEntries;
+    readonly long? _keepTailBytes;
+    readonly long? _keepForAbsentBytes;
+
     /// <summary>The duration of a tick.</summary>
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(50);
 
@@ -42,8 +47,14 @@ public sealed record RaftOptions
     /// <summary>The node's priority for leading its groups (see <see cref="RaftConfig.Priority"/>).</summary>
     public int LeaderPriority { get; init; } = 1;
 
-    /// <summary>The number of entries since the last snapshot after which a group takes a new one.</summary>
-    public int SnapshotEntries { get; init; } = 10_000;
+    /// <summary>
+    /// The number of entries since the last snapshot after which a group takes a new one. If it is not set, it is 10,000, and a group also waits
+    /// until those entries have about two fifths of the last snapshot's size.
+    /// </summary>
+    public int SnapshotEntries { get => _snapshotEntries ?? 10_000; init => _snapshotEntries = value; }
+
+    /// <summary>Gets whether <see cref="SnapshotEntries"/> was set, and so applies whatever a snapshot costs.</summary>
+    internal bool HasFixedSnapshotEntries => _snapshotEntries is not null;
 
     /// <summary>
     /// The minimum size in bytes of the entries since the last snapshot that triggers a new snapshot. The entries must also be at least as large as
@@ -57,10 +68,20 @@ public sealed record RaftOptions
     public int MaxSnapshotsWritten { get; init; } = 2;
 
     /// <summary>The number of entries before a snapshot that are kept in memory for slightly lagging followers.</summary>
-    public int KeepTailEntries { get; init; } = 1000;
+    public int KeepTailEntries { get => _keepTailEntries ?? 1000; init => _keepTailEntries = value; }
 
     /// <summary>The maximum payload bytes of the entries before a snapshot that are kept in memory.</summary>
-    public long KeepTailBytes { get; init; } = 8 * 1024 * 1024;
+    public long KeepTailBytes { get => _keepTailBytes ?? 8 * 1024 * 1024; init => _keepTailBytes = value; }
+
+    /// <summary>
+    /// The maximum bytes of the entries before a snapshot that a group also keeps in memory for an absent member, while they are cheaper to send than
+    /// the snapshot. The default is 64 MiB, or 0 if <see cref="KeepTailEntries"/> or <see cref="KeepTailBytes"/> is set.
+    /// </summary>
+    public long KeepForAbsentBytes
+    {
+        get => _keepForAbsentBytes ?? (_keepTailEntries is null && _keepTailBytes is null ? 64 * 1024 * 1024 : 0);
+        init => _keepForAbsentBytes = value;
+    }
 
     /// <summary>The settings for snapshot transfers between nodes.</summary>
     public SnapshotOptions Snapshots { get; init; } = new();

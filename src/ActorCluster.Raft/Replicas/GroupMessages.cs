@@ -61,6 +61,12 @@ sealed record SnapshotWanted
     public static readonly SnapshotWanted Instance = new();
 }
 
+/// <summary>Requests that the entries kept for absent members be discarded, because the node needs their memory.</summary>
+sealed record KeptEntriesUnwanted
+{
+    public static readonly KeptEntriesUnwanted Instance = new();
+}
+
 /// <summary>Reports that a node has been silent for an election timeout or has restarted.</summary>
 sealed record PeerSilent(NodeUid Peer);
 

@@ -151,6 +151,9 @@ public sealed record GroupStatus(
     /// <summary>Gets the number of entries that are known to be committed and that this replica lacks or has not applied.</summary>
     public ulong Behind { get; init; }
 
+    /// <summary>Gets the part of <see cref="LogBytes"/> that is kept only for absent members, and that the node can discard at any time.</summary>
+    public long KeptLogBytes { get; init; }
+
     /// <summary>
     /// Gets a value that indicates whether this replica's state differs from the majority's. A diverged replica rejects reads and does not lead until
     /// a check shows that its state matches again.

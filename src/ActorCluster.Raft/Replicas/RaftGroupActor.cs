@@ -51,7 +51,7 @@ sealed class RaftGroupActor : IActor
 
         // State that the other components read.
         var divergence = new OwnDivergence(core);
-        var growth = new SnapshotGrowth(host.Options, core.Snapshot, core.Group, core.Self);
+        var growth = new SnapshotGrowth(host.Options, core.Snapshot, core.Group, core.Self, stateMachine as ISizedState);
         var refusals = new Refusals(core, handle);
 
         // Pending and in-flight work.
@@ -155,6 +155,7 @@ sealed class RaftGroupActor : IActor
 
             // Snapshots: local ones, those received from a leader, and those sent to followers.
             case SnapshotWanted: _snapshots.TakeWanted(); break;
+            case KeptEntriesUnwanted: _core.ReleaseKeptEntries(); _status.Update(); break;
             case SnapshotSaved saved: _snapshots.Mark(saved.Meta); break;
             case SnapshotMarked marked: _snapshots.FinishTaking(marked.Meta); _status.Update(); break;
             case SnapshotOffered offered: _snapshots.Judge(offered); break;

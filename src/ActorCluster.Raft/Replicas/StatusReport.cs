@@ -33,6 +33,7 @@ sealed class StatusReport(
             Divergence = divergence.Finding,
             IsDiverged = divergence.IsOwn,
             Behind = core.Behind,
+            KeptLogBytes = core.KeptLogBytes,
         };
         NoteMembers(wasLeftOut);
         NoteTrust();

@@ -48,6 +48,7 @@ sealed class SimReplica
             MaxAppendBytes = simulation.Options.MaxAppendBytes,
             MaxInflightMessages = simulation.Options.MaxInflightMessages,
             KeepTailEntries = simulation.Options.KeepTailEntries,
+            KeepForAbsentBytes = simulation.Options.KeepForAbsentBytes,
             MaxCommittedEntriesPerReady = 16,
             LeaseReads = simulation.Options.LeaseReads,
             MaxClockDrift = simulation.Options.MaxClockDrift,
@@ -317,6 +318,7 @@ sealed class SimReplica
         {
             _writes--;
             EnterCore().SnapshotTaken(snapshot);
+            if (Core.KeptLogBytes > 0) _simulation.Coverage.Count("entries kept for an absent member");
             Pump();
         });
     }

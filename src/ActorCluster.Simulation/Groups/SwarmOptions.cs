@@ -61,6 +61,9 @@ public sealed record SwarmOptions
     /// <summary>Gets the number of entries that are kept below a snapshot for followers that lag slightly.</summary>
     public required int KeepTailEntries { get; init; }
 
+    /// <summary>Gets the bytes of entries that are also kept below a snapshot for an absent member.</summary>
+    public int KeepForAbsentBytes { get; init; }
+
     /// <summary>Gets the size of a log segment, in bytes. Small segments rotate often.</summary>
     public required int SegmentBytes { get; init; }
 
@@ -169,6 +172,7 @@ public sealed record SwarmOptions
             QuietEveryMicros = random.Chance(0.4) ? 0 : random.Next(2_000_000, 6_000_000),
             QuietMicros = random.Next(500_000, 3_000_000),
             CheckEveryMicros = later.Chance(0.4) ? later.Next(500_000, 5_000_000) : 0,
+            KeepForAbsentBytes = later.Chance(0.5) ? 0 : later.Next(200, 20_000),
         };
     }
 

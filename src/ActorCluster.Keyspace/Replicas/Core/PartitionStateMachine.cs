@@ -17,7 +17,7 @@ namespace ActorCluster.Keyspace;
 /// and the applied index is part of the state. Apply returns a <see cref="CommandReply"/> for a single command.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class PartitionStateMachine : IStateMachine, IDisposable
+public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, IDisposable
 {
     /// <summary>The maximum number of expired keys that one entry removes. This is a replicated rule.</summary>
     public const int MaxExpired = KeyspaceLimits.ExpiredKeysPerEntry;
