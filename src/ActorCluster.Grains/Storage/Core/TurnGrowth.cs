@@ -30,9 +30,7 @@ static class TurnGrowth
 
         // A reminder that removes rows may set itself again, to remove the next ones.
         var renewed = effects.Rows.Count > 0 ? effects.Tick?.Name : null;
-        return effects.Messages.Count == 0
-            && effects.Reminders.All(reminder => reminder.Cancel || reminder.Name == renewed)
-            && effects.Rows.All(row => !row.HasValue || CollectionKeys.IsInfo(row.Key));
+        return AddsNoMessageOrRow(effects) && effects.Reminders.All(reminder => reminder.Cancel || reminder.Name == renewed);
     }
 
     /// <summary>Returns whether a turn frees memory whatever the stored state is.</summary>
@@ -42,8 +40,17 @@ static class TurnGrowth
     /// <summary>Returns whether a turn grows a stored grain by no more than it frees.</summary>
     public static bool Fits(GrainCommand turn, in StoredGrain grain, bool consumesMessage)
     {
-        if (turn.BaseVersion == 0 || turn.BaseVersion != grain.Version || !AddsNoEffects(turn)) return false;
+        if (turn.BaseVersion == 0 || turn.BaseVersion != grain.Version) return false;
+        if (!AddsNoEffects(turn))
+            return OnlyReplacesReminders(turn.Effects, grain.Reminders) && GrainStatePart.StateAfter(turn, grain).Length < grain.State.Length;
         var freed = consumesMessage || turn.Effects?.Rows.Count > 0 ? CounterBytes : 0;
         return GrainStatePart.StateAfter(turn, grain).Length <= grain.State.Length + freed;
     }
+
+    /// <summary>A grain that expires in stages, as a workflow does, discards most of its state and sets its reminder for the rest.</summary>
+    static bool OnlyReplacesReminders(TurnEffects effects, ReminderSet reminders) => AddsNoMessageOrRow(effects)
+        && effects.Reminders.All(change => change.Cancel || change.Message.Length <= reminders.Find(change.Name)?.Message.Length);
+
+    static bool AddsNoMessageOrRow(TurnEffects effects) =>
+        effects.Messages.Count == 0 && effects.Rows.All(row => !row.HasValue || CollectionKeys.IsInfo(row.Key));
 }
