@@ -59,6 +59,7 @@ sealed class WorkflowCommands
             new WorkflowControlCommand(ctl, BatchAction.Retry, "Retried the failed operations.", (instance, _, ct) => instance.RetryAsync(ct))
                 .Build("runs the failed operations of failed instances again"),
             restart,
+            new WorkflowPurgeCommand(ctl).Root,
         };
     }
 

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
-using ActorCluster.Cli.Rendering;
 using ActorCluster.Client;
 using ActorCluster.Protocol;
 using ActorCluster.Web.Workflows;
@@ -16,35 +14,15 @@ namespace ActorCluster.Cli.Workflows;
 sealed class WorkflowControlCommand(
     ActorCtl ctl, BatchAction action, string done, Func<WorkflowInstance, ParseResult, CancellationToken, Task<string?>> change)
 {
-    readonly Argument<string> _name = new("name") { Description = "name of the workflow" };
-    readonly Argument<string?> _id = new("id") { Description = "ID of the instance; omit it to use a filter", Arity = ArgumentArity.ZeroOrOne };
-    readonly WorkflowFilterOptions _filter = new();
-    readonly Option<bool> _all = new("--all") { Description = $"all instances that are {string.Join(" or ", action.Statuses)}" };
-    readonly Option<bool> _dryRun = new("--dry-run") { Description = "only list the instances that the filter or --all selects" };
-    readonly Lock _printing = new();
+    readonly WorkflowSelection _selection = new(ctl, action);
 
-    public Command Build(string description, params Option[] options)
-    {
-        var command = ctl.Command(action.Name, description, RunAsync, [_name, _id, .. options, .. _filter.All, _all, _dryRun]);
-        command.Validators.Add(Validate);
-        return command;
-    }
-
-    void Validate(CommandResult result)
-    {
-        var hasId = result.GetResult(_id) is { Tokens.Count: > 0 };
-        var conditions = _filter.All.Select(result.GetResult).OfType<OptionResult>().ToList();
-        bool[] selections = [hasId, conditions.Count > 0, result.GetValue(_all)];
-        if (selections.Count(isGiven => isGiven) != 1) result.AddError("Specify either an ID, a filter such as --status, or --all.");
-        else if (hasId && result.GetValue(_dryRun)) result.AddError("--dry-run needs a filter or --all instead of an ID.");
-        else if (conditions.Find(condition => condition.Tokens is [{ Value: "" }]) is { } empty)
-            result.AddError($"{empty.Option.Name} is empty. Give it a value, or omit it.");
-    }
+    public Command Build(string description, params Option[] options) => _selection.Build(description, RunAsync, options);
 
     async Task<int> RunAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
-        if (parsed.GetValue(_id) is not { } id) return await ChangeManyAsync(client, parsed, ct);
-        if (await change(new(client.Grains, parsed.GetRequiredValue(_name), id), parsed, ct) is not { } problem) return ctl.Say(parsed, done);
+        if (parsed.GetValue(_selection.Id) is not { } id) return await ChangeManyAsync(client, parsed, ct);
+        var instance = new WorkflowInstance(client.Grains, parsed.GetRequiredValue(_selection.Name), id);
+        if (await change(instance, parsed, ct) is not { } problem) return ctl.Say(parsed, done);
         await ctl.Errors.WriteLineAsync(Printable.Of(problem));
         return ActorCtl.Failed;
     }
@@ -52,11 +30,11 @@ sealed class WorkflowControlCommand(
     /// <summary>Prints each result immediately, so that an interrupted run shows its progress.</summary>
     async Task<int> ChangeManyAsync(ActorClusterClient client, ParseResult parsed, CancellationToken ct)
     {
-        var name = parsed.GetRequiredValue(_name);
-        var ids = await SelectAsync(action.Select(client.ListGrains(WorkflowKinds.KindOf(name)), _filter.Read(parsed)), ct);
-        if (parsed.GetValue(_dryRun))
+        var name = parsed.GetRequiredValue(_selection.Name);
+        var ids = await SelectAsync(_selection.QueryOf(client, parsed), ct);
+        if (parsed.GetValue(_selection.DryRun))
         {
-            foreach (var id in ids) Print(parsed, new(id), id);
+            foreach (var id in ids) _selection.Print(parsed, id);
             await ctl.Errors.WriteLineAsync(Invariant($"The command would {action.Name} {ids.Count} instance(s). Nothing was changed."));
             return ActorCtl.Done;
         }
@@ -67,7 +45,7 @@ sealed class WorkflowControlCommand(
         {
             var problem = await TryChangeAsync(new(client.Grains, name, id), parsed, stopping);
             if (problem is not null) Interlocked.Increment(ref failed);
-            Print(parsed, problem is null ? new(id, Result: done) : new(id, Error: problem), $"{id}: {problem ?? done}");
+            _selection.Print(parsed, id, problem is null ? done : null, problem);
         });
         await ctl.Errors.WriteLineAsync(Invariant($"Selected {ids.Count} instance(s): {ids.Count - failed} succeeded, and {failed} failed."));
         return failed == 0 ? ActorCtl.Done : ActorCtl.Failed;
@@ -77,7 +55,7 @@ sealed class WorkflowControlCommand(
     static async Task<SortedSet<string>> SelectAsync(GrainQuery query, CancellationToken ct)
     {
         var ids = new SortedSet<string>(StringComparer.Ordinal);
-        await foreach (var grain in query.WithState().WithCancellation(ct))
+        await foreach (var grain in query.WithCancellation(ct))
         {
             if (WorkflowView.Of(grain).Exists) ids.Add(grain.Identity);
         }
@@ -96,13 +74,4 @@ sealed class WorkflowControlCommand(
             return $"{e.Error} ({(e.Outcome == OutcomeKind.Unknown ? "it may have been executed" : "it was not executed")}): {e.Message}";
         }
     }
-
-    void Print(ParseResult parsed, Report report, string text)
-    {
-        var isJson = ctl.IsJson(parsed);
-        var writer = isJson || report.Error is null ? ctl.Output : ctl.Errors;
-        lock (_printing) writer.WriteLine(Printable.Of(isJson ? JsonText.Of(report, indented: false) : text));
-    }
-
-    sealed record Report(string Id, string? Result = null, string? Error = null);
 }

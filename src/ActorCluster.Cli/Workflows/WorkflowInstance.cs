@@ -57,6 +57,13 @@ sealed class WorkflowInstance(GrainClient grains, string name, string id)
         return inspection.State is { Status: Status.NotStarted, Signals: 0 } ? throw Missing() : inspection;
     }
 
+    public async Task<InstanceState> ExistingStateAsync(CancellationToken ct) =>
+        await StateAsync(ct) is var state and not { Status: Status.NotStarted, Signals: 0 } ? state : throw Missing();
+
+    /// <summary>Deletes the instance if it still has the end that the caller has read, and returns whether it did.</summary>
+    public async Task<bool> PurgeAsync(string runId, int endPosition, CancellationToken ct) =>
+        (await grains.CallAsync<PurgeResult>(_kind, id, new PurgeWorkflow { RunId = runId, EndPosition = endPosition }, ct)).IsPurged;
+
     /// <summary>Returns why a signal may never be consumed, or null.</summary>
     public async Task<string?> WarningForSignalAsync(string signal, CancellationToken ct)
     {

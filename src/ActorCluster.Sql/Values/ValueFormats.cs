@@ -62,7 +62,7 @@ sealed class ValueFormats
     public bool Omits(string kind, Collection collection) => MayBeWorkflow(kind) && collection.Name switch
     {
         WorkflowJson.Journal => collection.Shape.IsProtobuf && !_hasPayloads,
-        "pending" or "signals" or "requests" or "updates" or "permits" or "checkpoints" => collection.Shape.IsProtobuf,
+        "pending" or "stopping" or "signals" or "requests" or "updates" or "permits" or "checkpoints" => collection.Shape.IsProtobuf,
         "finished" => true,
         _ => false,
     };

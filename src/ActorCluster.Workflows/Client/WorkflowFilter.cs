@@ -18,7 +18,12 @@ public sealed record WorkflowFilter
     /// <summary>Gets the time before which the instance has started.</summary>
     public DateTimeOffset? StartedBefore { get; init; }
 
-    internal IAsyncEnumerable<WorkflowInfo> Select(IGrainCaller grains, string name)
+    internal IAsyncEnumerable<WorkflowInfo> Select(IGrainCaller grains, string name) => QueryOf(grains, name)
+        .Where(found => !found.State.IsOnlyRemembered && (Version is null || found.State.Version == Version))
+        .Select(found => new WorkflowInfo(name, found.Identity, found.State));
+
+    /// <summary>Returns a query with all conditions, except for a version without a status.</summary>
+    internal GrainQuery<InstanceState> QueryOf(IGrainCaller grains, string name)
     {
         var query = grains.Query<InstanceState>(WorkflowType.KindOf(name));
         if (BusinessKey is { } key) query = query.Where(state => state.BusinessKey == key);
@@ -28,7 +33,6 @@ public sealed record WorkflowFilter
         if (Status is not null && Version is { } version) query = query.Where(state => state.Version == version);
         if (StartedFrom?.ToUnixTimeMilliseconds() is { } fromMs) query = query.Where(state => state.StartedMs >= fromMs);
         if (StartedBefore?.ToUnixTimeMilliseconds() is { } beforeMs) query = query.Where(state => state.StartedMs > 0 && state.StartedMs < beforeMs);
-        return query.Where(found => !found.State.IsOnlyRemembered && (Version is null || found.State.Version == Version))
-            .Select(found => new WorkflowInfo(name, found.Identity, found.State));
+        return query;
     }
 }

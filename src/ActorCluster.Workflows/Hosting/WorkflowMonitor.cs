@@ -21,6 +21,7 @@ sealed class WorkflowMonitor(WorkflowHost host, IGrainCaller grains, IHostApplic
     /// <summary>Creates each class once, so that a missing service fails the start instead of pausing instances.</summary>
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
+        host.Options.CheckNames(host.Names);
         await using var scope = host.Services.CreateAsyncScope();
         foreach (var workflow in host.Names.SelectMany(host.VersionsOf))
         {

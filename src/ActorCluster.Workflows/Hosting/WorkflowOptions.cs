@@ -8,8 +8,20 @@ public sealed class WorkflowOptions
 
     internal static readonly TimeSpan DefaultBlockingTime = TimeSpan.FromSeconds(5);
 
-    /// <summary>Gets or sets how long an instance and its ID are kept after it has ended. The default is 7 days.</summary>
+    static readonly TimeSpan ShortestRetention = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan LongestRetention = TimeSpan.FromDays(36_500);
+
+    /// <summary>
+    /// Gets or sets how long an instance and its ID are kept after it has ended. The default is 7 days. A change applies only to the instances that
+    /// end afterward.
+    /// </summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromDays(7);
+
+    /// <summary>
+    /// Gets the retention of individual workflows by their names, which replaces <see cref="Retention"/>. The application does not start if it hosts
+    /// no workflow with one of these names.
+    /// </summary>
+    public IDictionary<string, TimeSpan> RetentionByWorkflow { get; } = new Dictionary<string, TimeSpan>(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
     /// Gets or sets how long signals wait for their instance to start. For the same time after its retention, the ID of an instance that has waited
@@ -55,12 +67,22 @@ public sealed class WorkflowOptions
     /// <summary>Gets or sets the size of the history at which an instance pauses. The default is 32 MiB.</summary>
     public int MaxHistoryBytes { get; set; } = 32 * 1024 * 1024;
 
+    internal TimeSpan RetentionOf(string workflow) => RetentionByWorkflow.TryGetValue(workflow, out var own) ? own : Retention;
+
+    /// <summary>A misspelled name would silently leave a workflow with the default retention.</summary>
+    internal void CheckNames(IEnumerable<string> hosted)
+    {
+        if (RetentionByWorkflow.Keys.Except(hosted, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is not { } unknown) return;
+        throw new InvalidOperationException(
+            $"{nameof(RetentionByWorkflow)} names the workflow '{unknown}', which this application does not host; expected one of "
+            + $"{string.Join(", ", hosted)}. Correct the name, or remove it.");
+    }
+
     internal WorkflowOptions Checked()
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(Retention, TimeSpan.FromSeconds(1));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Retention, TimeSpan.FromDays(36_500));
-        ArgumentOutOfRangeException.ThrowIfLessThan(SignalRetention, TimeSpan.FromSeconds(1));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(SignalRetention, TimeSpan.FromDays(36_500));
+        CheckRetention(Retention, nameof(Retention));
+        CheckRetention(SignalRetention, nameof(SignalRetention));
+        foreach (var (workflow, retention) in RetentionByWorkflow) CheckRetention(retention, $"{nameof(RetentionByWorkflow)}[{workflow}]");
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxBlockingTime, TimeSpan.FromMilliseconds(100));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxBlockingTime, TimeSpan.FromDays(1));
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxRunners);
@@ -73,5 +95,11 @@ public sealed class WorkflowOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxHistoryEntries, 1_000_000);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MaxHistoryBytes);
         return this;
+    }
+
+    static void CheckRetention(TimeSpan retention, string option)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(retention, ShortestRetention, option);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(retention, LongestRetention, option);
     }
 }

@@ -24,7 +24,7 @@ sealed class InternalRequests(WorkflowGrain grain)
     public void Stop(StopOperations range)
     {
         CallingInstance();
-        grain.Journal.Stop(range);
+        grain.Journal.ContinueStopping(range);
         ForgetIfExpired();
     }
 

@@ -9,8 +9,16 @@ namespace ActorCluster.Workflows;
 /// <param name="grain">The instance.</param>
 /// <param name="entries">The entries, whose positions begin at 1.</param>
 /// <param name="pending">The first entry of each pending operation, by its ticket.</param>
-sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<string, Entry> pending)
+/// <param name="stopping">The ranges of pending operations that take further turns to stop, by their ends.</param>
+sealed class Journal(
+    WorkflowGrain grain, EntryStore entries, DurableDictionary<string, Entry> pending, DurableDictionary<string, StopOperations> stopping)
 {
+    /// <summary>
+    /// Gets whether deleting the instance could leave children running. A node of release 0.6.0 finishes a range without removing its mark, which
+    /// then counts only until the children have ended.
+    /// </summary>
+    public bool IsStoppingChildren => stopping.Count > 0 && pending.Any(row => row.Value.Child is not null);
+
     InstanceState State => grain.State;
 
     public Entry At(int position) => entries.After(position - 1, count: 1).First();
@@ -86,8 +94,13 @@ sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<
         Discards = discards,
     });
 
-    /// <summary>Stops as many children as fit into this turn, and sends itself the rest of the range.</summary>
-    public void Stop(StopOperations range)
+    public void ContinueStopping(StopOperations range)
+    {
+        if (Stop(range)) stopping.Remove(range.To);
+    }
+
+    /// <summary>Stops as many children as fit into this turn, and sends itself the rest of the range. Returns whether the range is done.</summary>
+    bool Stop(StopOperations range)
     {
         var found = pending.Range(range.From, range.To).Take(WorkflowLimits.BatchEntries + 1).ToList();
         foreach (var (key, scheduled) in found.Take(WorkflowLimits.BatchEntries))
@@ -96,7 +109,10 @@ sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<
             if (range.Discards) pending.Remove(key);
         }
 
-        if (found.Count > WorkflowLimits.BatchEntries) grain.SendTo(grain.Name, grain.Identity, new StopOperations(range) { From = found[^1].Key });
+        if (found.Count <= WorkflowLimits.BatchEntries) return true;
+        stopping[range.To] = range.Clone();
+        grain.SendTo(grain.Name, grain.Identity, new StopOperations(range) { From = found[^1].Key });
+        return false;
     }
 
     /// <summary>Removes everything that belongs to the current run.</summary>
@@ -118,7 +134,11 @@ sealed class Journal(WorkflowGrain grain, EntryStore entries, DurableDictionary<
     }
 
     /// <summary>Forgets the operations of an instance that has ended, whose children were stopped then.</summary>
-    public void ClearPending() => pending.Clear();
+    public void ClearPending()
+    {
+        pending.Clear();
+        stopping.Clear();
+    }
 
     void Open(Entry scheduled)
     {

@@ -39,7 +39,8 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
         Host = host;
         Name = name;
         Versions = host.VersionsOf(name);
-        Journal = new Journal(this, new EntryStore(this, GetList<Entry>("journal")), GetDictionary<string, Entry>("pending"));
+        var entries = new EntryStore(this, GetList<Entry>("journal"));
+        Journal = new Journal(this, entries, GetDictionary<string, Entry>("pending"), GetDictionary<string, StopOperations>("stopping"));
         Lifecycle = new Lifecycle(this);
         Inbox = new SignalInbox(this, GetDictionary<string, SignalWorkflow>("signals"));
         Updates = new UpdateStore(
@@ -51,6 +52,7 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
         var requests = new InstanceRequests(this);
         var messages = new InternalRequests(this);
         var reads = new InstanceReads(this);
+        var removal = new Removal(this);
         On<StartWorkflow>(start => requests.Start(start, Versions[^1].Type, isSerialized: false));
         On<StartWithOptions>(start => requests.Start(start, Versions[^1].Type, isSerialized: false));
         On<SignalWorkflow>(requests.Signal);
@@ -70,8 +72,9 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
         On<StopOperations>(messages.Stop);
         On<GrantPermit>(messages.Grant);
         On<ReportAttempt>(messages.Report);
-        On<ExpireWorkflow>(_ => Expire());
-        On<ForgetWorkflow>(_ => Forget());
+        On<PurgeWorkflow>(removal.Purge);
+        On<ExpireWorkflow>(_ => removal.Expire());
+        On<ForgetWorkflow>(_ => removal.Forget());
         OnRead<DescribeWorkflow>(reads.DescribeAsync);
         OnRead<ReadHistory>(reads.ReadHistory);
         OnRead<ReadUpdate>(reads.ReadUpdateAsync);
@@ -108,6 +111,8 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     public AttemptClaims Claims { get; } = new();
 
     public string RunnerEpoch => field ??= $"{Epoch}{RecordsStepsFirst}";
+
+    public bool HasReminder => Reminders.Count > 0;
 
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
@@ -171,9 +176,10 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
     public void WakeAt(DateTimeOffset time) =>
         RemindAt(ReminderName, time, self => self.CallAsync(WorkflowMethods.Wake(State.Version), Kind, Identity, new Empty()));
 
+    /// <summary>The time is stored with the end, so a later change of the options does not apply to this instance.</summary>
     public void ScheduleExpiry()
     {
-        Remind(ReminderName, Host.Options.Retention, new ExpireWorkflow());
+        Remind(ReminderName, Host.Options.RetentionOf(Name), new ExpireWorkflow());
         StartTimer(Linger, Timeout.InfiniteTimeSpan, () =>
         {
             if (State.HasEnded) DeactivateOnIdle();
@@ -227,29 +233,6 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
         if (State.Status == Status.Paused) Lifecycle.ResumeIfCodeChanged();
         else Wake();
         return new Empty();
-    }
-
-    /// <summary>Only the reminder's own turn has no reminder, so a caller cannot end the retention early.</summary>
-    void Expire()
-    {
-        if (!State.HasEnded || Reminders.Count > 0) throw new GrainRefusedException("the workflow's retention has not expired");
-        if (!State.UsesSignals)
-        {
-            DeleteState();
-            return;
-        }
-
-        Lifecycle.Reset();
-        Journal.ClearPending();
-        State.HasExpired = true;
-        ScheduleForgetting();
-    }
-
-    void Forget()
-    {
-        if (State.Status != Status.NotStarted || Reminders.Count > 0) throw new GrainRefusedException("the workflow's retention has not expired");
-        if (State.Signals is > 0 and var signals) Host.Telemetry.ReportUnconsumed(Name, Identity, signals);
-        DeleteState();
     }
 }
 

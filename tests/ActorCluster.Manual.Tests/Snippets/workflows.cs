@@ -2,6 +2,7 @@
 using System.IO;
 using ActorCluster;
 using ActorCluster.Grains;
+using Microsoft.Extensions.DependencyInjection;
 
 /*record Purchase*/
 
@@ -41,6 +42,11 @@ static class Callers
     static async Task<string> RaceAsync(WorkflowContext flow)
     {
         /*var approval*/
+    }
+
+    static void Configure(IServiceCollection services)
+    {
+        /*RetentionByWorkflow*/
     }
 
     static async Task TestAsync()
