@@ -79,6 +79,8 @@ scaleDown:
 # Further node settings by name (docs/reference/settings.md).
 settings:
   GracePeriod: 10m   # moving a pod and its volume off a failed machine takes minutes
+  # Grains can then fill the volume, instead of about a quarter of memoryGiB. An application's image must reference ActorCluster.RocksDb.
+  # GrainsOn: disk
 
 # Further variables and volumes of the container, in Kubernetes' format.
 env: []

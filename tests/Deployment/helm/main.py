@@ -13,6 +13,7 @@ from application_nodes import check_application_nodes, check_earlier_values
 from autoscaling import check_autoscaling
 from commands import run
 from control_plane import ControlPlane
+from defaults import check_documented_installations, check_unchanged_values
 from pod_runner import PodRunner
 from rollout import check_rollout
 from scale_to_zero import check_scale_to_zero
@@ -47,6 +48,8 @@ checks_all = not sys.argv[2:]
 os.environ |= {"no_proxy": "*", "NO_PROXY": "*"}
 os.environ |= {name: str(work / "home") for name in ("HELM_CACHE_HOME", "HELM_CONFIG_HOME", "HELM_DATA_HOME", "KUBECACHEDIR")}
 
+check_unchanged_values(work / "released")
+check_documented_installations()
 with kubernetes(work / "unlabeled", labels_pods=False) as (plane, runner):
     check_values()
     check_manifest()

@@ -9,16 +9,17 @@ from commands import passed, run
 from containers import ENTRY_POINTS, address_of
 from release import Release
 
-REFERENCES = """<ProjectReference Include="{src}/ActorCluster.Server/ActorCluster.Server.csproj" />
-    <ProjectReference Include="{src}/ActorCluster.Generator/ActorCluster.Generator.csproj" OutputItemType="Analyzer"
-                      ReferenceOutputAssembly="false" />"""
+GENERATOR = """<ProjectReference Include="{src}/ActorCluster.Generator/ActorCluster.Generator.csproj" OutputItemType="Analyzer"
+                      ReferenceOutputAssembly="false" /></ItemGroup>"""
 
 
 def build(folder):
     """Builds the template's sources against this repository's projects instead of its packages."""
     shutil.copytree("src/ActorCluster.Templates/content/ClusterApp.1", folder)
     project = folder / "ClusterApp.1.csproj"
-    project.write_text(re.sub(r"<PackageReference .*/>", REFERENCES.format(src=Path("src").resolve()), project.read_text()))
+    src = Path("src").resolve()
+    text = re.sub(r'<PackageReference Include="(.*?)".*/>', rf'<ProjectReference Include="{src}/\1/\1.csproj" />', project.read_text())
+    project.write_text(text.replace("</ItemGroup>", GENERATOR.format(src=src)))
     run("dotnet", "build", "-c", "Release", "--no-dependencies", project)
     return folder / "bin/Release/net10.0/ClusterApp.1.dll"
 
@@ -35,7 +36,7 @@ def check_template(plane):
     ENTRY_POINTS["app"] = build(plane.folder / "template")
     release = Release(plane, "app", "template")
     run(*release.install_command("image.repository=app", "image.tag=1.0.0", "scaleDown.image=actorcluster:1.0.0", "zones.source=none",
-                                 "settings.Partitions=2", "http.readinessPath=/health/ready"))
+                                 "settings.Partitions=2", "settings.GrainsOn=disk", "http.readinessPath=/health/ready"))
     release.wait_until_ready(3)
     assert request("app-0", "/carts/alice/book?count=2", b"") == "2"
     assert request("app-1", "/carts/alice") == '{"book":2}'
