@@ -89,6 +89,7 @@ public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvid
         });
         foreach (var add in _services) add(services);
         _server = builder.Build();
+        _server.Use((http, next) => links.Connections.FilterAsync(http, next, links));
         if (Origins is { } origins)
         {
             _server.Use((http, next) =>
@@ -112,7 +113,7 @@ public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvid
     {
         kestrel.AddServerHeader = false;
         var limits = kestrel.Limits;
-        limits.MaxConcurrentConnections = options.MaxCallers;
+        limits.MaxConcurrentConnections = (long)options.MaxCallers + ConnectionLimit.MaxMembers;
         limits.KeepAliveTimeout = options.SilentCaller;
         // Streams between nodes last as long as the nodes and may be idle.
         limits.MaxRequestBodySize = null;
@@ -126,6 +127,7 @@ public sealed class ClusterPort(NodeLinks links, LinkOptions options, TimeProvid
         kestrel.Listen(new HandedOverEndPoint(), listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
+            listen.Use(next => connection => links.Connections.ServeAsync(connection, next));
             var direct = listen.ApplicationServices.GetRequiredService<DirectListener>();
             if (options.IsDirect) listen.Use(http => connection => direct.AcceptAsync(connection, http));
         });

@@ -48,7 +48,7 @@ public sealed record LinkOptions
     /// <summary>The flow-control window of one stream in each direction, in bytes.</summary>
     public int WindowBytes { get; init; } = 2 * 1024 * 1024;
 
-    /// <summary>The maximum number of inbound connections to the cluster port.</summary>
+    /// <summary>The maximum number of connections of clients and application nodes to the cluster port. Members have their own.</summary>
     public int MaxCallers { get; init; } = 4096;
 
     /// <summary>How long an inbound connection to the cluster port may go without a request before it is closed.</summary>

@@ -31,6 +31,7 @@ public sealed class NodeLinks : IAsyncDisposable
         _caller = new LinkCaller(options, () => _greeting, time);
         Deadlines = new DeadlineTokens(time);
         Reversed = new ReversedLinks(options);
+        Connections = new ConnectionLimit(options, Dialer.NetworkTime);
         _idle = time.CreateTimer(static links => ((NodeLinks)links!).CloseIdle(), this, options.Idle, options.Idle / 2);
     }
 
@@ -60,6 +61,9 @@ public sealed class NodeLinks : IAsyncDisposable
 
     /// <summary>Gets or sets the function that returns what is wrong with an application node's response to a request, or null.</summary>
     internal Func<LinkMessage, LinkMessage, string?> CheckResponse { get; set; } = static (_, _) => null;
+
+    /// <summary>Gets the count of the inbound connections.</summary>
+    internal ConnectionLimit Connections { get; }
 
     internal int Reviews => Volatile.Read(ref _reviews);
 

@@ -97,7 +97,13 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
         var http = context.GetHttpContext();
         var credential = greeting.Token.Length > 0 ? Credential.Of(greeting.Token) : Credential.OfHeader(http.Request.Headers.Authorization);
         var peer = Introduction.PeerOf(http, greeting.Address, greeting.SystemId, credential).With(greeting);
-        if (links.Refusal(peer) is not { } reason) return peer;
+        if (links.Refusal(peer) is not { } reason)
+        {
+            return links.Connections.Admit(http.Features.Get<ConnectionLimit.Slot>(), peer.IsNode) is { } full
+                ? throw new RpcException(new Status(StatusCode.Unavailable, full))
+                : peer;
+        }
+
         LogRefused(peer, reason);
         throw new RpcException(new Status(StatusCode.PermissionDenied, reason));
     }

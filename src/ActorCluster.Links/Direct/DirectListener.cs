@@ -49,6 +49,7 @@ sealed partial class DirectListener(NodeService service, NodeLinks links, LinkOp
             Credential = greeting.Token.Length > 0 ? Credential.Of(greeting.Token) : default,
         }.With(greeting);
         if (links.Refusal(peer) is not null) return;
+        if (links.Connections.Admit(connection.Features.Get<ConnectionLimit.Slot>(), peer.IsNode) is not null) return;
         await output.WriteAsync(FrameStream.Preface, handshake).ConfigureAwait(false);
         await service.ServeAsync(peer, reviews, frames, frames, CancellationToken.None, stopping).ConfigureAwait(false);
     }
