@@ -112,6 +112,7 @@ public sealed class ActorCtl
         {
             health.Status,
             health.Doctor,
+            new SpaceCommand(this).Root,
             Command("members", "lists members with their state, incarnation and evidence", MembersAsync),
             Command("groups", "lists a node's Raft groups: role, term, leader, log", GroupsAsync),
             new PartitionCommands(output, _json, Command, PartitionsAsync).Root,

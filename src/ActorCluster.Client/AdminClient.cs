@@ -6,6 +6,7 @@ using ActorCluster.Client.Routing;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Deployments;
 using Google.Protobuf;
+using ActorCluster.Protocol.Space;
 using Proto;
 
 namespace ActorCluster.Client;
@@ -49,6 +50,13 @@ public sealed class AdminClient
     /// <exception cref="NotExecutedException">The node did not respond in time. Nodes of release 0.2.0 do not support this request.</exception>
     public Task<DeploymentReport> DeploymentAsync(string? address = null, CancellationToken ct = default) =>
         AskAsync<DeploymentReport>(new GetDeployment(), ct, address);
+
+    /// <summary>
+    /// Returns what uses a node's memory and disk, by purpose and grain kind, and when they will be full. The node at <paramref name="address"/>
+    /// responds, or any node if it is null. The request wakes the node's idle partitions. With tokens, it requires a reader without limits.
+    /// </summary>
+    /// <exception cref="NotExecutedException">The node did not respond in time. Nodes of release 0.6.0 do not support this request.</exception>
+    public Task<SpaceReport> SpaceAsync(string? address = null, CancellationToken ct = default) => AskAsync<SpaceReport>(new GetSpace(), ct, address);
 
     /// <summary>
     /// Removes an application whose application nodes will not return. Calls of its kinds then fail immediately instead of waiting for a node. Its

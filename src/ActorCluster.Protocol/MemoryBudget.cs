@@ -30,7 +30,10 @@ public sealed class MemoryBudget
         Activations = Math.Max(shared / 4, LeastShare);
         Backlogs = Math.Max(shared / 8, LeastShare);
         Streams = Math.Max(shared / 16, LeastShare);
-        State = new("the stored state of its partitions", Math.Max(shared * 2 / 5, LeastShare)) { Remedy = "add memory or nodes, or delete data" };
+        State = new("the stored state of its partitions", Math.Max(shared * 2 / 5, LeastShare))
+        {
+            Remedy = "set GrainsOn and KeysOn to disk, add memory or nodes, or delete data",
+        };
     }
 
     /// <summary>Creates the budget of this process, which respects its container and heap limits.</summary>

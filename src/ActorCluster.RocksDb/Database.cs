@@ -118,7 +118,7 @@ sealed class Database : SafeHandle
     }
 
     /// <summary>Estimates the size of a key range in the table files (https://github.com/facebook/rocksdb/wiki/Approximate-Size).</summary>
-    long BytesBetween(byte[] from, byte[] to)
+    public long BytesBetween(byte[] from, byte[] to)
     {
         var words = new nint[4];
         var size = new long[1];

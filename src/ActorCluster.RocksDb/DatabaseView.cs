@@ -42,6 +42,10 @@ sealed class DatabaseView : SafeHandle
     public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards, bool fillsCache) =>
         _dead.Read(from, to, backwards, version: 0, (first, end) => Steps(first, end, backwards, fillsCache));
 
+    /// <summary>Estimates the size of a key range in the database's current files. No stored key begins with eight bytes of 0xff.</summary>
+    public long Estimate(byte[] from, byte[]? to) =>
+        _database.BytesBetween(from.Length > 0 ? from : [0], to ?? [.. Enumerable.Repeat(byte.MaxValue, 8)]);
+
     protected override bool ReleaseHandle()
     {
         Native.Instance.rocksdb_release_snapshot(_database.Db.Handle, handle);

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Keyspace.Rows;
+using ActorCluster.Keyspace.Space;
 using Google.Protobuf;
 
 namespace ActorCluster.DiskStore;
@@ -31,6 +32,14 @@ class LayeredView : IRowView
     {
         foreach (var row in _layers.Read(from, to, backwards)) yield return row;
         GC.KeepAlive(this);
+    }
+
+    public Footprint Estimate(byte[] from, byte[]? to)
+    {
+        var memory = _layers.InMemory.Sum(layer => MemoryRowStore.Estimate(layer.Written, from, to));
+        var disk = _layers.Files?.Estimate(from, to) ?? 0;
+        GC.KeepAlive(this);
+        return new Footprint(memory, disk);
     }
 
     public void Dispose()

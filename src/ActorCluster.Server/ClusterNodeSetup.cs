@@ -2,7 +2,9 @@ using ActorCluster.Features;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Links;
+using ActorCluster.Protocol;
 using ActorCluster.Raft.Storage;
+using ActorCluster.Space;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Proto;
@@ -38,6 +40,12 @@ public sealed record ClusterNodeSetup
 
     /// <summary>Gets a function that adjusts the options of the connections to other nodes.</summary>
     internal Func<LinkOptions, LinkOptions> ConfigureLinks { get; init; } = static options => options;
+
+    /// <summary>Gets the node's memory budget, or null for that of the process.</summary>
+    internal MemoryBudget? Memory { get; init; }
+
+    /// <summary>Gets the function that returns the free space of the volume with a directory, or null if that is unknown.</summary>
+    internal Func<string, long?> FreeDiskBytes { get; init; } = SpaceMonitor.FreeBytesAt;
 
     /// <summary>Gets the name and the version that the node advertises.</summary>
     internal ApplicationLabel Application { get; init; } = ApplicationLabel.None;

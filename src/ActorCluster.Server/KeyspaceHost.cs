@@ -6,6 +6,7 @@ using ActorCluster.Grains.Features.Deliveries;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Keyspace.Merging;
+using ActorCluster.Keyspace.Space;
 using ActorCluster.Links;
 using ActorCluster.Membership;
 using ActorCluster.Membership.Actors;
@@ -13,9 +14,11 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Protocol.Membership;
+using ActorCluster.Protocol.Space;
 using ActorCluster.Raft;
 using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
+using ActorCluster.Space;
 using ActorCluster.Tables.Calls;
 using ActorCluster.TableStore.Actors;
 using Proto;
@@ -51,7 +54,10 @@ sealed class KeyspaceHost(
         Builds = builds,
     };
 
+    readonly SpaceBook _spaceBook = new();
+
     MemoryWatch? _memory;
+    SpaceMonitor? _space;
     ActorSystem? _system;
     PID? _chores;
     PID? _placement;
@@ -134,6 +140,29 @@ sealed class KeyspaceHost(
         member.Links.Handlers.Take(settled, (_, message) => system.Root.Send(placement, message.ReplicasSettled));
         member.Links.Handlers.Take(LinkMessage.ContentOneofCase.PartitionLoads, (_, message) => system.Root.Send(placement, message.PartitionLoads));
         member.Links.Handlers.Answer(LinkMessage.ContentOneofCase.AskLoads, (_, question) => AskLoadsAsync(system, placement, question));
+        member.Links.Handlers.Take(LinkMessage.ContentOneofCase.NodeSpace, (_, message) => system.Root.Send(placement, message.NodeSpace));
+        WatchSpace();
+    }
+
+    /// <summary>Reports what uses this node's memory and disk.</summary>
+    public async Task<SpaceReport> ReportSpaceAsync()
+    {
+        var log = new Footprint(options.Memory.Logs.Used, member.LogBytes);
+        var report = await SpaceUsage.MeasureAsync(State.Replicas, log, member.Links.Deadlines.After(options.RequestTimeout));
+        (report.Node, report.Memory, report.Disk) = (name, _space!.Own.Memory, _space.Own.Disk);
+        return report;
+    }
+
+    void WatchSpace()
+    {
+        _space = new SpaceMonitor(
+            name, State, member.Links, options, rows, () => dataDirectory is null ? null : setup.FreeDiskBytes(dataDirectory), setup.Time);
+        var splits = new SplitConditions(
+            () => State.Replicas.Where(r => r.Group.Status.Role == RaftRole.Leader).Select(r => (r.Partition.Id, r.StateBytes)), options);
+        member.Warnings!.Watch(_space.DiskNearlyFull, splits.Large, splits.Ending(() => State.Map?.Partitions.Count ?? 0));
+        member.Warnings.Watch(_spaceBook.Conditions);
+        member.Warnings.Watch(RowConditions.Many(() => State.Replicas.Sum(replica => replica.ResidentRows)));
+        member.Warnings.Watch(new NodeCondition("connections_nearly_full", member.Links.Connections.Check));
     }
 
     async ValueTask<LinkMessage> AskLoadsAsync(ActorSystem system, PID placement, LinkMessage question)
@@ -152,6 +181,7 @@ sealed class KeyspaceHost(
     public async Task StopAsync()
     {
         _memory?.Dispose();
+        _space?.Dispose();
         _transactions?.Dispose();
         _splits?.Dispose();
         _loads?.Dispose();
@@ -168,11 +198,12 @@ sealed class KeyspaceHost(
         () => member.Membership.Current,
         () => member.Membership.Coordinator?.Status is { Role: RaftRole.Leader, LeaderReady: true },
         (command, ct) => member.Membership.ProposeAsync(PartitionMapPart.PartName, command, ct),
-        new PlacementOptions(),
+        new PlacementOptions { GrowsWithNodes = true },
         options.PlacementInterval,
         setup.Time)
     {
         Merges = options.Merges.IdleMs > 0 ? new MergePolicy(options.Merges, options.Merges.MostBytes(options.Splits)) : null,
+        Space = _spaceBook,
     };
 
     /// <summary>Sends the report to every possible leader of the coordinator group. Only the actual leader acts on it.</summary>

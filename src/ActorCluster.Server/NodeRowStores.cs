@@ -67,6 +67,9 @@ sealed partial class NodeRowStores : IDisposable
     /// <summary>Gets the maximum bytes of rows that may wait in memory until a snapshot flushes them to files.</summary>
     public long MostRecentBytes { get; }
 
+    /// <summary>Gets which data the node serves from disk.</summary>
+    public (bool Grains, bool Keys, bool Tables) OnDisk => (_grainsOnDisk, _keysOnDisk, _tablesOnDisk);
+
     /// <summary>Gets the warning that rows stay in memory because RocksDB is not available.</summary>
     public NodeCondition LibraryMissing => new("native_library_missing", _ => _libraryWarning);
 

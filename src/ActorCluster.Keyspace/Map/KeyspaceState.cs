@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Calls;
+using ActorCluster.Keyspace.Space;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Membership;
@@ -44,6 +45,9 @@ public sealed class KeyspaceState(NodeUid self) : ILeaders
 
     /// <summary>Gets the table items that grain transactions have reserved on this node.</summary>
     internal ItemReservations Reservations { get; } = new();
+
+    /// <summary>Gets the nodes whose full memory makes this node reject writes.</summary>
+    internal FullFollowers FullFollowers { get; } = new();
 
     /// <summary>Occurs when this node learns a new capability level of the cluster. Its handlers must not block.</summary>
     internal event Action? CapabilityChanged;

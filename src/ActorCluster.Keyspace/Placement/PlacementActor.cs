@@ -1,8 +1,10 @@
 using ActorCluster.Keyspace.Loads;
 using ActorCluster.Keyspace.Merging;
+using ActorCluster.Keyspace.Space;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Membership;
+using ActorCluster.Protocol.Space;
 using Google.Protobuf;
 using Proto;
 
@@ -22,6 +24,9 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
     /// </summary>
     const int PatientLooks = 30;
 
+    /// <summary>How many checks pass between two assessments of the spare capacity, which simulate the loss of each node.</summary>
+    const int LooksPerAssessment = 5;
+
     static readonly TimeSpan ProposalDeadline = TimeSpan.FromSeconds(5);
 
     readonly PlacementPolicy _policy = new(services.Options);
@@ -32,6 +37,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
     (MembershipSnapshot? Members, long Loads, bool MayEvenOut) _leftAlone;
     (PartitionMap Map, PartitionMapView View)? _viewed;
     int _looks;
+    uint _plans;
     ITimer? _timer;
     bool _proposing;
 
@@ -55,6 +61,9 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         /// <summary>Gets the policy that selects partitions to merge, or null if automatic merges are disabled.</summary>
         public MergePolicy? Merges { get; init; }
 
+        /// <summary>Gets the members' reports of their space, or null to place replicas regardless of their size.</summary>
+        internal SpaceBook? Space { get; init; }
+
         internal long NowMs => (long)Time.GetElapsedTime(_startedAt).TotalMilliseconds;
     }
 
@@ -75,6 +84,9 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
                 break;
             case PartitionLoads told:
                 if (services.Members().Partitions is { } known) _loads.Take(told, ViewOf(known));
+                break;
+            case NodeSpace report:
+                services.Space?.Record(report);
                 break;
             case AskLoads:
                 context.Respond(new PartitionLoads { Partitions = { _loads.Loads.Values } });
@@ -100,6 +112,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         {
             _looks = 0;
             services.Merges?.Forget();
+            services.Space?.ClearWarnings();
             return;
         }
 
@@ -107,6 +120,7 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
         var members = services.Members();
         if (members.Partitions is not { } known) return;
         var map = ViewOf(known);
+        if (_plans++ % LooksPerAssessment == 0) services.Space?.Assess(map, members, Staying(members), services.NowMs);
         // Leaders that run an earlier version do not report their load.
         var isMeasured = members.Capability >= Capabilities.Tables;
         var mayEvenOut = !isMeasured || ++_looks > PatientLooks || _loads.HasAllOf(map);
@@ -119,19 +133,25 @@ public sealed class PlacementActor(PlacementActor.Services services) : IActor
     /// <summary>Runs the policy. It is a pure function, so it is not run again on inputs that produced no plan.</summary>
     PartitionMap? PlanFor(MembershipSnapshot members, PartitionMapView map, bool isMeasured, bool mayEvenOut)
     {
-        var version = _loads.Version + _earlier.Version;
+        // Space that becomes free is noticed with the next sample of the loads.
+        var version = _loads.Version + _earlier.Version + (services.Space?.Version ?? 0);
         if (ReferenceEquals(_leftAlone.Members, members) && (_leftAlone.Loads, _leftAlone.MayEvenOut) == (version, mayEvenOut)) return null;
-        var staying = members.Members.Values.Where(m => m.CommittedState is MemberState.Up or MemberState.Joining).ToList();
+        var staying = Staying(members);
 
         // A diskless member gets replicas only if there are too few others.
         var hasEnoughDisks = staying.Count(m => !m.Node.IsDiskless) >= map.ReplicationFactor;
         var standing = staying.ToDictionary(m => m.Uid, m => CanStore(m) && !(hasEnoughDisks && m.Node.IsDiskless));
         var leaving = members.Members.Values.Where(m => m.CommittedState == MemberState.Leaving).Select(m => m.Uid).ToHashSet();
         var zones = members.Members.Values.ToDictionary(m => m.Uid, m => m.Node.Zone);
-        var plan = _earlier.Confirm(_loads.Loads, loads => _policy.Plan(map, standing, leaving, zones, isMeasured ? loads : null, mayEvenOut));
+        var space = services.Space?.Read(map, members, services.NowMs);
+        var plan = _earlier.Confirm(
+            _loads.Loads, loads => _policy.PlanWithin(space, map, standing, leaving, zones, isMeasured ? loads : null, mayEvenOut));
         if (plan is null) _leftAlone = (members, version, mayEvenOut);
         return plan;
     }
+
+    static List<Member> Staying(MembershipSnapshot members) =>
+        [.. members.Members.Values.Where(m => m.CommittedState is MemberState.Up or MemberState.Joining)];
 
     static bool CanStore(Member member) =>
         member is { State: MemberState.Up, Impairment: not (Impairment.DiskFull or Impairment.LogStalled) };

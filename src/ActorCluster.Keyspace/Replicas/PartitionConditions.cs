@@ -30,7 +30,8 @@ public static class PartitionConditions
         var (used, limit) = (state.Used, state.Limit);
         if (!IsFull(used, limit, isWarning)) return null;
         return Text(
-            $"the node's partitions hold {used / MiB} MiB and its memory allows {limit / MiB} MiB; above the limit it accepts only deletions");
+            $"the node's partitions hold {used / MiB} MiB and its memory allows {limit / MiB} MiB; above the limit it accepts only deletions")
+            + ", unless GrainsOn and KeysOn are set to disk";
     });
 
     /// <summary>Creates the condition that the stored state has reached 80% of a limit, while there is still time to add capacity.</summary>

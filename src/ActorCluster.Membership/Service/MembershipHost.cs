@@ -60,6 +60,9 @@ public sealed partial class MembershipHost(string name, IFileSystem files, strin
     /// <summary>Gets how long a sync of the log takes (<see cref="TimedLog.SyncTime"/>). Available after <see cref="OpenLog"/>.</summary>
     public TimeSpan SyncTime => _log!.SyncTime;
 
+    /// <summary>Gets the size of the log's files. Available after <see cref="OpenLog"/>.</summary>
+    internal long LogBytes => _log!.SizeBytes;
+
     /// <summary>Gets the cluster port, for use in the remote's configuration. Available after <see cref="OpenPort"/>.</summary>
     public ClusterPort Port { get; private set; } = null!;
 

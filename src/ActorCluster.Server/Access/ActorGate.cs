@@ -35,6 +35,7 @@ sealed class ActorGate(AccessGuard? guard, IReadOnlyCollection<Credential> secre
         [Subscribe.Descriptor.FullName] = AccessRight.Look,
         [Unsubscribe.Descriptor.FullName] = AccessRight.Look,
         [GetDeployment.Descriptor.FullName] = new(AccessRole.Reader, AccessScope.Everything),
+        [Protocol.Space.GetSpace.Descriptor.FullName] = new(AccessRole.Reader, AccessScope.Everything),
         [Where.Descriptor.FullName] = new(AccessRole.Reader, AccessScope.Everything),
     };
 

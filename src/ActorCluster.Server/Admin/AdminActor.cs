@@ -7,6 +7,7 @@ using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Space;
 using Proto;
 using Failure = ActorCluster.Protocol.Failure;
 
@@ -51,6 +52,9 @@ sealed partial class AdminActor(
     /// <summary>Gets the function that reports which node runs what.</summary>
     public Func<CancellationToken, Task<DeploymentReport>> Deployment { get; init; } = static _ => Task.FromResult(new DeploymentReport());
 
+    /// <summary>Gets the function that reports what uses the node's memory and disk.</summary>
+    public Func<Task<SpaceReport>> Space { get; init; } = static () => Task.FromResult(new SpaceReport());
+
     /// <summary>Gets the function that returns whether a subscriber may still be notified.</summary>
     public Func<PID, bool> MayNotify { get; init; } = static _ => true;
 
@@ -70,6 +74,7 @@ sealed partial class AdminActor(
         GetMembers => Answer(context, AdminReports.Members(picture())),
         GetNodeVitals => Answer(context, Vitals()),
         GetDeployment => RespondLater(context, Deployment),
+        GetSpace => RespondLater(context, _ => Space()),
         GetGroups => Answer(context, AdminReports.Groups(picture())),
         GetPartitions { WithLoads: true } => RespondLater(context, async _ => AdminReports.Partitions(picture()).With(await loads())),
         GetPartitions => Answer(context, AdminReports.Partitions(picture())),

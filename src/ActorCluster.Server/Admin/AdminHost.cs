@@ -7,6 +7,7 @@ using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Space;
 using ActorCluster.Web.Dashboard;
 using ActorCluster.Web.Dashboard.Figures;
 using Proto;
@@ -35,6 +36,9 @@ sealed class AdminHost(
     public required Func<CancellationToken, Task<PartitionTimeReset>> ResetTime { get; init; }
 
     public required Grains.Features.Applications.ApplicationService Applications { get; init; }
+
+    /// <inheritdoc cref="AdminActor.Space"/>
+    public Func<Task<SpaceReport>> Space { get; init; } = null!;
 
     public BackupMonitor? Backups { get; init; }
 
@@ -122,6 +126,7 @@ sealed class AdminHost(
             Vitals = () => new(NodeReports.Vitals(name, member, Groups(), Tls(), time)) { ClusterWarnings = { ClusterWarnings } },
             Deployment = Deployment,
             ResetTime = ResetTime,
+            Space = Space,
             RemoveApplication = RemoveApplicationAsync,
             MayNotify = subscriber => gate.MayNotify(subscriber, system.Address),
         });

@@ -23,7 +23,7 @@ sealed class DeliveryWarnings : IDisposable
     [
         "dead_letters", "dead_letter_queue_full", "awaiting_deployment", "deliveries_delayed", "time_zone_missing", "restore_unfinished",
         "unserved_grains", "topic_keys_parked", "topic_nearly_full", "grain_crashes", "deliveries_held", "restore_abandoned",
-        "application_crashes",
+        "application_crashes", "replicas_unplaced", "no_spare_capacity",
     ];
 
     readonly MembershipHost _member;

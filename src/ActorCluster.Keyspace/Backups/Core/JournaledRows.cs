@@ -13,6 +13,8 @@ sealed class JournaledRows(IRowStore rows, ChangeJournal journal, Func<byte, boo
 {
     public long Bytes => rows.Bytes;
 
+    public int ResidentRows => rows.ResidentRows;
+
     public bool TakesFiles => rows.TakesFiles;
 
     public void Set(byte[] key, ByteString value)
@@ -53,6 +55,8 @@ sealed class JournaledRows(IRowStore rows, ChangeJournal journal, Func<byte, boo
 
     sealed class Load(IRowLoad load, Func<IRowStore, IRowStore> wrap) : IRowLoad
     {
+        public long ResidentBytes => load.ResidentBytes;
+
         public void Add(byte[] key, ByteString value) => load.Add(key, value);
 
         public void AddFiles(string directory) => load.AddFiles(directory);

@@ -11,6 +11,9 @@ sealed class KeyLoad(KvStore like) : IDisposable
     readonly IRowLoad? _rows = like.Rows?.BeginLoad();
     readonly KvStore _inMemory = new();
 
+    /// <summary>Gets the memory that the loaded keys will keep using, in bytes.</summary>
+    public long ResidentBytes => _rows?.ResidentBytes ?? _inMemory.Bytes;
+
     public void Add(string key, in KvEntry entry)
     {
         if (_rows is null)

@@ -273,6 +273,44 @@ public class OrderedStore<TKey, TValue, TOrder>
             return Downwards(leaf, leaf.Count - 1, path);
         }
 
+        /// <summary>Estimates the total weight of a key range from a sample of its leaves. The result is exact for a small range.</summary>
+        /// <param name="from">The inclusive lower bound.</param>
+        /// <param name="to">The exclusive upper bound, or null if there is none.</param>
+        /// <param name="weigh">Returns the weight of an entry.</param>
+        internal long EstimateSum(TKey from, TKey? to, Func<TKey, TValue, long> weigh)
+        {
+            const int sampledLeaves = 64;
+            return Sum(_root, hasFrom: true, hasTo: to is not null, sampledLeaves);
+
+            long Sum(Node node, bool hasFrom, bool hasTo, int leaves)
+            {
+                var sum = 0L;
+                if (node is Leaf leaf)
+                {
+                    for (var i = 0; i < leaf.Count; i++)
+                    {
+                        var key = leaf.Keys[i];
+                        if ((!hasFrom || TOrder.Compare(key, from) >= 0) && (!hasTo || TOrder.Compare(key, to!) < 0))
+                            sum += weigh(key, leaf.Values[i]);
+                    }
+
+                    return sum;
+                }
+
+                // The children at the bounds are only partly within the range, so they cannot stand for others.
+                var inner = (Inner)node;
+                var (first, last) = (hasFrom ? inner.ChildOf(from) : 0, hasTo ? inner.ChildOf(to!) : inner.Count - 1);
+                if (first >= last) return Sum(inner.Children[first], hasFrom, hasTo, leaves);
+                if (hasFrom) sum += Sum(inner.Children[first++], hasFrom: true, hasTo: false, leaves);
+                if (hasTo) sum += Sum(inner.Children[last--], hasFrom: false, hasTo: true, leaves);
+                var count = last - first + 1;
+                var (sampled, sample) = (Math.Min(count, leaves), 0L);
+                for (var i = 0; i < sampled; i++)
+                    sample += Sum(inner.Children[first + (((2 * i) + 1) * count / (2 * sampled))], hasFrom: false, hasTo: false, leaves / sampled);
+                return sampled == 0 ? sum : sum + (sample * count / sampled);
+            }
+        }
+
         static IEnumerable<KeyValuePair<TKey, TValue>> Upwards(Leaf? leaf, int first, Stack<(Inner Node, int Next)> path)
         {
             while (leaf is not null)

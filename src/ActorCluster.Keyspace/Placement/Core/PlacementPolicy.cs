@@ -1,4 +1,5 @@
 using ActorCluster.Keyspace.Loads;
+using ActorCluster.Keyspace.Space;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Membership;
@@ -14,6 +15,12 @@ public sealed record PlacementOptions(int MaxChanges = 4)
 {
     /// <summary>The maximum number of bytes of state in transit for rebalancing. One partition may always move, regardless of its size.</summary>
     public long MaxMovedBytes { get; init; } = 256L << 20;
+
+    /// <summary>
+    /// Gets whether a cluster with more nodes than <see cref="MaxChanges"/> changes one partition for each node at a time. That limit then applies
+    /// to the replicas that one node receives, and <see cref="MaxMovedBytes"/> grows in proportion.
+    /// </summary>
+    internal bool GrowsWithNodes { get; init; }
 }
 
 /// <summary>
@@ -38,11 +45,25 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
         IReadOnlyDictionary<NodeUid, bool> standing,
         IReadOnlySet<NodeUid>? leaving = null,
         IReadOnlyDictionary<NodeUid, string>? zones = null,
+        IReadOnlyDictionary<uint, PartitionLoad>? loads = null, bool mayEvenOut = true) =>
+        PlanWithin(space: null, map, standing, leaving, zones, loads, mayEvenOut);
+
+    /// <summary>Works like <see cref="Plan"/>, and places no replica on a node that lacks the space for it.</summary>
+    internal PartitionMap? PlanWithin(
+        ClusterSpace? space,
+        PartitionMapView map,
+        IReadOnlyDictionary<NodeUid, bool> standing,
+        IReadOnlySet<NodeUid>? leaving = null,
+        IReadOnlyDictionary<NodeUid, string>? zones = null,
         IReadOnlyDictionary<uint, PartitionLoad>? loads = null, bool mayEvenOut = true)
     {
+        var maxChanges = _options.GrowsWithNodes ? Math.Max(_options.MaxChanges, standing.Count(node => node.Value)) : _options.MaxChanges;
         var work = new Work(loads ?? new Dictionary<uint, PartitionLoad>(), map.ReplicationFactor);
-        var plan = new Draft(map, standing, leaving ?? new HashSet<NodeUid>(), zones ?? new Dictionary<NodeUid, string>(), work);
-        var free = _options.MaxChanges - map.Partitions.Count(p => !p.IsSettled);
+        var plan = new Draft(map, standing, leaving ?? new HashSet<NodeUid>(), zones ?? new Dictionary<NodeUid, string>(), work)
+        {
+            Space = space?.Copy(),
+        };
+        var free = maxChanges - map.Partitions.Count(p => !p.IsSettled);
         foreach (var partition in map.Partitions)
         {
             // A change that waits for a permanently removed node would never finish, so it is replaced regardless of other changes in progress.
@@ -51,13 +72,13 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
             var isReplaced = isStuck || (partition.Replicas.Count < map.ReplicationFactor
                 && partition.Holders.Any(h => standing.GetValueOrDefault(h) && !partition.HasReplica(h)));
             if (!isReplaced && (!partition.IsSettled || free <= 0)) continue;
-            if (plan.Repair(partition) && !isReplaced) free--;
+            if (plan.Repair(partition, isReplaced ? int.MaxValue : _options.MaxChanges) && !isReplaced) free--;
         }
 
         // Rebalancing is only an optimization, so skip it while any replica is missing or moving.
         if (plan.HasChanges || !map.Partitions.All(p => p.IsSettled)) return plan.Result;
         plan.SpreadOverZones();
-        if (!plan.HasChanges && mayEvenOut) plan.EvenOut(_options);
+        if (!plan.HasChanges && mayEvenOut) plan.EvenOut(_options, maxChanges);
         if (!plan.HasChanges && mayEvenOut) plan.EvenOutLeaders();
         return plan.Result;
     }
@@ -69,6 +90,9 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
         readonly IReadOnlyDictionary<NodeUid, bool> _standing;
         readonly Work _work;
         readonly SortedDictionary<NodeUid, (double Work, int Replicas)> _load = [];
+
+        /// <summary>The number of replicas that each node is receiving.</summary>
+        readonly Dictionary<NodeUid, int> _arriving = [];
 
         readonly IReadOnlySet<NodeUid> _leaving;
         readonly IReadOnlyDictionary<NodeUid, string> _zones;
@@ -88,11 +112,16 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
             foreach (var (node, _) in standing) _load[node] = default;
             foreach (var partition in before.Partitions)
                 foreach (var replica in partition.Replicas.Where(_load.ContainsKey)) Give(replica, partition, 1);
+            foreach (var node in before.Partitions.Where(p => !p.IsSettled).SelectMany(p => p.Replicas.Except(p.Holders)))
+                _arriving[node] = _arriving.GetValueOrDefault(node) + 1;
             Map = before.Map.Clone();
             Map.Version++;
         }
 
         PartitionMap Map { get; }
+
+        /// <summary>Gets the space that the nodes would use under the draft, or null if it is not known.</summary>
+        public ClusterSpace? Space { get; init; }
 
         public bool HasChanges { get; private set; }
 
@@ -101,21 +130,30 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
 
         /// <summary>
         /// Replaces the replicas of removed or leaving members and adds missing ones. Returns false if there is nothing to do or no node can take a
-        /// replica.
+        /// replica, or if the best node is already receiving <paramref name="maxArriving"/> replicas.
         /// </summary>
-        public bool Repair(PartitionView partition)
+        public bool Repair(PartitionView partition, int maxArriving)
         {
             var replicas = partition.Replicas.Where(_standing.ContainsKey).ToList();
-            while (replicas.Count < _before.ReplicationFactor && BestBeside(replicas) is { } node)
+            while (replicas.Count < _before.ReplicationFactor && BestBeside(partition, replicas, ClusterSpace.RepairShare) is { } node)
             {
+                if (replicas.All(partition.HasReplica) && _arriving.GetValueOrDefault(node) >= maxArriving) return false;
                 replicas.Add(node);
-                Give(node, partition, 1);
+                Send(partition, node);
+            }
+
+            // A leaving member keeps a replica that only lacks space elsewhere, so its drain waits until an operator adds capacity.
+            if (replicas.Count < _before.ReplicationFactor && _standing.Any(other => other.Value && !replicas.Contains(other.Key)))
+            {
+                var kept = partition.Replicas.Where(_leaving.Contains).Take(_before.ReplicationFactor - replicas.Count).ToList();
+                replicas.AddRange(kept);
+                if (kept.Count > 0 && replicas.All(partition.HasReplica)) return false;
             }
 
             if (replicas.Count == 0 || replicas.SequenceEqual(partition.Replicas)) return false;
 
             // A removed member that no node can replace stays on the list, unless dropping it lowers the quorum (two remaining replicas of three need
-            // both votes either way); the next node that joins replaces it. A leaving member is always dropped: it is still available to help with
+            // both votes either way); the next node that joins replaces it. Any other leaving one is dropped: it is still available to help with
             // the change, and the group must not depend on it after it stops. A member that is lost before a change to it completes is dropped too:
             // that change would never finish, would block leaving members, and would occupy one of the change slots.
             if (partition.IsSettled && replicas.Count < partition.Replicas.Count && !partition.Replicas.Any(_leaving.Contains)
@@ -138,8 +176,8 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
                 var from = partition.Replicas.Where(r => _standing.GetValueOrDefault(r)).Reverse().DefaultIfEmpty().MaxBy(
                     r => InZoneOf(r, partition.Replicas));
                 var crowd = InZoneOf(from, partition.Replicas);
-                if (from.IsNone || crowd < 2 || BestBeside(partition.Replicas) is not { } to || InZoneOf(to, partition.Replicas) + 2 > crowd)
-                    continue;
+                if (from.IsNone || crowd < 2 || BestBeside(partition, partition.Replicas, ClusterSpace.RepairShare) is not { } to) continue;
+                if (InZoneOf(to, partition.Replicas) + 2 > crowd) continue;
                 Change(partition, [.. partition.Replicas.Select(r => r == from ? to : r)]);
                 return;
             }
@@ -148,17 +186,18 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
         /// <summary>
         /// Moves a few replicas from busy nodes to idle ones, as long as that improves node balance without worsening zone balance.
         /// </summary>
-        public void EvenOut(PlacementOptions options)
+        public void EvenOut(PlacementOptions options, int maxChanges)
         {
             var moved = new HashSet<uint>();
             var bytes = 0L;
-            while (moved.Count < options.MaxChanges && BestMove(moved) is var (partition, from, to))
+            while (moved.Count < maxChanges && BestMove(moved) is var (partition, from, to))
             {
                 bytes += _work.StateBytes(partition.Id);
-                if (moved.Count > 0 && bytes > options.MaxMovedBytes) return;
+                if (moved.Count > 0 && bytes > (double)options.MaxMovedBytes * maxChanges / options.MaxChanges) return;
+                if (_arriving.GetValueOrDefault(to) >= options.MaxChanges) return;
                 moved.Add(partition.Id);
                 Give(from, partition, -1);
-                Give(to, partition, 1);
+                Send(partition, to);
                 Change(partition, [.. partition.Replicas.Select(r => r == from ? to : r)]);
             }
         }
@@ -179,7 +218,8 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
                 foreach (var partition in _before.Partitions.Where(p => p.HasReplica(from) && !moved.Contains(p.Id)))
                 {
                     var others = partition.Replicas.Where(r => r != from).ToList();
-                    if (BestBeside(others, from) is not { } to || InZoneOf(to, others) > InZoneOf(from, others)) continue;
+                    if (BestBeside(partition, others, ClusterSpace.BalanceShare, from) is not { } to) continue;
+                    if (InZoneOf(to, others) > InZoneOf(from, others)) continue;
                     var (part, gap) = (_work.OfReplica(partition.Id), has.Work - _load[to].Work);
                     if (gap < margin || !Work.Helps(part, gap, has.Work, has.Replicas) || part * (gap - part) <= most) continue;
                     (best, most) = ((partition, from, to), part * (gap - part));
@@ -194,9 +234,10 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
         public void EvenOutLeaders() => HasChanges |= new PreferredLeaders(Map, _standing, _work).EvenOut();
 
         /// <summary>
-        /// Returns the best node for an additional replica: the least loaded node in the zone with the fewest of the given replicas.
+        /// Returns the best node for an additional replica: the least loaded node in the zone with the fewest of the given replicas, among
+        /// those that it would not fill beyond a share of their space.
         /// </summary>
-        NodeUid? BestBeside(IReadOnlyList<NodeUid> replicas, NodeUid except = default)
+        NodeUid? BestBeside(PartitionView partition, IReadOnlyList<NodeUid> replicas, double share, NodeUid except = default)
         {
             NodeUid? best = null;
             var least = (InZone: int.MaxValue, Work: double.MaxValue);
@@ -204,7 +245,7 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
             {
                 if (!_standing[node] || node == except || replicas.Contains(node)) continue;
                 var rank = (InZoneOf(node, replicas), load.Work);
-                if (rank.CompareTo(least) < 0) (best, least) = (node, rank);
+                if (rank.CompareTo(least) < 0 && Space?.Fits(partition, node, share) != false) (best, least) = (node, rank);
             }
 
             return best;
@@ -217,6 +258,14 @@ public sealed class PlacementPolicy(PlacementOptions? options = null)
         }
 
         string ZoneOf(NodeUid node) => _zones.GetValueOrDefault(node, "");
+
+        /// <summary>Counts a replica that a node is to receive.</summary>
+        void Send(PartitionView partition, NodeUid node)
+        {
+            Give(node, partition, 1);
+            Space?.Add(partition, node);
+            _arriving[node] = _arriving.GetValueOrDefault(node) + 1;
+        }
 
         /// <summary>Adds a replica to a node's load, or removes one if the count is -1.</summary>
         void Give(NodeUid node, PartitionView partition, int replicas) =>

@@ -92,13 +92,15 @@ public static class PartitionSnapshots
     /// <param name="store">A store of the kind to load the keys into.</param>
     /// <param name="parts">The registered parts.</param>
     /// <param name="files">The snapshot's files, in one folder for each part that has any, or null.</param>
-    internal static Restored Read(Stream input, KvStore store, IReadOnlyList<IPartitionPart> parts, SnapshotFolders? files)
+    /// <param name="checkMemory">Receives the memory that the loaded data uses after each chunk, and throws if that does not fit.</param>
+    internal static Restored Read(
+        Stream input, KvStore store, IReadOnlyList<IPartitionPart> parts, SnapshotFolders? files, Action<long>? checkMemory = null)
     {
         var keys = new KeyLoad(store);
         var restores = parts.Select(p => (p.Name, Restore: p.BeginRestore())).ToArray();
         try
         {
-            return Read(input, keys, restores, files);
+            return Read(input, keys, restores, files, checkMemory);
         }
         catch
         {
@@ -108,7 +110,7 @@ public static class PartitionSnapshots
         }
     }
 
-    static Restored Read(Stream input, KeyLoad keys, (string Name, IPartRestore Restore)[] restores, SnapshotFolders? files)
+    static Restored Read(Stream input, KeyLoad keys, (string Name, IPartRestore Restore)[] restores, SnapshotFolders? files, Action<long>? checkMemory)
     {
         var restored = new Restored { Keys = keys, Parts = [.. restores.Select(r => r.Restore)] };
         var answered = new List<AnsweredRequest>();
@@ -162,6 +164,7 @@ public static class PartitionSnapshots
                 else rows.AddFiles(Path.Combine(files.Directory, state.Part));
             }
 
+            checkMemory?.Invoke(keys.ResidentBytes + restores.Sum(part => part.Restore.Rows?.ResidentBytes ?? 0));
             splitOffChunks.AddRange(chunk.SplitOffChunks);
             if (!chunk.End) continue;
             if (splitOff is not null) restored.Carried = new SplitOff(splitOff, splitOffChunks);

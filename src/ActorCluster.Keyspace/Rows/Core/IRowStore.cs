@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Keyspace.Space;
 using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Rows;
@@ -16,6 +17,9 @@ public interface IRowStore : IRowReader, IDisposable
 {
     /// <summary>Gets the estimated memory size of the rows, in bytes.</summary>
     long Bytes { get; }
+
+    /// <summary>Gets the number of rows that stay in memory. Any thread may read it.</summary>
+    internal int ResidentRows => 0;
 
     /// <summary>Inserts or replaces a row.</summary>
     void Set(byte[] key, ByteString value);
@@ -50,7 +54,11 @@ public interface IRowStore : IRowReader, IDisposable
 
 /// <summary>A point-in-time view of the rows. It holds its resources until it is disposed or garbage-collected.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public interface IRowView : IRowReader, IDisposable;
+public interface IRowView : IRowReader, IDisposable
+{
+    /// <summary>Estimates the size of a key range without reading all its rows. The upper bound is exclusive, or null if there is none.</summary>
+    internal Footprint Estimate(byte[] from, byte[]? to) => default;
+}
 
 /// <summary>A point-in-time view of all rows that is being saved to files. It is released by <see cref="IRowStore.EndKeeping"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -65,6 +73,9 @@ public interface IRowFiles : IRowView
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRowLoad : IDisposable
 {
+    /// <summary>Gets the memory that the loaded rows will keep using, in bytes.</summary>
+    internal long ResidentBytes => 0;
+
     /// <summary>Adds a row with a new key. Adding rows in key order is fastest.</summary>
     void Add(byte[] key, ByteString value);
 

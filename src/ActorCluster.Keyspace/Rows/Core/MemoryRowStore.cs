@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Keyspace.Space;
 using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Rows;
@@ -19,6 +20,8 @@ public sealed class MemoryRowStore : IRowStore
     readonly Dictionary<ByteString, byte[]> _unseen = new(ReferenceEqualityComparer.Instance);
 
     public long Bytes { get; private set; }
+
+    int IRowStore.ResidentRows => _rows.Count;
 
     public bool TryGet(byte[] key, [MaybeNullWhen(false)] out ByteString value)
     {
@@ -72,6 +75,10 @@ public sealed class MemoryRowStore : IRowStore
     {
     }
 
+    /// <summary>Estimates the memory that the rows of a key range use.</summary>
+    internal static long Estimate(OrderedStore<byte[], ByteString, BytesOrder>.View rows, byte[] from, byte[]? to) =>
+        rows.EstimateSum(from, to, static (key, value) => OverheadBytes + key.Length + value.Length);
+
     /// <summary>Keeps a value from ever being overwritten.</summary>
     void Freeze(ByteString value)
     {
@@ -94,6 +101,8 @@ public sealed class MemoryRowStore : IRowStore
     {
         readonly MemoryRowStore _store = new();
 
+        long IRowLoad.ResidentBytes => _store.Bytes;
+
         public void Add(byte[] key, ByteString value) => _store.Set(key, value);
 
         public void AddFiles(string directory) => throw new NotSupportedException("an in-memory row store cannot load files");
@@ -110,6 +119,8 @@ public sealed class MemoryRowStore : IRowStore
         public bool TryGet(byte[] key, [MaybeNullWhen(false)] out ByteString value) => rows.TryGet(key, out value);
 
         public IEnumerable<Row> Read(byte[] from, byte[]? to, bool backwards = false) => MemoryRowStore.Read(rows, from, to, backwards);
+
+        Footprint IRowView.Estimate(byte[] from, byte[]? to) => new(MemoryRowStore.Estimate(rows, from, to), Disk: 0);
 
         public void Dispose()
         {

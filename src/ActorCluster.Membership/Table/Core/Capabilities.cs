@@ -120,6 +120,9 @@ public static class Capabilities
     /// <summary>The level from which a partition rejects a handler's call that differs from the committed call of an earlier run.</summary>
     public const uint ComparedCalls = 9;
 
+    /// <summary>The level from which a node reports the memory and the disk space that its data uses. It applies to each node alone.</summary>
+    public const uint SpaceReports = 10;
+
     /// <summary>The level from which a member takes calls for the in-memory grains that it runs for another leader.</summary>
     public const uint DirectCalls = 9;
 

@@ -1,0 +1,10 @@
+namespace ActorCluster.Keyspace.Actors;
+
+public sealed partial class PartitionReplica
+{
+    /// <summary>Gets the memory that the keys use, in bytes.</summary>
+    internal long KeysBytes => machine.Store.Bytes;
+
+    /// <inheritdoc cref="PartitionStateMachine.ResidentRows"/>
+    internal long ResidentRows => machine.ResidentRows;
+}

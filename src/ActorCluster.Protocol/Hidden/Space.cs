@@ -1,0 +1,5 @@
+// Only nodes exchange these generated messages, so they are hidden from IntelliSense.
+namespace ActorCluster.Protocol.Space;
+
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class NodeSpace;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ReplicaSpace;
