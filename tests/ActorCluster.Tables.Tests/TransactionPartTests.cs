@@ -116,6 +116,30 @@ public class TransactionPartTests
     }
 
     [Fact]
+    public void Decisions_and_tokens_expire_in_batches_without_new_transactions_but_an_unfinished_commit_stays()
+    {
+        Assert.Equal(ulong.MaxValue, _part.DecisionsDueMs);
+        Decide(Name(0), commit: true);
+        var before = _part.Bytes;
+        var names = Enumerable.Range(1, 2_500).Select(number => Name((ulong)number)).ToList();
+        foreach (var name in names) Decide(name, commit: true, $"token {name.Number}", hash: 7);
+        Apply(new TableCommand { Finish = new FinishTransactions { Transactions = { names } } });
+        var (stored, expire) = (_part.Bytes, new TableCommand { ExpireDecisions = new() });
+
+        for (var step = 0; step < 6; step++)
+        {
+            _timeMs = _part.DecisionsDueMs;
+            Apply(expire);
+        }
+
+        Assert.InRange(_part.Bytes, stored, stored + 16);
+        _timeMs = _part.DecisionsDueMs;
+        Assert.Equal((0UL, _timeMs + 8_000), (Apply(expire).Chores.NextMs, Apply(expire).Chores.NextMs));
+        Assert.InRange(_part.Bytes, before, before + 16);
+        Assert.Equal(TransactionStanding.Committed, Ask(Name(0)).Standing);
+    }
+
+    [Fact]
     public void A_commit_is_retained_until_all_participants_have_it_and_it_expires()
     {
         Decide(Name(1), commit: true, "token", hash: 7);

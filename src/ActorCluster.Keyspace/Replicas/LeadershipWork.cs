@@ -128,7 +128,7 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
         return true;
     }
 
-    /// <summary>Starts key and lease expiry in the background. After a failure, the leader at the next check retries.</summary>
+    /// <summary>Starts the expiry of keys, leases and replies in the background. After a failure, the leader at the next check retries.</summary>
     public void ExpireKeys()
     {
         foreach (var group in _led.Keys)
@@ -136,6 +136,7 @@ sealed class LeadershipWork(PartitionHost.Services services, SplitWork splits)
             if (services.State.Replica(group) is not { } replica) continue;
             _ = replica.ExpireKeysAsync(services.Deadlines.After(services.Options.RequestTimeout)).AsTask();
             _ = replica.SweepLeasesAsync();
+            _ = replica.ExpireRepliesAsync(services.Deadlines.After(services.Options.RequestTimeout));
         }
     }
 

@@ -392,10 +392,10 @@ public sealed partial class PartitionReplica(
     /// Returns a <c>NotExecuted</c> failure if the partition or the node is out of capacity; otherwise, null. Checked before proposing, because apply
     /// never rejects a command for its size.
     /// </summary>
-    public Failure? Full() => machine.Bytes < options.MaxPartitionBytes
+    public Failure? Full() => LimitedBytes < options.MaxPartitionBytes
         ? options.Memory.State.Full() ?? options.Memory.Logs.Full()
         : Failures.NotExecuted(
-        ErrorCode.Overloaded, $"partition {partition.Id} holds about {machine.Bytes} bytes; at most {options.MaxPartitionBytes} are allowed");
+        ErrorCode.Overloaded, $"partition {partition.Id} holds about {LimitedBytes} bytes; at most {options.MaxPartitionBytes} are allowed");
 
     /// <summary>
     /// Expires, through the log, sessions that are idle for too long by both the partition's time and this node's monotonic clock. Called on the
@@ -455,7 +455,7 @@ public sealed partial class PartitionReplica(
     internal Failure? Full(bool usesReserve) => usesReserve && IsBelow(1.0625) ? options.Memory.Logs.Full() : Full();
 
     bool IsBelow(double factor) =>
-        machine.Bytes < options.MaxPartitionBytes * factor && options.Memory.State.Used < options.Memory.State.Limit * factor;
+        LimitedBytes < options.MaxPartitionBytes * factor && options.Memory.State.Used < options.Memory.State.Limit * factor;
 
     Failure TooMany() => Failures.NotExecuted(
         ErrorCode.Overloaded, $"partition {partition.Id} has reached its limit of {options.MaxInFlightPerPartition} in-flight requests; retry later");

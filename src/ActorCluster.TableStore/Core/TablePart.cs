@@ -54,6 +54,9 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, 
     /// <inheritdoc cref="Decisions.UnfinishedCount"/>
     internal int UnfinishedCommits => _decisions.UnfinishedCount;
 
+    /// <inheritdoc cref="Decisions.ExpiryDueMs"/>
+    internal ulong DecisionsDueMs => _decisions.ExpiryDueMs;
+
     public CommandReply Apply(ByteString payload, in ApplyContext context)
     {
         var command = WriteCommand.Parse(payload, _tables, out var puts);
@@ -77,6 +80,10 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, 
             TableCommand.CommandOneofCase.Decide => Decide(command, context),
             TableCommand.CommandOneofCase.Resolve => Resolve(command.Resolve.Transactions, command.KeepsCommitTimes, context),
             TableCommand.CommandOneofCase.Finish => Finish(command.Finish),
+            TableCommand.CommandOneofCase.ExpireDecisions => new TableReply
+            {
+                Chores = new ChoresDone { NextMs = _decisions.Expire(context.TimeMs) ? 0 : DecisionsDueMs },
+            },
             TableCommand.CommandOneofCase.AdvanceClock => Advance(command.AdvanceClock, context),
             _ => throw new InvalidOperationException($"entry {context.Index} holds a table command that this version does not know"),
         };

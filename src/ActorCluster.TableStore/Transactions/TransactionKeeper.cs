@@ -1,13 +1,16 @@
+using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Links;
+using ActorCluster.Membership;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
+using Google.Protobuf;
 
 namespace ActorCluster.TableStore.Actors;
 
 /// <summary>
 /// Recovers the transactions of the partitions that this node leads. It aborts abandoned ones, and ensures that all participants learn of commits.
-/// For a partition without transactions, it sends no request and wakes no group.
+/// It also expires decisions while no new transaction does. For a partition without transactions or decisions, it wakes no group.
 /// </summary>
 /// <param name="state">Provides the partitions that this node leads.</param>
 /// <param name="ends">Finishes transactions.</param>
@@ -53,6 +56,10 @@ public sealed class TransactionKeeper(
                 if (state.Replica(led.Partition.Group) is { } replica && replica.Part<TablePart>().HasTransactions) await KeepAsync(replica);
                 else _seen.Remove(led.Partition.Id);
             }
+
+            if (state.Members.Capability < Capabilities.PlainSurvivors) return;
+            var replicas = state.Led.Select(led => state.Replica(led.Partition.Group)).OfType<PartitionReplica>();
+            await Task.WhenAll(replicas.Where(replica => replica.Part<TablePart>().DecisionsDueMs <= replica.NowMs).Select(ExpireDecisionsAsync));
         }
         catch (Exception e)
         {
@@ -61,6 +68,17 @@ public sealed class TransactionKeeper(
         finally
         {
             Volatile.Write(ref _isLooking, 0);
+        }
+    }
+
+    /// <summary>A full node rejects new transactions, so they cannot be what frees its memory. After a failure, the next check retries.</summary>
+    async Task ExpireDecisionsAsync(PartitionReplica replica)
+    {
+        var (payload, deadline) = (new TableCommand { ExpireDecisions = new() }.ToByteString(), deadlines.After(options.RequestTimeout));
+        while (true)
+        {
+            var (reply, _, _) = await replica.ProposeWithIndexAsync(Commands.Of(TablePart.PartName, payload, null, 0, replica.NowMs), deadline);
+            if (reply is not { Failure: null } || TableReply.Parser.ParseFrom(reply.PartReply).Chores.NextMs > 0) return;
         }
     }
 

@@ -31,6 +31,9 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
     CheckpointState? _cut;
     long _bytes;
     long _recentBytes;
+    long _idempotencyBytes;
+    long _nestedBytes;
+    long _sessionBytes;
     ulong _nextDeadlineMs;
     volatile RestoreStep? _restoreStep;
 
@@ -111,6 +114,10 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
 
     /// <summary>Gets the state's estimated memory size, in bytes. Any thread may read it, to reject requests before they are proposed.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>Gets the parts of <see cref="Bytes"/> that stored replies take. Any thread may read them.</summary>
+    internal (long Idempotency, long Nested, long Sessions) ReplyBytes =>
+        (Volatile.Read(ref _idempotencyBytes), Volatile.Read(ref _nestedBytes), Volatile.Read(ref _sessionBytes));
 
     /// <summary>Gets the number of bytes of state that the next snapshot flushes to files.</summary>
     public long RecentBytes => Volatile.Read(ref _recentBytes);
@@ -512,6 +519,9 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
             if (part.Rows is { TakesFiles: true } rows) recent += rows.Bytes;
         }
 
+        Volatile.Write(ref _idempotencyBytes, _answered.Bytes);
+        Volatile.Write(ref _nestedBytes, _nested.Bytes);
+        Volatile.Write(ref _sessionBytes, _sessions.ReplyBytes);
         Volatile.Write(ref _bytes, bytes);
         Volatile.Write(ref _recentBytes, recent);
     }

@@ -101,13 +101,7 @@ public sealed class IdempotencyTable
     {
         if (_oldest.Count == 0) return;
         NowMs += Math.Min(ms, MaxStepMs);
-        while (_oldest.TryPeek(out var oldest) && oldest.TimeMs + KeptMs <= NowMs)
-        {
-            _oldest.Dequeue();
-            _answered.Remove(oldest.Id, out var latest);
-            Bytes -= Cost(latest ?? oldest);
-        }
-
+        while (_oldest.TryPeek(out var oldest) && oldest.TimeMs + KeptMs <= NowMs) Remove(_oldest.Dequeue());
         if (_oldest.Count == 0) NowMs = 0;
     }
 
@@ -128,6 +122,42 @@ public sealed class IdempotencyTable
     }
 
     internal OrderedStore<AnsweredRequest>.View Capture() => _answered.Capture();
+
+    /// <summary>Captures the replies for the keys and grains in a range, in the order of their IDs. Any thread may enumerate them later.</summary>
+    internal IEnumerable<AnsweredRequest> CaptureFor(HashRange range)
+    {
+        var captured = Capture();
+        return Enumerate();
+
+        IEnumerable<AnsweredRequest> Enumerate()
+        {
+            foreach (var (id, request) in captured.Entries())
+                if (range.IsAll || IsNeededIn(range, id)) yield return request;
+        }
+    }
+
+    /// <summary>Removes the replies for the keys and grains that a split has moved away.</summary>
+    internal void Keep(HashRange kept)
+    {
+        for (var left = _oldest.Count; left > 0; left--)
+        {
+            var request = _oldest.Dequeue();
+            if (IsNeededIn(kept, request.Id)) _oldest.Enqueue(request);
+            else Remove(request);
+        }
+
+        if (_oldest.Count == 0) NowMs = 0;
+    }
+
+    /// <summary>The caller builds the ID of a grain call. If that names no grain, either half may get its retry.</summary>
+    static bool IsNeededIn(HashRange range, string id) => id.LastIndexOf('\n') <= 0 || range.Contains(KeyOf(id));
+
+    /// <summary>The queue holds a request as it was first stored, and its reply may have been replaced since.</summary>
+    void Remove(AnsweredRequest request)
+    {
+        _answered.Remove(request.Id, out var latest);
+        Bytes -= Cost(latest ?? request);
+    }
 
     /// <summary>Restores the table from a snapshot.</summary>
     internal void Restore(IEnumerable<AnsweredRequest> answered, ulong nowMs)

@@ -24,6 +24,9 @@ sealed class Decisions
     /// <summary>The number of old decisions to check for removal with each new one.</summary>
     const int LookedAt = 8;
 
+    /// <summary>The number of old decisions that <see cref="Expire"/> checks for removal. This is a replicated rule.</summary>
+    const int ExpiredPerEntry = 2_000;
+
     /// <summary>The length of the prefix that binds a token to its caller.</summary>
     const int BindingLength = 37;
 
@@ -34,6 +37,7 @@ sealed class Decisions
     /// <summary>The stored clock, which only this class writes.</summary>
     readonly HomeClock _clock;
     int _unfinished;
+    ulong _expiryDueMs;
 
     public Decisions(IRowStore rows)
     {
@@ -41,7 +45,14 @@ sealed class Decisions
         _decisionRows = new FirstRows(rows, RowSpaces.AllDecisions, KeyWriter.After(RowSpaces.AllDecisions)!);
         _unfinishedRows = new FirstRows(rows, RowSpaces.AllUnfinished, KeyWriter.After(RowSpaces.AllUnfinished)!);
         _unfinished = Unfinished.Count();
+        PlanExpiry(_decisionRows.Take(1).Any());
     }
+
+    /// <summary>
+    /// The time from which the clock needs an entry, so that the stored decisions expire without new transactions. It is the maximum value if there
+    /// are none. Any thread may read it.
+    /// </summary>
+    public ulong ExpiryDueMs => Volatile.Read(ref _expiryDueMs);
 
     /// <summary>The number of commits that participants may not have learned of yet. Any thread may read it.</summary>
     public int UnfinishedCount => Volatile.Read(ref _unfinished);
@@ -79,6 +90,7 @@ sealed class Decisions
         }
 
         _decisionRows.Set(RowSpaces.Decision(request.Transaction), decision.ToByteString());
+        PlanExpiry(hasDecisions: true);
         state.Standing = commits ? TransactionStanding.Committed : TransactionStanding.Aborted;
         return state;
     }
@@ -99,6 +111,17 @@ sealed class Decisions
         _unfinishedRows.Set(RowSpaces.UnfinishedOf(transaction), new UnfinishedTransaction { Grains = { grains } }.Serialize());
         Volatile.Write(ref _unfinished, _unfinished + 1);
         return true;
+    }
+
+    /// <summary>Advances the clock, and removes a batch of the decisions and tokens that have expired.</summary>
+    /// <returns>Whether more may have expired.</returns>
+    public bool Expire(ulong timeMs)
+    {
+        Pass(timeMs);
+        var oldest = _rows.Read(RowSpaces.AllDecisions, RowSpaces.DecisionsAfter(_clock.PassedMs)).Take(ExpiredPerEntry).ToArray();
+        var removed = oldest.Count(TryForget);
+        PlanExpiry(_decisionRows.Take(1).Any());
+        return removed > 0 && oldest.Length == ExpiredPerEntry;
     }
 
     /// <summary>Returns the known state of a transaction and of a token.</summary>
@@ -152,6 +175,7 @@ sealed class Decisions
     {
         if (_clock.TimeMs <= nowMs) return;
         _clock.TimeMs = nowMs;
+        PlanExpiry(_decisionRows.Take(1).Any());
         _rows.Set(RowSpaces.HomeClock, _clock.ToByteString());
     }
 
@@ -166,14 +190,18 @@ sealed class Decisions
     void Forget()
     {
         var end = RowSpaces.DecisionsAfter(_clock.PassedMs);
-        foreach (var (key, value) in _decisionRows.Take(LookedAt).TakeWhile(row => BytesOrder.Compare(row.Key, end) < 0).ToArray())
-        {
-            var transaction = RowSpaces.TransactionOf(key);
-            if (!IsOver(transaction)) continue;
-            if (_unfinishedRows.Contains(RowSpaces.UnfinishedOf(transaction))) continue;
-            _decisionRows.Remove(key);
-            var token = TransactionDecision.Parser.ParseFrom(value).Token;
-            if (token.Length > 0 && Use(token)?.Transaction.Equals(transaction) == true) _rows.Remove(RowSpaces.Token(token));
-        }
+        foreach (var row in _decisionRows.Take(LookedAt).TakeWhile(row => BytesOrder.Compare(row.Key, end) < 0).ToArray()) TryForget(row);
     }
+
+    bool TryForget(Row decision)
+    {
+        var transaction = RowSpaces.TransactionOf(decision.Key);
+        if (!IsOver(transaction) || _unfinishedRows.Contains(RowSpaces.UnfinishedOf(transaction))) return false;
+        _decisionRows.Remove(decision.Key);
+        var token = TransactionDecision.Parser.ParseFrom(decision.Value).Token;
+        if (token.Length > 0 && Use(token)?.Transaction.Equals(transaction) == true) _rows.Remove(RowSpaces.Token(token));
+        return true;
+    }
+
+    void PlanExpiry(bool hasDecisions) => Volatile.Write(ref _expiryDueMs, hasDecisions ? _clock.TimeMs + (MaxStepMs * 4 / 5) : ulong.MaxValue);
 }
