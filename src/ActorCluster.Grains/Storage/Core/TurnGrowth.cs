@@ -47,7 +47,7 @@ static class TurnGrowth
         return GrainStatePart.StateAfter(turn, grain).Length <= grain.State.Length + freed;
     }
 
-    /// <summary>A grain that expires in stages, as a workflow does, discards most of its state and sets its reminder for the rest.</summary>
+    /// <summary>A grain that expires in stages discards most of its state and sets its reminder for the rest.</summary>
     static bool OnlyReplacesReminders(TurnEffects effects, ReminderSet reminders) => AddsNoMessageOrRow(effects)
         && effects.Reminders.All(change => change.Cancel || change.Message.Length <= reminders.Find(change.Name)?.Message.Length);
 
