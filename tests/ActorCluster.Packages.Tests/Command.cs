@@ -89,6 +89,7 @@ sealed class Command : IDisposable
     public void Dispose()
     {
         if (!_process.HasExited) _process.Kill(entireProcessTree: true);
+        _process.WaitForExit(Patience);
         _process.Dispose();
     }
 

@@ -21,8 +21,9 @@ public sealed class Installation : IAsyncLifetime
 
     public string Feed => Path.Combine(_root, "feed");
 
-    /// <summary>The text of the application's project file, changed to that of a class library.</summary>
-    public string LibraryProject => File.ReadAllText(Path.Combine(Folder("Shop"), "Shop.csproj")).Replace("Sdk.Web", "Sdk", StringComparison.Ordinal);
+    /// <summary>The text of the application's project file, changed to that of a class library with only the server's package.</summary>
+    public string LibraryProject => string.Join('\n', File.ReadLines(Path.Combine(Folder("Shop"), "Shop.csproj"))
+        .Where(line => !line.Contains("ActorCluster.RocksDb", StringComparison.Ordinal))).Replace("Sdk.Web", "Sdk", StringComparison.Ordinal);
 
     /// <summary>The addresses of the application's nodes.</summary>
     public string Seeds => string.Join(',', _nodes.Select(AddressOf));
@@ -56,6 +57,15 @@ public sealed class Installation : IAsyncLifetime
 
     /// <summary>Creates a folder in the user's workspace.</summary>
     public string Folder(string name) => Directory.CreateDirectory(Path.Combine(_root, name)).FullName;
+
+    /// <summary>Copies the built application without its subfolders and the files that have a text in their names. Returns its assembly.</summary>
+    public string CopyShopWithout(string text)
+    {
+        var (source, copy) = (Folder("Shop/out"), Folder($"without-{Guid.NewGuid():N}"));
+        foreach (var file in Directory.GetFiles(source).Where(file => !Path.GetFileName(file).Contains(text, StringComparison.Ordinal)))
+            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        return Path.Combine(copy, "Shop.dll");
+    }
 
     public string Tool(string name) => Path.Combine(_root, "tools", OperatingSystem.IsWindows() ? name + ".exe" : name);
 

@@ -19,7 +19,7 @@ public sealed class ProjectTemplateTests(Installation installed, ITestOutputHelp
         Assert.Matches(@"Passed: +1,", await Command.RunAsync(folder, "dotnet", "test", "-p:TreatWarningsAsErrors=true"));
         var restored = await File.ReadAllTextAsync(Path.Combine(folder, $"{Name}.Tests", "obj", "project.assets.json"));
         Assert.Contains($"\"ActorCluster.Server/{Build.Version}\"", restored, StringComparison.Ordinal);
-        Assert.DoesNotMatch("(?i)rocksdb|AWSSDK", restored);
+        Assert.DoesNotMatch("(?i)AWSSDK", restored);
 
         using var http = new HttpClient { BaseAddress = new Uri($"http://{Ports.TakeAddress()}") };
         using (var app = Command.Start(folder, "dotnet", "run", "--no-build", "--project", Name, "--", $"--urls={http.BaseAddress}"))

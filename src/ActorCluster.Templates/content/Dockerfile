@@ -1,6 +1,7 @@
 # Publish outside the container, where your NuGet sources are configured, and then build the image:
 #   dotnet publish "ClusterApp.1" --os linux -o out
 #   docker build -t app .
+# If the image is for another processor, add --arch x64 or --arch arm64. RocksDB, which keeps the grains on disk, is a native library.
 # Run a one-node cluster. In a larger one, each node has its own Name and volume, and a Listen address that the others can reach.
 #   docker run -p 8080:8080 -v app-data:/data -e ActorCluster__Name=n1 -e ActorCluster__Expect=1 \
 #     -e ActorCluster__Listen=127.0.0.1:4050 -e ActorCluster__Seeds=127.0.0.1:4050 app
