@@ -26,6 +26,7 @@ public sealed class DiskRows : IDisposable
     /// </summary>
     readonly Lazy<DbOptions> _options;
     bool _isLoading;
+    long _rowsRead;
 
     /// <param name="directory">
     /// A directory for this object's exclusive use. It must be on the same disk as the snapshots, because they share files.
@@ -42,7 +43,12 @@ public sealed class DiskRows : IDisposable
     /// <summary>Gets the size, in bytes, below which a store without files keeps its rows in memory.</summary>
     public long FewBytes { get; init; } = MiB;
 
+    /// <summary>Gets the number of rows that were read from files or their cache, instead of from the recent writes in memory.</summary>
+    public long RowsRead => Volatile.Read(ref _rowsRead);
+
     internal DbOptions Options => _options.Value;
+
+    internal void CountRead() => Interlocked.Increment(ref _rowsRead);
 
     /// <summary>
     /// Starts loading the RocksDB library when a store begins to fill, usually while load is still rising, instead of during the first snapshot at

@@ -12,10 +12,13 @@ sealed class TestDisk : IDisposable
 {
     int _kept;
 
-    public TestDisk(int cacheMegabytes = 8) =>
+    public TestDisk(int cacheMegabytes = 8, string? root = null)
+    {
+        Root = root ?? Directory.CreateTempSubdirectory("rows-").FullName;
         Rows = new DiskRows(Path.Combine(Root, "rows"), cacheMegabytes * 1024L * 1024, (_, damage) => Damages.Add(damage)) { FewBytes = 0 };
+    }
 
-    public string Root { get; } = Directory.CreateTempSubdirectory("rows-").FullName;
+    public string Root { get; }
 
     public DiskRows Rows { get; }
 
@@ -31,7 +34,7 @@ sealed class TestDisk : IDisposable
     /// <returns>The location of the files.</returns>
     public string Keep(IRowStore store)
     {
-        var directory = Path.Combine(Root, $"kept-{++_kept}");
+        var directory = Path.Combine(Root, $"kept-{Interlocked.Increment(ref _kept)}");
         store.BeginKeeping()!.Save(directory);
         store.EndKeeping();
         return directory;
@@ -67,13 +70,24 @@ sealed class TestDisk : IDisposable
 
         public IRowView Capture() => store.Capture();
 
-        public IRowLoad BeginLoad() => store.BeginLoad();
+        public IRowLoad BeginLoad() => new RestlessLoad(store.BeginLoad(), disk, every);
 
         public void Dispose() => store.Dispose();
 
         void Rest()
         {
-            if (++_writes % every == every / 2) disk.Keep(store);
+            if (++_writes % every == every / 2) Directory.Delete(disk.Keep(store), recursive: true);
         }
+    }
+
+    sealed class RestlessLoad(IRowLoad load, TestDisk disk, int every) : IRowLoad
+    {
+        public void Add(byte[] key, ByteString value) => load.Add(key, value);
+
+        public void AddFiles(string directory) => load.AddFiles(directory);
+
+        public IRowStore Complete() => new RestlessStore(load.Complete(), disk, every);
+
+        public void Dispose() => load.Dispose();
     }
 }

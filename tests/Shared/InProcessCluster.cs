@@ -9,7 +9,7 @@ namespace ActorCluster.Testing;
 /// Runs complete nodes in this process, with real remoting over loopback and real files in a temporary directory. Behavior that depends on process
 /// boundaries is tested in ActorCluster.Processes.Tests.
 /// </summary>
-sealed class InProcessCluster : IAsyncDisposable
+sealed partial class InProcessCluster : IAsyncDisposable
 {
     readonly string _directory = Directory.CreateTempSubdirectory("actorcluster-").FullName;
     readonly List<string> _addresses = [];
@@ -70,8 +70,9 @@ sealed class InProcessCluster : IAsyncDisposable
             RequestTimeout = TimeSpan.FromSeconds(30),
             ShutdownTimeout = shutdown ?? TimeSpan.FromSeconds(60),
         };
-        _configure?.Invoke(options);
         var setup = new ClusterNodeSetup { Kinds = registered, Files = files ?? OsFileSystem.Instance, Time = Time };
+        ChooseStorage(options, ref setup);
+        _configure?.Invoke(options);
         var node = new ClusterNode(options, Setup?.Invoke(number, setup) ?? setup);
         await node.StartAsync();
         return node;
@@ -133,6 +134,9 @@ sealed class InProcessCluster : IAsyncDisposable
 
         observer.Membership.Changed -= Look;
     }
+
+    /// <summary>The projects of tests/OnDisk.props implement this.</summary>
+    static partial void ChooseStorage(ActorClusterOptions options, ref ClusterNodeSetup setup);
 
     static string Describe(ClusterNode node)
     {

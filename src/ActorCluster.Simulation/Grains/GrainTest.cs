@@ -39,7 +39,7 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IKind
     readonly TestLoop _loop = new();
     readonly GrainKinds _kinds = new();
     readonly GrainFakes _fakes = new();
-    readonly PartitionStateMachine _machine = new(0, new GrainStatePart(), new TablePart(new MemoryRowStore()));
+    readonly PartitionStateMachine _machine = new(0, new GrainStatePart(NewGrainRows()), new TablePart(new MemoryRowStore()));
     readonly Dictionary<ulong, Action> _held = [];
     readonly HashSet<ulong> _released = [];
     readonly SoloGroup _group;
@@ -154,6 +154,9 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IKind
         get => _loop.RealTime;
         set => _loop.RealTime = value;
     }
+
+    /// <summary>Gets or sets the factory of the grains' rows, which this repository's tests replace to run on disk.</summary>
+    internal static Func<IRowStore> NewGrainRows { get; set; } = static () => new MemoryRowStore();
 
     bool HoldsMessages { get; init; } = true;
 
