@@ -32,6 +32,7 @@ sealed class ReplicaOpener(PartitionHost.Services services)
     public void Begin(IContext context, IReadOnlyList<(PartitionView Partition, SplitOff? First)> missing)
     {
         IsBusy = true;
+        services.Replicas.Expect(missing.Count);
         var (root, self) = (context.System.Root, context.Self);
         _ = Task.Factory.StartNew(
             () =>
@@ -91,6 +92,8 @@ sealed class ReplicaOpener(PartitionHost.Services services)
             return new NoRoom(partition.Group); // nothing was acknowledged yet, so it can be retried
         }
 
+        // The first leader of a split or a merge is chosen by the leader that performs it.
+        if (first is null && partition.Replicas.Count > 0 && partition.PreferredLeader == services.State.Self) group.Prefer();
         return new PartitionReplica(partition, group, machine, options, services.Time, feed) { Router = services.Router, Cluster = services.State };
     }
 

@@ -30,6 +30,9 @@ public sealed record ReplicaStore(OpenReplica Open, Func<GroupId, bool> IsOnDisk
     public Func<SplitOff, IStateMachine, IReplicaGroup> Found { get; init; } = static (state, _) =>
         throw new NotSupportedException($"this store cannot create group {state.Group}");
 
+    /// <summary>Gets the action that announces how many replicas are about to open, each of which may need an election.</summary>
+    internal Action<int> Expect { get; init; } = static _ => { };
+
     /// <summary>Creates a store for a host's replicas from the groups recovered from the node's storage.</summary>
     public static ReplicaStore Of(RaftHost host, IReadOnlyList<RecoveredGroup> recovered)
     {
@@ -41,6 +44,7 @@ public sealed record ReplicaStore(OpenReplica Open, Func<GroupId, bool> IsOnDisk
             group => held.TryGetValue(group, out var found) && found.Suspicion is not { IsForgotten: true },
             host.ForgetAsync)
         {
+            Expect = host.Watch.Expect,
             IsKnown = group => held.ContainsKey(group) || host.IsKnown(group),
             Found = (state, machine) => host.Found(state.Group, state.Snapshot, state.WriteTo, () => machine),
         };

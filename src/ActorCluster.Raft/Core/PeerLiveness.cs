@@ -58,13 +58,17 @@ public sealed class PeerLiveness(int patienceTicks)
     }
 
     /// <summary>Advances this node's clock by one tick.</summary>
-    public void Tick()
+    public void Tick() => Tick(static _ => 1);
+
+    /// <summary>Advances this node's clock by one tick.</summary>
+    /// <param name="strideWith">Returns the factor by which the timeouts of the groups that are shared with a node are longer.</param>
+    internal void Tick(Func<NodeUid, int> strideWith)
     {
         _ticks++;
         foreach (var (node, peer) in _peers)
         {
             // Add the node only once. It remains lost until a message arrives from it.
-            if (_ticks - peer.HeardAtTick == patienceTicks) _lost.Add(node);
+            if (_ticks - peer.HeardAtTick >= patienceTicks * strideWith(node) && !_lost.Contains(node)) _lost.Add(node);
         }
     }
 

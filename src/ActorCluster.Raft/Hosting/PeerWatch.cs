@@ -1,16 +1,20 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Core;
 
 namespace ActorCluster.Raft.Actors;
 
 /// <summary>
 /// Wakes sleeping groups whose peers are lost, and sends keep-alives to the peers. Nodes that share a group receive batches from each other several
-/// times per election timeout, so individual groups do not need to send anything to detect failures.
+/// times per election timeout, so individual groups do not need to send anything to detect failures. The batches also carry the
+/// nodes' strides, from which this class sets those of the groups (see <see cref="TickPace"/>).
 /// </summary>
 sealed class PeerWatch(RaftHost host, TimeProvider time)
 {
     readonly Lock _gate = new();
     readonly PeerLiveness _liveness = new(host.Options.ElectionTicks);
+    readonly TickPace _pace = new(host.Options.ElectionTicks);
+    readonly QueueDelay _delay = new(time);
 
     /// <summary>The keep-alive interval. A sleeping group depends on keep-alives as an awake one does on heartbeats.</summary>
     readonly int _ticksBetweenBeats = host.Options.HeartbeatTicks;
@@ -24,14 +28,22 @@ sealed class PeerWatch(RaftHost host, TimeProvider time)
 
     bool _membersChanged;
 
+    /// <summary>Gets the stride that this node needs, or 0 if it cannot slow its groups because it sends no keep-alives.</summary>
+    public uint AnnouncedStride => host.Options.SleepAfterTicks > 0 ? (uint)_pace.Own : 0;
+
     /// <summary>
     /// Records the arrival of a batch. Can be called from any thread. Returns false if the batch is from an earlier incarnation of the peer and must
     /// be dropped.
     /// </summary>
-    public bool Hear(NodeUid peer, ulong incarnation)
+    public bool Hear(NodeUid peer, ulong incarnation, uint stride)
     {
         PeerNews news;
-        lock (_gate) news = _liveness.Heard(peer, incarnation);
+        lock (_gate)
+        {
+            news = _liveness.Heard(peer, incarnation);
+            if (news != PeerNews.Stale) _pace.Hear(peer, stride);
+        }
+
         if (news == PeerNews.Restarted) host.NoteRestarted(peer);
         return news != PeerNews.Stale;
     }
@@ -48,13 +60,25 @@ sealed class PeerWatch(RaftHost host, TimeProvider time)
     /// <summary>Records that the members of a local group have changed, or that the group has removed this node.</summary>
     public void MembersChanged() => Volatile.Write(ref _membersChanged, true);
 
+    /// <inheritdoc cref="TickPace.Expect"/>
+    public void Expect(int elections)
+    {
+        lock (_gate) _pace.Expect(elections);
+    }
+
     /// <summary>Processes a tick of the node's clock. Called before the groups receive the tick.</summary>
     public void Tick(ReplicaGroup[] groups)
     {
-        NoteStandstill(groups);
+        var now = time.GetTimestamp();
+        var ticksPassed = time.GetElapsedTime(_lastTickAt, now) / host.Options.Tick;
+        _lastTickAt = now;
+        NoteStandstill(groups, ticksPassed);
+        var delayTicks = TickPace.LimitFor(groups.Length) > 1 ? Math.Max(ticksPassed - 1, _delay.Measure(now) / host.Options.Tick) : 0;
         lock (_gate)
         {
-            _liveness.Tick();
+            _pace.Tick(groups.Length, delayTicks);
+            foreach (var group in groups) group.Pace(_pace);
+            _liveness.Tick(peer => _pace.StrideWith([peer]));
             _lost.AddRange(_liveness.Lost);
         }
 
@@ -69,13 +93,12 @@ sealed class PeerWatch(RaftHost host, TimeProvider time)
     /// Wakes all groups if this node was paused for an election timeout. Its peers have timed out by then, so groups that are asleep here may have
     /// continued without it.
     /// </summary>
-    void NoteStandstill(ReplicaGroup[] groups)
+    void NoteStandstill(ReplicaGroup[] groups, double ticksPassed)
     {
-        var now = time.GetTimestamp();
-        var stoodStill = time.GetElapsedTime(_lastTickAt, now) >= host.Options.Tick * host.Options.ElectionTicks;
-        _lastTickAt = now;
-        if (!stoodStill) return;
-        foreach (var group in groups) group.WakeUp();
+        if (ticksPassed < host.Options.ElectionTicks) return;
+        ReplicaGroup[] timedOut;
+        lock (_gate) timedOut = Array.FindAll(groups, group => ticksPassed >= host.Options.ElectionTicks * _pace.StrideWith(group.Peers));
+        foreach (var group in timedOut) group.WakeUp();
     }
 
     /// <summary>
@@ -113,7 +136,12 @@ sealed class PeerWatch(RaftHost host, TimeProvider time)
     {
         // The next call picks up any change that happens after this point.
         if (Interlocked.Exchange(ref _membersChanged, false) || !ReferenceEquals(_sharingIn, groups)) FindSharing(groups);
-        lock (_gate) _liveness.Keep(_sharing);
+        lock (_gate)
+        {
+            _liveness.Keep(_sharing);
+            _pace.Keep(_sharing);
+        }
+
         foreach (var peer in _sharing) host.Links.Beat(peer);
     }
 

@@ -289,6 +289,7 @@ public sealed partial class RaftHost : IAsyncDisposable
     internal Task ResignAsync(HashSet<GroupId> except)
     {
         var resigned = Array.FindAll(_groups, group => !except.Contains(group.Id));
+        Watch.Expect(_groups.Length);
         ChangePriority(0, except);
         return HandOverAsync(resigned);
     }
@@ -349,7 +350,7 @@ public sealed partial class RaftHost : IAsyncDisposable
         var handedOver = groups.Select(group => group.HandOverAsync(NodeUid.None)).ToList();
 
         // A group that cannot reply because its actor is stopping must not block the others.
-        var bound = Options.Tick * (2 * Options.ElectionTicks);
+        var bound = Options.Tick * (2 * Options.ElectionTicks * Math.Max(1, Watch.AnnouncedStride));
         await Task.WhenAny(Task.WhenAll(handedOver), Task.Delay(bound, _time)).ConfigureAwait(false);
     }
 

@@ -80,6 +80,7 @@ sealed class RaftLinks : IDisposable
 
     internal void Send(NodeUid to, LinkMessage message, LinkLane lane)
     {
+        message.RaftBatch?.TickStride = _host.Watch.AnnouncedStride;
         if (_host.Directory.AddressOf(to) is { } address) _links.Send(address, message, lane);
         else _batches.TryRemove(to, out _); // keep no state for nodes that have left
     }
@@ -117,7 +118,7 @@ sealed class RaftLinks : IDisposable
 
         // Notify the watch first, so that the groups learn of a peer's restart before they receive the messages in the batch.
         var from = new NodeUid(batch.From);
-        if (!_host.Watch.Hear(from, batch.Incarnation)) return;
+        if (!_host.Watch.Hear(from, batch.Incarnation, batch.TickStride)) return;
 
         if (batch.Ping is { } ping && !_host.HasFailed) BatchFor(from).SendWith(null, _host.Support.Respond(from, ping));
         if (batch.PingResponse is { } response) _host.Support.Receive(from, batch.Incarnation, response);

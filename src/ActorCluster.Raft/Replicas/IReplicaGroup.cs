@@ -69,6 +69,11 @@ public interface IReplicaGroup
     {
     }
 
+    /// <summary>Marks a replica that has just started as its group's preferred leader. On a busy node, it requests votes before the others.</summary>
+    internal void Prefer()
+    {
+    }
+
     /// <summary>
     /// Transfers leadership to a voter if this replica is the leader and the voter has caught up; otherwise does nothing. Proposals are delayed
     /// briefly during the transfer.

@@ -31,6 +31,7 @@ sealed class RaftGroupActor : IActor
     readonly EntryApplier _applying;
     readonly ApplyPace _pace = new();
     readonly HandoverWaiters _handingOver;
+    readonly FirstElection _firstElection;
     readonly StatusReport _status;
     readonly ReplicaLock _lock;
     readonly Behavior _behavior = new();
@@ -58,6 +59,7 @@ sealed class RaftGroupActor : IActor
         _proposals = new Proposals(host, core, handle, _surroundings, refusals);
         _reads = new ReadBatches(core, stateMachine, handle, divergence, refusals, firstReadId);
         _handingOver = new HandoverWaiters(host.Options, core, _proposals);
+        _firstElection = new FirstElection(core);
         _sendings = new OutgoingSnapshots(core, _surroundings);
         _snapshots = new SnapshotWork(host, core, stateMachine, _surroundings, divergence, growth, logger);
         _check = new ReplicaCheck(host, core, stateMachine, _surroundings, divergence, _snapshots, _proposals, _reads, logger);
@@ -231,6 +233,7 @@ sealed class RaftGroupActor : IActor
         _handle.TickTaken();
         _surroundings.PassTick();
         _core.Tick();
+        _firstElection.Tick(_handle.GoesFirst);
         _proposals.Tick();
         _sendings.Tick();
         _handingOver.Tick();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Core;
 using ActorCluster.Raft.Support;
 using Google.Protobuf;
 using Proto;
@@ -24,6 +25,11 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
     volatile bool _asleep;
     volatile bool _needsTicks;
     volatile NodeUid[] _peers = [];
+    volatile bool _isPreferred;
+    volatile int _stride = 1;
+
+    /// <summary>The number of the node's ticks. It starts at the group's ID, so that slowed groups use different ticks.</summary>
+    ulong _nodeTicks = id.Value;
 
     /// <summary>The number of consecutive ticks at which a sleeping leader was busy. Used only by the tick callback.</summary>
     int _ticksBusy;
@@ -147,6 +153,17 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
         set => _peers = value;
     }
 
+    /// <summary>Gets whether the replica starts its group's first election (see <see cref="Replicas.FirstElection"/>).</summary>
+    public bool GoesFirst => _isPreferred && _stride > 1;
+
+    void IReplicaGroup.Prefer() => _isPreferred = true;
+
+    /// <summary>Updates the stride, unless the replica needs no ticks. Called before each tick.</summary>
+    public void Pace(TickPace pace)
+    {
+        if (!_asleep || _needsTicks) _stride = pace.StrideWith(_peers);
+    }
+
     /// <summary>Records whether the core is asleep and whether other work still needs ticks. Called by the actor.</summary>
     public void SetAsleep(bool asleep, bool needsTicks) => (_asleep, _needsTicks) = (asleep, needsTicks);
 
@@ -197,6 +214,7 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
         }
 
         _ticksSlept = 0;
+        if (++_nodeTicks % (ulong)_stride != 0) return;
         if (Interlocked.Exchange(ref _tickSent, 1) == 0) root.Send(Pid!, TickPassed.Instance);
     }
 

@@ -62,6 +62,39 @@ public sealed class RaftLinksTests
         Assert.False(node.Host.Failed.IsCompleted);
     }
 
+    [Theory]
+    [InlineData(1, 16, 1, 1, 25)]
+    [InlineData(8, 16, 1, 55, 170)] // the peer is busy
+    [InlineData(1, 1024, 8, 55, 170)] // this node is busy
+    [InlineData(0, 1024, 8, 1, 25)] // a peer of an earlier release expects a heartbeat every two ticks
+    public async Task A_group_uses_the_largest_stride_of_its_members(uint ofPeer, int elections, uint announced, int minTicks, int maxTicks)
+    {
+        var time = new ImpatientTime(new RaftOptions().Tick);
+        await using var peer = await Follower.StartAsync();
+        peer.Stride = ofPeer;
+        await using var node = new LonelyNode(groups: 1, peer.Address, time);
+        await node.StartAsync();
+        node.Host.Watch.Expect(elections);
+        await Wait.UntilAsync(() =>
+        {
+            node.Host.Links.Beat(new NodeUid(2));
+            return node.Host.SilentFor(new NodeUid(2)) is not null;
+        }, () => "the peer has not responded");
+
+        var (group, ticks) = (node.Host.Groups[0], 0);
+        for (; ticks <= maxTicks && group.Status is { Role: RaftRole.Follower, Term: 0 }; ticks++)
+        {
+            time.TickTwice();
+
+            // The second response follows the flush that the tick has posted.
+            await group.DescribeLogAsync();
+            await group.DescribeLogAsync();
+        }
+
+        Assert.InRange(ticks, minTicks, maxTicks);
+        Assert.Equal(announced, peer.Batches.First().TickStride);
+    }
+
     /// <summary>Simulates uid 2 as a follower whose log always matches: it grants every vote and accepts every append.</summary>
     sealed class Follower(bool answers) : IAsyncDisposable
     {
@@ -71,6 +104,8 @@ public sealed class RaftLinksTests
         public ConcurrentQueue<LinkBatch> Batches { get; } = new();
 
         public string Address => _linked.Address;
+
+        public uint Stride { get; set; }
 
         public static async Task<Follower> StartAsync(bool answers = true)
         {
@@ -106,7 +141,7 @@ public sealed class RaftLinksTests
         {
             Batches.Enqueue(batch);
             _arrived.Writer.TryWrite(batch);
-            var answer = new LinkBatch { From = batch.To, To = batch.From, Incarnation = 1 };
+            var answer = new LinkBatch { From = batch.To, To = batch.From, Incarnation = 1, TickStride = Stride };
             foreach (var message in batch.Messages.Where(m => m.Heartbeat is not null))
                 answer.Messages.Add(new RaftMessage
                 {
