@@ -84,7 +84,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
         _engine = new EngineHost(options, setup, _tls, _access);
         _proto = new(() => new ProtoClusterHost(System, options, setup, AwaitStartAsync, ShutDownAsync));
         _features = new FeatureContext(this, options, _dated, _cancelStart.Token);
-        Memory = MemoryBudget.OfProcess(divisor: options.IsInMemory ? 2 : 1);
+        Memory = setup.Memory ?? MemoryBudget.OfProcess(divisor: options.IsInMemory ? 2 : 1);
         // The in-memory file system fills up before the process runs out of memory. That acts as a full disk, which fails writes but not the process.
         var files = options.IsInMemory ? new InMemoryFileSystem(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2) : setup.Files;
         _member = new MembershipHost(Name, files, options.DataDirectory, setup.Time, setup.Loggers);
@@ -481,6 +481,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
             Deployment = Deployment.ReportAsync,
             Applications = Runtime.Applications!,
             Backups = _backups?.Monitor,
+            Space = _keyspace.ReportSpaceAsync,
             ResetTime = ct => TimeReset.RunAsync(_keyspace.State, _keyspace.Clock, ct),
             Tls = () => (_tls.Value?.ValidUntil, HttpTls is not null),
         };

@@ -7,4 +7,7 @@ public sealed partial class PartitionReplica
 
     /// <inheritdoc cref="PartitionStateMachine.ResidentRows"/>
     internal long ResidentRows => machine.ResidentRows;
+
+    /// <inheritdoc cref="Space.FullFollowers.Check"/>
+    Protocol.Failure? FollowerFull(double factor) => Cluster?.FullFollowers.Check(Cluster.Map, partition.Id, factor);
 }

@@ -38,7 +38,7 @@ sealed class AdminHost(
     public required Grains.Features.Applications.ApplicationService Applications { get; init; }
 
     /// <inheritdoc cref="AdminActor.Space"/>
-    public Func<Task<SpaceReport>> Space { get; init; } = null!;
+    public required Func<Task<SpaceReport>> Space { get; init; }
 
     public BackupMonitor? Backups { get; init; }
 
