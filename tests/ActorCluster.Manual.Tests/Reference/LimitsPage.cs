@@ -19,6 +19,7 @@ namespace ActorCluster.Manual.Tests.Reference;
 static class LimitsPage
 {
     static readonly KeyspaceOptions Keys = new();
+    static readonly Links.LinkOptions Link = new();
     static readonly GrainOptions Loaded = new();
 
     public static string Write() =>
@@ -49,7 +50,12 @@ static class LimitsPage
                 $"{Count(new Client.ActorClusterClientOptions().MaxInFlightPerPartition)}; {Count(Calls.SessionWindow.Largest)}",
             ],
             ["", "sessions of clients in a partition", Count(SessionLimits.MaxSessions)],
-            ["partitions", "stored state per partition", Bytes(Keys.MaxPartitionBytes)],
+            ["", "connections of clients and application nodes to a node's cluster port; members have their own", Count(Link.MaxCallers)],
+            ["partitions", "stored state per partition in memory; on disk, only the volume limits it", Bytes(Keys.MaxPartitionBytes)],
+            [
+                "", "partitions at which automatic splits end; their data with the default `SplitMegabytes`",
+                $"{Count(Keys.Splits.MostPartitions)}; {Bytes(Keys.Splits.MostPartitions * Keys.Splits.Bytes)}",
+            ],
             ["grains", "identity, in UTF-8", Bytes(Limits.MaxKeyBytes)],
             ["", "state, message, reply: each", Bytes(Limits.MaxValueBytes)],
             ["", "messages queued for one grain", Count(Loaded.MaxWaiting)],
