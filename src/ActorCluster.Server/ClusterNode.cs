@@ -481,6 +481,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
             Deployment = Deployment.ReportAsync,
             Applications = Runtime.Applications!,
             Backups = _backups?.Monitor,
+            SplitBytes = _options.Keyspace.Splits.Bytes,
             Space = _keyspace.ReportSpaceAsync,
             ResetTime = ct => TimeReset.RunAsync(_keyspace.State, _keyspace.Clock, ct),
             Tls = () => (_tls.Value?.ValidUntil, HttpTls is not null),

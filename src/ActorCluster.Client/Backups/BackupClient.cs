@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using ActorCluster.Calls;
 using ActorCluster.Client.Routing;
 using ActorCluster.Links;
+using ActorCluster.Protocol;
 using ActorCluster.Protocol.Backup;
 
 namespace ActorCluster.Client.Backups;
@@ -76,7 +77,7 @@ public sealed class BackupClient
         if (await Archive.FindAsync(place, ct) is { } archive && (await ArchiveReport.VerifyAsync(archive, progress, ct)).Problems is [_, ..] found)
             throw new BackupException(string.Join("; ", found));
         var point = await BackupPoint.OpenAsync(place, at: null, ct);
-        if (!point.IsContinuous) await point.ForEachPieceAsync(static (_, _) => Task.CompletedTask, progress, ct);
+        if (!point.IsContinuous) await point.ForEachPieceAsync(static (_, _) => { }, progress, ct);
         return point.Manifest;
     }
 
@@ -116,13 +117,13 @@ public sealed class BackupClient
     /// <exception cref="BackupException">A restore is unfinished.</exception>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public async Task<bool> ReleaseAsync(CancellationToken ct = default) =>
-        await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.ReleaseAsync(_caller, ct);
+        await RestoreState.ReadAsync(_caller, await MembersAsync(ct), ct) is { } state && await state.ReleaseAsync(_caller, ct);
 
     /// <summary>Lets a new cluster accept calls without a restore, although it has found another cluster's backup.</summary>
     /// <returns>False if the cluster has data or has been restored, so that it does not wait for this decision.</returns>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public async Task<bool> StartEmptyAsync(CancellationToken ct = default) =>
-        await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.StartEmptyAsync(_caller, ct);
+        await RestoreState.ReadAsync(_caller, await MembersAsync(ct), ct) is { } state && await state.StartEmptyAsync(_caller, ct);
 
     /// <summary>
     /// Ends an unfinished restore, so that the cluster accepts calls again. This is a last resort: the data remains partly restored, and a grain's
@@ -131,11 +132,11 @@ public sealed class BackupClient
     /// <returns>False if no restore was unfinished.</returns>
     /// <exception cref="ClusterRequestException">A partition is unavailable.</exception>
     public async Task<bool> AbandonRestoreAsync(CancellationToken ct = default) =>
-        await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.AbandonAsync(_caller, ct);
+        await RestoreState.ReadAsync(_caller, await MembersAsync(ct), ct) is { } state && await state.AbandonAsync(_caller, ct);
 
     /// <inheritdoc cref="RestoreState.AcceptAsync"/>
     internal async Task<bool> AcceptAbandonedAsync(CancellationToken ct) =>
-        await RestoreState.ReadAsync(_caller, await _admin.MembersAsync(ct), ct) is { } state && await state.AcceptAsync(_caller, ct);
+        await RestoreState.ReadAsync(_caller, await MembersAsync(ct), ct) is { } state && await state.AcceptAsync(_caller, ct);
 
     /// <summary>Inspects the cluster and verifies the backup, without writing.</summary>
     internal async Task<RestorePlan> PlanRestoreAsync(
@@ -144,12 +145,12 @@ public sealed class BackupClient
         options ??= new RestoreOptions();
 
         // The status comes first, because it must not cover a point that is written after this one was chosen.
-        var members = await _admin.MembersAsync(ct);
+        var members = await MembersAsync(ct);
         var point = await BackupPoint.OpenAsync(place, options.At, ct);
         var target = RestoreTarget.Of(members, await RestoreState.ReadAsync(_caller, members, ct), point.Manifest, options, _caller);
         var isOwnArchive = members.ClusterId == point.Manifest.ClusterId && members.Backup?.Place == place.ToString();
         var lacking = options.At - await point.CurrentUntilAsync(isOwnArchive ? members.Backup!.RestorableMs : 0, ct);
-        var plan = new RestorePlan(point, target, options, _caller, _leaders.RootOf, _access) { Lacking = lacking ?? TimeSpan.Zero };
+        var plan = new RestorePlan(point, target, options, _caller, _leaders.RootOf, _access, _admin) { Lacking = lacking ?? TimeSpan.Zero };
         try
         {
             await plan.PrepareAsync(progress, ct);
@@ -159,6 +160,26 @@ public sealed class BackupClient
         {
             await plan.DisposeAsync();
             throw;
+        }
+    }
+
+    /// <summary>Waits while a node that has just started responds, because it knows no capability level and would pass for an old cluster.</summary>
+    async Task<Protocol.Admin.Members> MembersAsync(CancellationToken ct)
+    {
+        for (var began = _caller.Time.GetTimestamp(); ; await Task.Delay(PieceImport.Pause, _caller.Time, ct))
+        {
+            var isLate = _caller.Time.GetElapsedTime(began) > PieceImport.RetryTimeout;
+            try
+            {
+                var members = await _admin.MembersAsync(ct);
+                return members is { Formed: true, View: > 0 }
+                    ? members
+                    : throw new NotExecutedException(ErrorCode.NotAMember, $"{members.AnsweredBy} has not joined a cluster; retry when it has");
+            }
+            catch (RequestFailedException e) when (!isLate && e.Error is ErrorCode.NotAMember or ErrorCode.DeadlineExceeded)
+            {
+                ct.ThrowIfCancellationRequested();
+            }
         }
     }
 

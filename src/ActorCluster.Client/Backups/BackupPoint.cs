@@ -11,6 +11,8 @@ sealed class BackupPoint
     /// <summary>The longest time between a backup's last known state and a requested time that is accepted.</summary>
     public static readonly TimeSpan LongestGap = TimeSpan.FromMinutes(1);
 
+    const int ReadAtOnce = 4;
+
     readonly IBackupPlace _place;
     readonly ArchivePoint? _point;
 
@@ -84,20 +86,24 @@ sealed class BackupPoint
     public IAsyncEnumerable<PartitionSnapshot> PiecesAsync(BackupPart part, CancellationToken ct) =>
         ChainOf(part) is { } chain ? ArchivePieces.OfAsync(chain.ReadAsync([], ct), ct) : BackupReader.PiecesAsync(_place, part, ct);
 
-    /// <summary>Passes the pieces of all partitions to a function, one at a time.</summary>
-    public async Task ForEachPieceAsync(Func<BackupPart, PartitionSnapshot, Task> use, IProgress<BackupProgress>? progress, CancellationToken ct)
+    /// <summary>Reads several partitions concurrently, and passes their pieces to an action one at a time, each partition's in order.</summary>
+    public async Task ForEachPieceAsync(Action<BackupPart, PartitionSnapshot> use, IProgress<BackupProgress>? progress, CancellationToken ct)
     {
-        var counter = new ProgressCounter(progress, Manifest.Parts.Count);
-        foreach (var part in Manifest.Parts)
+        var (counter, gate) = (new ProgressCounter(progress, Manifest.Parts.Count), new Lock());
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ReadAtOnce, CancellationToken = ct };
+        await Parallel.ForEachAsync(Manifest.Parts, options, async (part, token) =>
         {
-            await foreach (var piece in PiecesAsync(part, ct))
+            await foreach (var piece in PiecesAsync(part, token))
             {
-                await use(part, piece);
-                counter.Add(part.Partition, piece.CalculateSize());
+                lock (gate)
+                {
+                    use(part, piece);
+                    counter.Add(part.Partition, piece.CalculateSize());
+                }
             }
 
-            counter.Finish(part.Partition);
-        }
+            lock (gate) counter.Finish(part.Partition);
+        });
     }
 
     /// <summary>Reads the grains of a kind that existed, by partition and identity. Each result is valid until the next one is requested.</summary>

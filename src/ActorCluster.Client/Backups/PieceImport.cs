@@ -8,53 +8,64 @@ namespace ActorCluster.Client.Backups;
 
 /// <summary>
 /// Imports a piece of a backup into the partitions that own its hashes, even while they split under the load.
-/// Invariant: each hash is imported once. Only a range that was rejected as not executed is sent again.
+/// Invariant: each hash is imported once. A range is sent again only if it was not executed, or if its partition tracks the steps.
 /// </summary>
 /// <param name="caller">Calls the partitions.</param>
 /// <param name="firstStep">The first step to send; an interrupted restore has completed the earlier ones. If null, steps are not tracked.</param>
 sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
 {
-    /// <summary>The time that is allowed for a split to finish and for the new partition map to arrive.</summary>
-    static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(1);
+    /// <summary>The time that is allowed without progress, for leaders to be elected or a split to finish.</summary>
+    public static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(1);
 
-    static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     ulong _steps;
 
     /// <exception cref="ClusterRequestException">A partition rejects the piece.</exception>
     public Task SendAsync(PartitionSnapshot piece, ulong firstHash, ulong lastHash, CancellationToken ct) =>
-        SendAsync(new ImportRequest { Piece = piece, FirstHash = firstHash, LastHash = lastHash }, isLast: false, ct);
+        SendAsync([new ImportRequest { Piece = piece, FirstHash = firstHash, LastHash = lastHash }], isLast: false, ct);
+
+    /// <summary>Sends pieces of different partitions of the backup concurrently, as one step. Without a piece, it counts no step.</summary>
+    public Task SendAsync(IEnumerable<(PartitionSnapshot Piece, BackupPart Part)> pieces, CancellationToken ct) => SendAsync(
+        [.. pieces.Select(of => new ImportRequest { Piece = of.Piece, FirstHash = of.Part.FirstHash, LastHash = of.Part.LastHash })], false, ct);
 
     /// <summary>Sends the piece that ends the restore to all partitions.</summary>
     public Task SendLastAsync(PartitionSnapshot piece, CancellationToken ct) =>
-        SendAsync(new ImportRequest { Piece = piece, LastHash = ulong.MaxValue }, isLast: true, ct);
+        SendAsync([new ImportRequest { Piece = piece, LastHash = ulong.MaxValue }], isLast: true, ct);
 
     /// <summary>Sends the piece that begins the restore to all partitions, which then issue only versions and epochs above the given ones.</summary>
     /// <exception cref="ClusterRequestException">A partition rejects the request.</exception>
     public Task SendFirstAsync(PartitionSnapshot piece, NumberFloor highest, CancellationToken ct) =>
-        SendAsync(new ImportRequest { Piece = piece, Highest = highest, LastHash = ulong.MaxValue }, isLast: false, ct);
+        SendAsync([new ImportRequest { Piece = piece, Highest = highest, LastHash = ulong.MaxValue }], isLast: false, ct);
 
     /// <summary>Deletes the data of all partitions.</summary>
     public Task EraseAsync(Erasure erasure, CancellationToken ct) =>
-        SendAsync(new ImportRequest { Piece = new PartitionSnapshot(), Erasure = erasure, LastHash = ulong.MaxValue }, isLast: false, ct);
+        SendAsync([new ImportRequest { Piece = new PartitionSnapshot(), Erasure = erasure, LastHash = ulong.MaxValue }], isLast: false, ct);
 
     /// <summary>Sends a request to the partitions of its hash range, until each has completed it.</summary>
     public static async Task SendAsync(PartitionCaller caller, ImportRequest import, CancellationToken ct)
     {
+        PieceShares? shares = null;
         for (var hasMore = true; hasMore;)
         {
-            var responses = await SendToRangeAsync(caller, import.FirstHash, import.LastHash, RequestOf, ct);
+            var responses = await SendToRangeAsync(caller, import.FirstHash, import.LastHash, RequestOf, isIdempotent: import.Step is not null, ct);
             hasMore = responses.Exists(response => response.ImportReply.HasMore);
         }
 
+        PartitionRequest RequestOf(PartitionRange share) => RequestWith(
+            share,
+            (share.FirstHash, share.LastHash) == (import.FirstHash, import.LastHash)
+                ? import.Piece
+                : (shares ??= new PieceShares(import.Piece)).Within(share.FirstHash, share.LastHash));
+
         // Any key would select its own partition, so the key is empty and the session is also opened by partition id.
-        PartitionRequest RequestOf(PartitionRange share) => new("", Effect.Once, session => new LinkMessage
+        PartitionRequest RequestWith(PartitionRange share, PartitionSnapshot piece) => new("", Effect.Once, session => new LinkMessage
         {
             ImportRequest = new ImportRequest
             {
                 Session = session,
                 Partition = share.Partition,
-                Piece = import.Piece,
+                Piece = piece,
                 FirstHash = share.FirstHash,
                 LastHash = share.LastHash,
                 Highest = import.Highest,
@@ -62,12 +73,17 @@ sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
                 Erasure = import.Erasure,
                 Releases = import.Releases,
             },
-        });
+        })
+        {
+            // Sending a large piece again would only slow a busy leader further.
+            AttemptTimeout = import.Step is null ? null : caller.RequestTimeout,
+        };
     }
 
     /// <summary>Sends each partition a request for its share of a hash range, and returns the responses.</summary>
     public static async Task<List<LinkMessage>> SendToRangeAsync(
-        PartitionCaller caller, ulong firstHash, ulong lastHash, Func<PartitionRange, PartitionRequest> requestOf, CancellationToken ct)
+        PartitionCaller caller, ulong firstHash, ulong lastHash, Func<PartitionRange, PartitionRequest> requestOf, bool isIdempotent,
+        CancellationToken ct)
     {
         var responses = new List<LinkMessage>();
         var began = caller.Time.GetTimestamp();
@@ -85,22 +101,27 @@ sealed class PieceImport(PartitionCaller caller, RestoreStep? firstStep = null)
             left = [.. ends.Where(end => end.Failure is not null).Select(end => end.Share)];
             if (left.Length == 0) return responses;
             ct.ThrowIfCancellationRequested();
+            if (left.Length < ends.Length) began = caller.Time.GetTimestamp();
             foreach (var failure in ends.Select(end => end.Failure).OfType<Failure>())
-                if (!IsTransient(failure) || caller.Time.GetElapsedTime(began) > RetryTimeout) throw ClusterRequestException.From(failure);
+                if (!MayRetry(failure, isIdempotent) || caller.Time.GetElapsedTime(began) > RetryTimeout) throw ClusterRequestException.From(failure);
             await Task.Delay(Pause, caller.Time, ct);
         }
     }
 
-    static bool IsTransient(Failure failure) => failure is { Outcome: OutcomeKind.NotExecuted, Code: ErrorCode.WrongPartition or ErrorCode.NoQuorum };
+    /// <summary>A partition may have no leader yet, or a slow one. A full node needs an operator, so its error is not delayed.</summary>
+    static bool MayRetry(Failure failure, bool isIdempotent) =>
+        (isIdempotent || failure.Outcome == OutcomeKind.NotExecuted)
+        && failure.Cause != ErrorCode.Overloaded
+        && (failure.Code == ErrorCode.DeadlineExceeded || RetryRules.IsWrongTarget(failure.Code));
 
     static IEnumerable<PartitionRange> Within(PartitionRange range, IEnumerable<PartitionRange> partitions) => partitions
         .Select(p => p with { FirstHash = Math.Max(p.FirstHash, range.FirstHash), LastHash = Math.Min(p.LastHash, range.LastHash) })
         .Where(share => share.FirstHash <= share.LastHash);
 
-    async Task SendAsync(ImportRequest import, bool isLast, CancellationToken ct)
+    async Task SendAsync(ImportRequest[] imports, bool isLast, CancellationToken ct)
     {
-        if (++_steps < firstStep?.Number) return;
-        if (firstStep is not null) import.Step = new RestoreStep(firstStep) { Number = _steps, IsLast = isLast };
-        await SendAsync(caller, import, ct);
+        if (imports.Length == 0 || ++_steps < firstStep?.Number) return;
+        foreach (var import in imports) import.Step = firstStep is null ? null : new RestoreStep(firstStep) { Number = _steps, IsLast = isLast };
+        await Task.WhenAll(imports.Select(import => SendAsync(caller, import, ct)));
     }
 }

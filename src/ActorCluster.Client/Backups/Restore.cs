@@ -20,6 +20,9 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     public const string GrainsPart = "grains";
     public const string TablesPart = "tables";
 
+    /// <summary>The first byte of the row key of a table item, which is part of the storage format.</summary>
+    public const byte ItemRow = 2;
+
     /// <summary>The sequence numbers that the source cluster had processed, by receiving partition and channel.</summary>
     readonly Dictionary<(uint To, uint Channel), SessionState> _taken = [];
 
@@ -48,7 +51,11 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     public bool KeepsTurnIds { get; init; }
 
     /// <summary>Records a piece's processed messages, leases and transactions. Call it for every piece before the first is written.</summary>
-    public void Note(uint partition, PartitionSnapshot piece)
+    /// <param name="partition">The piece's partition.</param>
+    /// <param name="piece">The piece.</param>
+    /// <param name="tables">Also receives its table rows, so that they are parsed only once.</param>
+    /// <param name="grains">Also receives its grains.</param>
+    public void Note(uint partition, PartitionSnapshot piece, Action<TableRows>? tables = null, Action<GrainStates>? grains = null)
     {
         _highest.Version = Math.Max(_highest.Version, piece.AppliedIndex + (piece.Place?.VersionOffset ?? 0));
         if (piece.Place is { } place) _highest.Generation = Math.Max(_highest.Generation, place.Generation + place.GenerationOffset);
@@ -61,8 +68,17 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
         foreach (var state in piece.Parts)
         {
             if (state.Part == TablesPart)
-                _committed.AddRange(TableRows.Parser.ParseFrom(state.State).Rows.Where(r => TransactionRows.IsCommitted(r.Key)));
-            if (state.Part == GrainsPart) NoteMessages(partition, GrainStates.Parser.ParseFrom(state.State));
+            {
+                var rows = TableRows.Parser.ParseFrom(state.State);
+                _committed.AddRange(rows.Rows.Where(r => TransactionRows.IsCommitted(r.Key)));
+                tables?.Invoke(rows);
+            }
+            else if (state.Part == GrainsPart)
+            {
+                var states = GrainStates.Parser.ParseFrom(state.State);
+                NoteMessages(partition, states);
+                grains?.Invoke(states);
+            }
         }
     }
 
@@ -100,7 +116,8 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
             await import.SendAsync(new PartitionSnapshot { Leases = { leases } }, LeaseIds.HomeHash, LeaseIds.HomeHash, ct);
     }
 
-    public async Task WriteAsync(PieceImport import, BackupPart part, PartitionSnapshot piece, CancellationToken ct)
+    /// <summary>Returns what to import for a piece of the backup. After the first pass, several threads may call it.</summary>
+    public IEnumerable<PartitionSnapshot> PiecesToImport(BackupPart part, PartitionSnapshot piece)
     {
         // Sessions and stored replies are not restored, because their callers know nothing of this cluster.
         var wanted = new PartitionSnapshot();
@@ -115,7 +132,7 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
 
             wanted.Items.Add(item);
             if (wanted.Items.Count < Limits.MaxImportedKeys) continue;
-            await import.SendAsync(wanted, part.FirstHash, part.LastHash, ct);
+            yield return wanted;
             wanted = new PartitionSnapshot();
         }
 
@@ -130,8 +147,7 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
             });
         }
 
-        if (wanted.Items.Count > 0 || wanted.LeasedKeys.Count > 0 || wanted.Parts.Count > 0)
-            await import.SendAsync(wanted, part.FirstHash, part.LastHash, ct);
+        if (wanted.Items.Count > 0 || wanted.LeasedKeys.Count > 0 || wanted.Parts.Count > 0) yield return wanted;
     }
 
     /// <summary>Returns the piece that holds or releases a partition's messages and reminders.</summary>

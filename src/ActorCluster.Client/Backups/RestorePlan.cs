@@ -9,12 +9,10 @@ namespace ActorCluster.Client.Backups;
 
 /// <summary>A restore that has yet to write. <see cref="PrepareAsync"/> must complete before <see cref="RunAsync"/>.</summary>
 sealed class RestorePlan(
-    BackupPoint point, RestoreTarget target, RestoreOptions options, PartitionCaller caller, Func<string, uint> rootOf, AccessClient access)
+    BackupPoint point, RestoreTarget target, RestoreOptions options, PartitionCaller caller, Func<string, uint> rootOf, AccessClient access,
+    AdminClient admin)
     : IAsyncDisposable
 {
-    /// <summary>The first byte of the row key of a table item, which is part of the storage format.</summary>
-    const byte ItemRow = 2;
-
     readonly Restore _restore = new(point.Manifest, rootOf) { KeepsChanges = target.KeepsChanges, KeepsTurnIds = target.KeepsTurnIds };
     readonly HashSet<ulong> _tables = [];
     ArchivePin? _pin;
@@ -54,9 +52,8 @@ sealed class RestorePlan(
         _pin = await point.PinAsync(caller.Time, ct);
         await point.ForEachPieceAsync((part, piece) =>
         {
-            _restore.Note(part.Partition, piece);
-            Count(piece);
-            return Task.CompletedTask;
+            _restore.Note(part.Partition, piece, Count, Count);
+            Keys += piece.Items.Count;
         }, progress, ct);
         Target = await Target.RefreshAsync(caller, ct);
         Messages = _restore.CountMessages();
@@ -72,7 +69,8 @@ sealed class RestorePlan(
         var import = new PieceImport(caller, Target.FirstStep);
         var erasure = Target.Replaces ? new Erasure { DroppedTables = { Target.State!.Tables.Except(_tables).Order() } } : null;
         await _restore.BeginAsync(import, erasure, ct);
-        await point.ForEachPieceAsync((part, piece) => _restore.WriteAsync(import, part, piece, ct), progress, ct);
+        await RestoreSplits.RunAsync(admin, point.Manifest.Parts, caller.Time, ct);
+        await new RestoreRounds(point, _restore, import, progress).RunAsync(Target.Lanes, ct);
         foreach (var token in options.Tokens ? point.Tokens!.Tokens : [])
             if (!await access.TryRestoreAsync(token, ct)) ExistingTokens.Add(token.Name);
 
@@ -83,19 +81,9 @@ sealed class RestorePlan(
 
     public ValueTask DisposeAsync() => _pin?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    void Count(PartitionSnapshot piece)
-    {
-        Keys += piece.Items.Count;
-        foreach (var state in piece.Parts)
-        {
-            if (state.Part == Restore.TablesPart) Count(TableRows.Parser.ParseFrom(state.State));
-            if (state.Part == Restore.GrainsPart) Count(GrainStates.Parser.ParseFrom(state.State));
-        }
-    }
-
     void Count(TableRows tables)
     {
-        Items += tables.Rows.Count(row => row.Key is [ItemRow, ..]);
+        Items += tables.Rows.Count(row => row.Key is [Restore.ItemRow, ..]);
         _tables.UnionWith(tables.Rows.Select(row => TableRowIds.TableOf(row.Key.Span, row.Value)).OfType<ulong>());
     }
 

@@ -25,7 +25,7 @@ sealed record RestoreState(bool HasData, RestoreStep Latest, bool IsFinished, IR
         var responses = await PieceImport.SendToRangeAsync(caller, 0, ulong.MaxValue, range => new PartitionRequest("", Effect.Harmless, _ => new()
         {
             CutRequest = new() { Step = CutStep.Inspect, Partition = range.Partition, FirstHash = range.FirstHash, LastHash = range.LastHash },
-        }), ct);
+        }), isIdempotent: true, ct);
         var replies = responses.ConvertAll(response => response.CutReply);
         var steps = replies.ConvertAll(reply => reply.Restore ?? new RestoreStep());
         var latest = steps.MaxBy(step => (step.Run, step.Number))!;

@@ -16,7 +16,13 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
     const uint ExactLevel = 8;
 
     /// <summary>Increment this whenever a backup is divided into other steps, so that such a tool does not resume an older tool's restore.</summary>
-    const ulong StepsVersion = 1;
+    const ulong StepsVersion = 2;
+
+    /// <summary>The version in which a step had one piece. Restores that release 0.6.0 or an earlier one has begun are resumed that way.</summary>
+    const ulong SequentialVersion = 1;
+
+    /// <summary>Gets the number of the backup's partitions that a step imports from. Changing it needs a new <see cref="StepsVersion"/>.</summary>
+    public int Lanes { get; private init; } = 8;
 
     public string ClusterId => Members.ClusterId;
 
@@ -53,8 +59,9 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
         if (state is null) return target;
         var latest = state.Latest;
         var holds = options.Hold || latest.Holds;
-        if (!state.IsFinished && latest.Source == SourceOf(manifest, latest.Replaces) && (latest.Replaces || !replace))
-            return target with { FirstStep = WithoutProgress(latest, holds) };
+        var isSequential = latest.Source == SourceOf(manifest, latest.Replaces, SequentialVersion);
+        if (!state.IsFinished && (isSequential || latest.Source == SourceOf(manifest, latest.Replaces)) && (latest.Replaces || !replace))
+            return target with { FirstStep = WithoutProgress(latest, holds), Lanes = isSequential ? 1 : target.Lanes };
 
         replace |= target.HasOnlyLeftovers;
         if (state is { IsFinished: false, HasData: true } && !replace)
@@ -88,8 +95,8 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
     }
 
     /// <summary>A restore that replaces has further steps, so no tool may take it for one that does not.</summary>
-    static ulong SourceOf(BackupManifest manifest, bool replaces) =>
-        StableHash.Of(manifest.ToByteArray()) + (replaces ? ~StepsVersion : StepsVersion);
+    static ulong SourceOf(BackupManifest manifest, bool replaces, ulong version = StepsVersion) =>
+        StableHash.Of(manifest.ToByteArray()) + (replaces ? ~version : version);
 
     static RestoreStep WithoutProgress(RestoreStep step, bool holds)
     {

@@ -140,7 +140,10 @@ public sealed class CutService : IDisposable
         if (request.Session is { } session && RequestValidation.Check(session) is { } invalid) return new ImportReply { Failure = invalid };
         if ((RequestValidation.CheckPiece(request.Piece) ?? NumberFloors.Check(request.Highest)) is { } wrong)
             return new ImportReply { Failure = wrong };
-        var level = Math.Max(Commands.LevelOf(request.Piece), request.Step is null ? 0 : Capabilities.Archives);
+
+        // Finding the level of a piece parses all of it.
+        var ofPiece = _state.Members.Capability >= Capabilities.Current ? 0 : Commands.LevelOf(request.Piece);
+        var level = Math.Max(ofPiece, request.Step is null ? 0 : Capabilities.Archives);
         if (request is { Erasure: not null } or { Step: { Replaces: true } or { IsAccepted: true } })
             level = Math.Max(level, Capabilities.ExactRestores);
 

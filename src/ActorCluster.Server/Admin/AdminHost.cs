@@ -42,6 +42,9 @@ sealed class AdminHost(
 
     public BackupMonitor? Backups { get; init; }
 
+    /// <inheritdoc cref="ClusterPicture.SplitBytes"/>
+    public long SplitBytes { get; init; }
+
     /// <summary>Gets the function that returns when the node's certificate expires, if it has one, and whether the HTTP API uses it.</summary>
     public Func<(DateTimeOffset? Ends, bool Https)> Tls { get; init; } = static () => default;
 
@@ -162,6 +165,7 @@ sealed class AdminHost(
         {
             BytesOf = partition => state.Replica(partition.Group)?.StateBytes ?? 0,
             Backup = Backups?.Status(),
+            SplitBytes = SplitBytes,
             LoadOf = partition => loads.Of(partition.Id),
         };
     }

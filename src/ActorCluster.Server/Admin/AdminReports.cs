@@ -161,6 +161,7 @@ public static class AdminReports
     public static Partitions Partitions(ClusterPicture picture)
     {
         var report = new Partitions { Version = picture.Map?.Version ?? 0, ReplicationFactor = (uint)(picture.Map?.ReplicationFactor ?? 0) };
+        report.SplitBytes = (ulong)picture.SplitBytes;
         foreach (var partition in picture.Map?.Partitions ?? []) report.Partitions_.Add(Partition(picture, partition));
         return report;
     }

@@ -35,6 +35,9 @@ public sealed record ClusterPicture(
     /// <summary>Gets the state of the continuous backup, or null if the node has none configured.</summary>
     internal Protocol.Backup.BackupStatus? Backup { get; init; }
 
+    /// <summary>Gets the size at which the node splits a partition, or 0.</summary>
+    internal long SplitBytes { get; init; }
+
     /// <summary>Gets the uid of the responding node.</summary>
     public NodeUid Uid => Membership.Self;
 }

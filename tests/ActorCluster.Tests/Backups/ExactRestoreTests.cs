@@ -95,7 +95,6 @@ public sealed class ExactRestoreTests
             await (await BackupPoint.OpenAsync(copy, at: null, default)).ForEachPieceAsync((_, piece) =>
             {
                 isHeld |= piece.Parts.Any(part => part.Part == Restore.GrainsPart && GrainStates.Parser.ParseFrom(part.State).EffectsHeld);
-                return Task.CompletedTask;
             }, progress: null, default);
             return isHeld;
         }

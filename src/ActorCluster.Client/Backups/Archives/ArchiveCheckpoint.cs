@@ -19,6 +19,9 @@ sealed record ArchiveCheckpoint(ulong TakenMs, BackupCheckpoint? Layers, IReadOn
     /// <summary>The longest pause of each attempt. It grows, so that slow networks and busy nodes get a checkpoint too.</summary>
     static readonly uint[] HoldsMs = [50, 200, 800];
 
+    /// <summary>The shortest pause suffices for the requests of this many partitions. An attempt that runs out of time pauses writes in vain.</summary>
+    const int PartitionsPerHold = 128;
+
     /// <param name="caller">Calls the partitions.</param>
     /// <param name="since">Returns the state of a partition that the archive has, or null to request a base.</param>
     /// <param name="skipsIdle">Whether to capture nothing if no partition has changed.</param>
@@ -59,13 +62,16 @@ sealed record ArchiveCheckpoint(ulong TakenMs, BackupCheckpoint? Layers, IReadOn
                     FirstHash = range.FirstHash,
                     LastHash = range.LastHash,
                     Since = since(range.Partition),
-                    HoldMs = holdMs,
+                    HoldMs = HoldFor(holdMs, partitions.Count),
                 },
             };
         }
 
         throw new BackupException(problem);
     }
+
+    /// <summary>Returns the longest pause of an attempt. A partition resumes as soon as it is captured, so this is only a limit.</summary>
+    public static uint HoldFor(uint holdMs, int partitions) => (uint)Math.Min(HoldsMs[^1], holdMs * (1 + ((partitions - 1) / PartitionsPerHold)));
 
     static async Task<CutReply> ProbeAsync(PartitionCaller caller, LinkMessage probe, CancellationToken ct)
     {
