@@ -1,0 +1,11 @@
+namespace ActorCluster.Testing;
+
+sealed partial class InProcessCluster
+{
+    static partial void ChooseStorage(ActorClusterOptions options, ref ClusterNodeSetup setup)
+    {
+        if (!GrainsOnDisk.IsOn) return;
+        EagerRowEngine.Configure(options);
+        setup = setup with { RowEngine = new EagerRowEngine() };
+    }
+}
