@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Storage;
 using Google.Protobuf;
@@ -67,6 +68,27 @@ sealed class Database : SafeHandle
             Flush(rows.AsSpan(start..end));
             start = end;
         }
+    });
+
+    /// <summary>Writes rows, which must be in key order, directly to table files.</summary>
+    /// <exception cref="DiskFullException">The disk is full. Any subset may have been written.</exception>
+    public void Ingest(IEnumerable<Row> rows) => Do(() =>
+    {
+        using var next = rows.GetEnumerator();
+        for (var hasMore = next.MoveNext(); hasMore;)
+        {
+            using var file = new TableFile(_disk.Options, Directory);
+            for (; hasMore && file.Takes(next.Current); hasMore = next.MoveNext()) file.Add(next.Current);
+            file.MoveInto(Db);
+        }
+    });
+
+    /// <summary>Deletes a range of keys with one tombstone, which the next write or checkpoint flushes.</summary>
+    public void Drop(byte[] from, byte[] to) => Do(() =>
+    {
+        using var batch = new WriteBatch();
+        batch.DeleteRange(from, (ulong)from.Length, to, (ulong)to.Length);
+        Db.Write(batch, WithoutLog);
     });
 
     /// <summary>

@@ -16,12 +16,18 @@ sealed class DatabaseView : SafeHandle
         : base(IntPtr.Zero, ownsHandle: true)
     {
         _database = database;
+        Sizes = FileSizes.Of(database.Db);
         var used = false;
         database.DangerousAddRef(ref used);
         SetHandle(Native.Instance.rocksdb_create_snapshot(database.Db.Handle));
         Native.Instance.rocksdb_readoptions_set_snapshot(_reading.Handle, handle);
         database.Disk.Opened(this);
     }
+
+    public Database Database => _database;
+
+    /// <summary>Gets the totals of the files when the view was created, or null if they are unknown.</summary>
+    public FileSizes? Sizes { get; }
 
     public override bool IsInvalid => handle == IntPtr.Zero;
 
@@ -30,7 +36,9 @@ sealed class DatabaseView : SafeHandle
     {
         try
         {
-            return _database.Db.Get(key, cf: null, _reading) is { } value ? UnsafeByteOperations.UnsafeWrap(value) : null;
+            if (_database.Db.Get(key, cf: null, _reading) is not { } value) return null;
+            _database.Disk.CountRead();
+            return UnsafeByteOperations.UnsafeWrap(value);
         }
         catch (RocksDbException e)
         {
@@ -61,6 +69,7 @@ sealed class DatabaseView : SafeHandle
         do
         {
             step = Step(iterator);
+            if (step.Row is not null) _database.Disk.CountRead();
             yield return step;
         }
         while (step.Row is not null);

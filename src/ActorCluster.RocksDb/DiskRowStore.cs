@@ -21,8 +21,12 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     /// </summary>
     const int MaxSamples = 1024;
 
+    /// <summary>When the node needs the memory, a store gets files from this fraction of the usual size.</summary>
+    const int UrgentFraction = 16;
+
     /// <summary>Sampled keys of recent deletions whose surroundings have not been examined yet.</summary>
     readonly List<byte[]> _samples = [];
+    readonly LiveBytes _live = new();
 
     // These three are the newest layer of changes (RowChanges).
     OrderedStore<byte[], ByteString, BytesOrder> _recent = new();
@@ -36,10 +40,16 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
 
     Database? _database;
     SnapshotRows? _keeping;
+    RowUpkeep _upkeep;
+    int _flushes;
 
     public long Bytes => _recentBytes + _belowBytes;
 
     public bool TakesFiles => true;
+
+    public RowSizes? Sizes => _below.Files?.Sizes is { } files
+        ? new RowSizes(_live.All, Math.Max(files.Bytes - _live.Below, files.HasDroppedRanges ? files.Bytes / 2 : 0))
+        : null;
 
     /// <summary>All layers, valid until the next write.</summary>
     RowLayers Current => With(new RowChanges(_recent.Look(), _removed.Look(), _dead));
@@ -53,13 +63,21 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     {
         var existed = _recent.Set(key, value, out var previous);
         _recentBytes += existed ? value.Length - previous!.Length : OverheadBytes + key.Length + value.Length;
+        _live.ChangeRecent(existed ? value.Length - previous!.Length : key.Length + value.Length);
+        if (!existed && !IsAllRecent && _live.SampleWrite() is > 0 and var weight && !_removed.TryGet(key, out _)) CountReplaced(key, weight);
         if (_recentBytes > disk.FewBytes / 4) disk.BeginLoadingLibrary();
     }
 
     public void Remove(byte[] key)
     {
-        if (_recent.Remove(key, out var removed)) _recentBytes -= OverheadBytes + key.Length + removed.Length;
+        if (_recent.Remove(key, out var removed))
+        {
+            _recentBytes -= OverheadBytes + key.Length + removed.Length;
+            _live.ChangeRecent(-(key.Length + removed.Length));
+        }
+
         if (IsAllRecent || _removed.Set(key, true, out _)) return;
+        if (removed is null && _live.SampleRemoval() is > 0 and var weight) CountReplaced(key, weight);
         _recentBytes += OverheadBytes + key.Length;
         // This samples one deletion in 64. Multiplying by the golden ratio keeps the sample from following the period of a workload.
         if (unchecked((uint)_removed.Count * 0x9E3779B9) >> 26 == 0) _samples.Add(key);
@@ -78,17 +96,29 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
 
     public IRowLoad BeginLoad() => new Load(new DiskRowStore(disk, group), disk, group);
 
-    public IRowFiles? BeginKeeping() => IsAllRecent && _recentBytes < disk.FewBytes ? null : Freeze();
+    public IRowFork? Fork()
+    {
+        if (_below.Files is null) return null;
+        var flushes = _flushes;
+        return new RowFork(With(CaptureRecent()), _live.All, () => Volatile.Read(ref _flushes) == flushes);
+    }
+
+    public void Plan(RowUpkeep upkeep) => _upkeep = upkeep;
+
+    public IRowFiles? BeginKeeping() =>
+        IsAllRecent && _recentBytes < disk.FewBytes / (_upkeep.HasFlag(RowUpkeep.Flush) ? UrgentFraction : 1) ? null : Freeze();
 
     public void EndKeeping()
     {
         if (_keeping is not { } ended) return;
         _keeping = null;
+        if (ended.IsRewritten) disk.Replaced.Add(_database!);
         _database = ended.Database;
         if (ended.Files is { } files)
         {
             _below.Files?.Dispose();
             (_below, _belowBytes) = (new([], files), 0);
+            if (files.Sizes is { } sizes) _live.SetBase(ended.IsRewritten ? sizes.Bytes : Math.Min(ended.LiveBytes, sizes.Bytes));
         }
 
         ended.Dispose();
@@ -99,6 +129,7 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
         EndKeeping();
         _below.Files?.Dispose();
         _database?.Dispose();
+        if (_database is { IsClosed: false }) disk.Replaced.Add(_database);
         disk.Closed(this);
     }
 
@@ -118,6 +149,11 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
         _samples.Clear();
     }
 
+    void CountReplaced(byte[] key, int weight)
+    {
+        if (_below.TryGet(key, out var replaced)) _live.Replace((long)weight * (key.Length + replaced.Length));
+    }
+
     RowChanges CaptureRecent() => new(_recent.Capture(), _removed.Capture(), _dead.Fork());
 
     RowLayers With(RowChanges recent) => _below with { InMemory = [recent, .. _below.InMemory] };
@@ -125,16 +161,24 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
     /// <summary>Makes the recent rows immutable. Rows that an earlier attempt failed to flush remain in a layer below them.</summary>
     SnapshotRows Freeze()
     {
+        var rewrites = _upkeep.HasFlag(RowUpkeep.Rewrite) && Sizes is { IsWasteful: true };
+        Interlocked.Increment(ref _flushes);
         if (_recent.Count + _removed.Count > 0)
         {
             _below = With(CaptureRecent());
             _belowBytes += _recentBytes;
-            (_recent, _removed, _dead, _recentBytes) = (new(), new(), new(), 0);
-            _samples.Clear();
         }
 
+        BeginLayer();
         disk.Opened(this);
-        return _keeping = new SnapshotRows(disk, group, _database, _below);
+        return _keeping = new SnapshotRows(disk, group, _database, _below) { LiveBytes = _live.All, Rewrites = rewrites };
+    }
+
+    void BeginLayer()
+    {
+        (_recent, _removed, _dead, _recentBytes) = (new(), new(), new(), 0);
+        _samples.Clear();
+        _live.Freeze();
     }
 
     /// <summary>Loads rows into a new store. They usually arrive in key order, so the SST files do not overlap and are not rewritten.</summary>
@@ -148,20 +192,26 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
         public void Add(byte[] key, ByteString value)
         {
             store.Set(key, value);
-            if (store._recentBytes < PortionBytes) return;
-            store.Freeze().Merge();
-            store.EndKeeping();
+            if (store._recentBytes >= PortionBytes) Ingest();
+        }
+
+        public void Flush()
+        {
+            if (store._database is not null || store._recentBytes >= Math.Max(1, disk.FewBytes)) Ingest();
         }
 
         public void AddFiles(string directory)
         {
             store._database = disk.OpenCopy(group, directory);
             store._below = new([], new DatabaseView(store._database));
+            store._live.SetBase(store._below.Files!.Sizes?.LiveBytesIn(directory) ?? 0);
             disk.Opened(store);
         }
 
         public IRowStore Complete()
         {
+            // While a view exists, RocksDB numbers the ingested files, and later rewrites them only to remove those numbers.
+            if (store is { _database: { } loaded, _below.Files: null }) store._below = new([], new DatabaseView(loaded));
             _isHandedOver = true;
             return store;
         }
@@ -169,6 +219,13 @@ sealed class DiskRowStore(DiskRows disk, GroupId group) : IRowStore
         public void Dispose()
         {
             if (!_isHandedOver) store.Dispose();
+        }
+
+        void Ingest()
+        {
+            disk.Opened(store);
+            (store._database ??= disk.MakeDatabase(group)).Ingest(store.Read([], null));
+            store.BeginLayer();
         }
     }
 }

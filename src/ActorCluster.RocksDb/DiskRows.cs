@@ -48,6 +48,8 @@ public sealed class DiskRows : IDisposable
 
     internal DbOptions Options => _options.Value;
 
+    internal ReplacedDatabases Replaced { get; } = new();
+
     internal void CountRead() => Interlocked.Increment(ref _rowsRead);
 
     /// <summary>

@@ -22,6 +22,8 @@ sealed class RocksDbFeature : NodeFeature, IRowEngine
     {
         public IRowStore NewStore(GroupId group) => rows.NewStore(group);
 
+        public void CloseReplacedFiles() => rows.Replaced.Close();
+
         public void Dispose() => rows.Dispose();
     }
 }

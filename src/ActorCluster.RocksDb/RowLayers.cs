@@ -27,6 +27,12 @@ sealed record RowLayers(IReadOnlyList<RowChanges> InMemory, DatabaseView? Files)
     /// <summary>Reads a range without adding its blocks to the cache.</summary>
     public IEnumerable<Row> ReadUncached(byte[] from, byte[]? to) => Read(0, from, to, backwards: false, fillsCache: false);
 
+    /// <summary>Writes the changes in memory to a database that has the rows below them.</summary>
+    public void WriteTo(Database database)
+    {
+        for (var i = InMemory.Count - 1; i >= 0; i--) database.Write(InMemory[i].Entries()); // the oldest first
+    }
+
     IEnumerable<Row> Read(int layer, byte[] from, byte[]? to, bool backwards, bool fillsCache)
     {
         if (layer == InMemory.Count) return Files?.Read(from, to, backwards, fillsCache) ?? [];

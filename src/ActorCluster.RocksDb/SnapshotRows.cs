@@ -1,5 +1,6 @@
 using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol;
+using ActorCluster.Raft.Storage;
 
 namespace ActorCluster.DiskStore;
 
@@ -12,13 +13,43 @@ sealed class SnapshotRows(DiskRows disk, GroupId group, Database? database, RowL
     /// <summary>A view of the database with all the rows, or null until they have all been written.</summary>
     public DatabaseView? Files { get; private set; }
 
+    /// <summary>Gets the estimated size of the rows.</summary>
+    public required long LiveBytes { get; init; }
+
+    /// <summary>Gets whether to write all rows to a new database, which then has no dead rows.</summary>
+    public bool Rewrites { get; init; }
+
+    /// <summary>Gets whether <see cref="Database"/> is such a new one. The store must then release its previous one.</summary>
+    public bool IsRewritten { get; private set; }
+
     public void Save(string directory)
     {
-        Merge();
+        if (!Rewrites || !TryRewrite()) Merge();
+        Files = new DatabaseView(Database!);
         Database!.LinkTo(directory);
+        FileSizes.SaveLiveBytes(directory, IsRewritten && Files.Sizes is { } exact ? exact.Bytes : LiveBytes);
     }
 
-    public void Merge()
+    bool TryRewrite()
+    {
+        var rewritten = disk.MakeDatabase(group);
+        try
+        {
+            rewritten.Ingest(Layers.ReadUncached([], null));
+            (Database, IsRewritten) = (rewritten, true);
+            return true;
+        }
+        catch (DiskFullException)
+        {
+            return false; // The changes alone may still fit.
+        }
+        finally
+        {
+            if (!IsRewritten) rewritten.Dispose();
+        }
+    }
+
+    void Merge()
     {
         if (Database is { HasFailed: true } failed)
         {
@@ -28,7 +59,6 @@ sealed class SnapshotRows(DiskRows disk, GroupId group, Database? database, RowL
         }
 
         Database ??= disk.MakeDatabase(group);
-        for (var i = Layers.InMemory.Count - 1; i >= 0; i--) Database.Write(Layers.InMemory[i].Entries()); // the oldest first
-        Files = new DatabaseView(Database);
+        Layers.WriteTo(Database);
     }
 }

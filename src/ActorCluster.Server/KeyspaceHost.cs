@@ -57,6 +57,7 @@ sealed class KeyspaceHost(
     readonly SpaceBook _spaceBook = new();
 
     MemoryWatch? _memory;
+    SpaceReclaimer? _reclaimer;
     SpaceMonitor? _space;
     ActorSystem? _system;
     PID? _chores;
@@ -120,6 +121,7 @@ sealed class KeyspaceHost(
         _splits = new SplitPlanner(State, Map, options, member.Links.Deadlines, setup.Time);
         _splits.Start();
         Loads.Start();
+        _reclaimer = new SpaceReclaimer(member.Raft!, State, rows, setup.Time);
         _memory = new MemoryWatch(options.Memory, rows.MostRecentBytes, member.Raft!, State, setup.Time);
         member.Warnings!.Watch(
             PartitionConditions.Full(Sizes, options.MaxPartitionBytes),
@@ -181,6 +183,7 @@ sealed class KeyspaceHost(
     public async Task StopAsync()
     {
         _memory?.Dispose();
+        _reclaimer?.Dispose();
         _space?.Dispose();
         _transactions?.Dispose();
         _splits?.Dispose();

@@ -1,4 +1,5 @@
 using ActorCluster.Keyspace.Actors;
+using ActorCluster.Keyspace.Rows;
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Actors;
 
@@ -56,7 +57,7 @@ sealed class MemoryWatch : IDisposable
         _memory.Logs.Measured(logs);
         if (kept > 0 && logs + kept > _memory.Logs.Limit) Release(groups, logs + kept - _memory.Logs.Limit);
         if (logs > _memory.Logs.Limit / 2 && !IsWaiting()) Shorten(groups, logs / groups.Count);
-        else if (WithMostRecent() is { } replica && !IsWaiting()) Ask(replica.Group);
+        else if (WithMostRecent() is { } replica && !IsWaiting()) Flush(replica);
         Volatile.Write(ref _looking, 0);
     }
 
@@ -99,6 +100,13 @@ sealed class MemoryWatch : IDisposable
         }
 
         return all > _mostRecentBytes ? most : null;
+    }
+
+    /// <summary>The replica may have no new entry, as after the cleanup of a split, or fewer rows than usually get files.</summary>
+    void Flush(PartitionReplica replica)
+    {
+        replica.RequestUpkeep(RowUpkeep.Flush);
+        Ask(replica.Group);
     }
 
     void Ask(IReplicaGroup group)

@@ -62,6 +62,7 @@ sealed partial class NodeRowStores : IDisposable
         });
         snapshots.Whole = (group, content, folders) => new WholeSnapshot(
             content, folders, [new TablePart(_disk.NewStore(group)), new GrainStatePart(_disk.NewStore(group))], _disk.NewStore(group));
+        if (wantsDisk) snapshots.Unpacker = Unpacker;
     }
 
     /// <summary>Gets the maximum bytes of rows that may wait in memory until a snapshot flushes them to files.</summary>
@@ -82,7 +83,18 @@ sealed partial class NodeRowStores : IDisposable
     /// <summary>Creates the store for a partition's grains.</summary>
     public IRowStore Grains(GroupId group) => NewStore(group, _grainsOnDisk);
 
+    /// <inheritdoc cref="IRowStoreFactory.CloseReplacedFiles"/>
+    public void CloseReplacedFiles() => _disk?.CloseReplacedFiles();
+
     public void Dispose() => _disk?.Dispose();
+
+    SnapshotUnpacker? Unpacker(GroupId group)
+    {
+        if (group.Value < GroupId.FirstPartition) return null;
+        List<IPartitionPart> parts = [.. _tablesOnDisk ? Parts(group) : []];
+        if (_grainsOnDisk) parts.Add(new GrainStatePart(Grains(group)));
+        return new SnapshotUnpacker(parts, Keys(group));
+    }
 
     IRowStore NewStore(GroupId group, bool onDisk) => onDisk ? _disk!.NewStore(group) : new MemoryRowStore();
 

@@ -174,7 +174,8 @@ sealed class KeyRequests(PartitionReplica replica, PartitionStateMachine machine
     /// </summary>
     static KeyReader ReaderOf(PartitionStateMachine machine, KvRequest request, ulong clock) => new(
         machine.Store.Capture(), Math.Max(clock, machine.ClockMs), KeyHistory.PositionOf(machine.Version),
-        request.HasLastHash ? new HashRange(0, request.LastHash) : machine.HasLeftovers ? machine.Place.Range : null, machine.Leased.Capture());
+        request.HasLastHash ? machine.Place.Range with { Last = request.LastHash } : machine.HasLeftovers ? machine.Place.Range : null,
+        machine.Leased.Capture());
 
     /// <summary>Returns whether a deadline has passed according to a clock value that is not in the log yet.</summary>
     public static bool MustPass(PartitionStateMachine machine, ulong clock) =>

@@ -1,5 +1,6 @@
 using ActorCluster.Keyspace.Batching;
 using ActorCluster.Keyspace.Merging;
+using ActorCluster.Keyspace.Rows;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
@@ -64,11 +65,11 @@ public sealed partial class PartitionReplica(
     public long Bytes => machine.Bytes;
 
     /// <summary>
-    /// Gets the known size of the state, in bytes. Data on disk counts as of the last snapshot, if one was taken since the partition's range last
-    /// changed.
+    /// Gets the estimated uncompressed size of the state, in bytes. For a state without files, the last snapshot counts too, if it was taken since
+    /// the partition's range last changed.
     /// </summary>
-    public long StateBytes => group.Status is var status && status.SnapshotIndex >= DividedAt
-        ? Math.Max(machine.Bytes, status.SnapshotBytes)
+    public long StateBytes => machine.BytesWithFiles is > 0 and var bytes ? bytes
+        : group.Status is var status && status.SnapshotIndex >= DividedAt ? Math.Max(machine.Bytes, status.SnapshotBytes)
         : machine.Bytes;
 
     /// <summary>The applied index at which this replica observed the last split, or 0 if it has observed none.</summary>
@@ -76,6 +77,15 @@ public sealed partial class PartitionReplica(
 
     /// <summary>Gets the number of bytes of state that the next snapshot flushes to files.</summary>
     public long RecentBytes => machine.RecentBytes;
+
+    /// <inheritdoc cref="PartitionStateMachine.WastedBytes"/>
+    internal long WastedBytes => machine.WastedBytes;
+
+    /// <inheritdoc cref="PartitionStateMachine.HasUpkeep"/>
+    internal bool HasUpkeep => machine.HasUpkeep;
+
+    /// <inheritdoc cref="PartitionStateMachine.RequestUpkeep"/>
+    internal void RequestUpkeep(RowUpkeep upkeep) => machine.RequestUpkeep(upkeep);
 
     /// <summary>Returns a registered part. Use it only for data that any thread may read without going through the group.</summary>
     public T Part<T>() where T : class, IPartitionPart => machine.Part<T>();

@@ -46,7 +46,9 @@ public sealed record ReplicaStore(OpenReplica Open, Func<GroupId, bool> IsOnDisk
         {
             Expect = host.Watch.Expect,
             IsKnown = group => held.ContainsKey(group) || host.IsKnown(group),
-            Found = (state, machine) => host.Found(state.Group, state.Snapshot, state.WriteTo, () => machine),
+            Found = (state, machine) => state.Linked is { } linked
+                ? host.FoundInFiles(state.Group, state.Snapshot, linked, () => machine)
+                : host.Found(state.Group, state.Snapshot, state.WriteTo, () => machine),
         };
     }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Keyspace.Rows;
+using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft;
 using Google.Protobuf;
@@ -115,13 +116,15 @@ public sealed class WholeSnapshot : Stream
     IEnumerable<PartitionSnapshot> Chunks()
     {
         _content.Position = 0;
+        var range = HashRange.All;
         while (true)
         {
             var chunk = PartitionSnapshots.ReadChunk(_content);
+            if (chunk.Place is { } place) range = OwnPlace.Of(place).Range;
             foreach (var inFiles in chunk.Parts.Where(p => p.InFiles).ToArray())
             {
                 chunk.Parts.Remove(inFiles);
-                foreach (var inside in _rows[inFiles.Part].Chunks()) yield return inside;
+                foreach (var inside in _rows[inFiles.Part].Chunks(inFiles.HasLeftovers ? range : null)) yield return inside;
             }
 
             if (chunk.CalculateSize() > 0) yield return chunk;
@@ -137,29 +140,14 @@ public sealed class WholeSnapshot : Stream
     /// <summary>The file-backed rows of one part, or of the keys.</summary>
     sealed class Rows(IPartitionPart? part, IRowStore store) : IDisposable
     {
-        const int ChunkBytes = 256 * 1024;
-
         readonly IRowView _view = store.Capture();
 
-        public IEnumerable<PartitionSnapshot> Chunks() =>
-            part is null
-                ? Keys()
-                : part.Capture(_view).Select(state => new PartitionSnapshot { Parts = { new PartState { Part = part.Name, State = state } } });
-
-        IEnumerable<PartitionSnapshot> Keys()
+        /// <param name="own">The partition's hashes if the files also hold leftovers of a split; otherwise, null.</param>
+        public IEnumerable<PartitionSnapshot> Chunks(HashRange? own)
         {
-            var chunk = new PartitionSnapshot();
-            var bytes = 0;
-            foreach (var (key, entry) in new KeyView(_view).Entries())
-            {
-                chunk.Items.Add(PartitionSnapshots.ItemOf(key, entry));
-                bytes += key.Length + entry.Value.Length;
-                if (bytes < ChunkBytes) continue;
-                yield return chunk;
-                (chunk, bytes) = (new PartitionSnapshot(), 0);
-            }
-
-            yield return chunk;
+            if (part is null) return RowChunks.OfKeys(_view, own ?? HashRange.All);
+            if (own is { } range) part.HideLeftovers(range);
+            return RowChunks.OfPart(part, _view);
         }
 
         public void Dispose()

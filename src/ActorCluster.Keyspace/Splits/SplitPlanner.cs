@@ -84,9 +84,9 @@ public sealed class SplitPlanner(KeyspaceState state, MapChanges map, KeyspaceOp
         if (isForLoad) return (SplitPoint.Of(range, replica.Sample!.Take()), true);
         var ((stored, inMemory), failure) = await replica.ReadAsync(m => (m.Weigh(), m.Bytes), deadlines.After(options.RequestTimeout));
         if (failure is not null) return default;
-        // The files of a partition also hold what an earlier split has moved away, until they are compacted.
+        // The size of the rows in files is an estimate.
         var minBytes = inMemory >= options.Splits.Bytes ? 0 : options.Splits.Bytes * 3 / 4;
-        // This reads as much data as a split writes.
+        // This reads a view of all rows, before the split begins. No request waits for it.
         return (await Task.Run(() => SplitPoint.OfStored(range, stored, minBytes)), true);
     }
 }

@@ -10,9 +10,10 @@ namespace ActorCluster.Raft.Actors.Replicas;
 /// Runs the background consistency check (docs/internals/consensus.md). A check entry makes every replica hash its state at that index,
 /// and the leader compares the hashes. This class tracks the check in progress and executes the decisions of the types in Checking/.
 /// </summary>
-sealed class ReplicaCheck(
+sealed partial class ReplicaCheck(
     RaftHost host,
     RaftNode core,
+    ReplicaGroup handle,
     IStateMachine stateMachine,
     ReplicaContext surroundings,
     OwnDivergence divergence,
@@ -21,30 +22,40 @@ sealed class ReplicaCheck(
     ReadBatches reads,
     ILogger logger)
 {
-    /// <summary>
-    /// The timeout of a check. If some replicas have not responded by then, a difference without a majority is reported, and the captured state is
-    /// released.
-    /// </summary>
-    const int TimeoutTicks = 600;
+    /// <summary>The number of checks for which a leader accepts the hash of a replica that is slower than the others.</summary>
+    const int MaxComparisons = 8;
 
     static readonly ByteString Payload = ByteString.CopyFrom([StateHasher.Version]);
 
     readonly CheckSchedule _schedule = new(host.Options.ReplicaCheckInterval, core.Group, host.Time.GetElapsedTime(0));
+    readonly UncheckedChanges _unchecked = new();
 
-    /// <summary>The hashes that the leader has collected.</summary>
-    ReplicaComparison? _comparison;
+    /// <summary>The end of the log at startup. Repeating the checks up to it would make every start read the whole state.</summary>
+    readonly ulong _recoveredIndex = core.LastIndex;
 
-    /// <summary>This replica's hash.</summary>
+    /// <summary>The hashes that this replica has collected as a leader, for the checks that some member has not answered, oldest first.</summary>
+    readonly List<ReplicaComparison> _comparisons = [];
+
+    /// <summary>This replica's hash, until it has been compared with the agreed one.</summary>
+    (ulong Index, ulong Hash)? _own;
+
+    /// <summary>The state that has that hash, until the check times out.</summary>
     StateHashed? _hashed;
 
+    ulong _index;
     bool _isHashing;
+    bool _wantsTurn;
+    bool _hasTurn;
     int _reportedOdd = -1;
+    long _beganAtTick;
+    long _turnEndsAtTick;
     long _overAtTick = long.MaxValue;
 
-    /// <summary>
-    /// Gets a value that indicates whether a check is waiting for a response. Its timeout keeps running even if the group goes to sleep.
-    /// </summary>
-    public bool IsOpen => _overAtTick != long.MaxValue;
+    /// <summary>Gets a value that indicates whether a check is in progress. Its timeouts keep running even if the group goes to sleep.</summary>
+    public bool IsOpen => _isHashing || _hasTurn || _overAtTick != long.MaxValue;
+
+    /// <summary>How long a check waits for the other replicas, in addition to a multiple of the time that this one has needed.</summary>
+    int TimeoutTicks => 60 * host.Options.ElectionTicks;
 
     TimeSpan Now => host.Time.GetElapsedTime(0);
 
@@ -59,64 +70,123 @@ sealed class ReplicaCheck(
 
     public void Tick()
     {
-        if (core.Role == RaftRole.Leader && !core.IsAsleep && _schedule.IsDue(Now)
-            && !host.Log.IsCongested && !host.Log.IsShortOfSpace && core.ProposeCheck(Payload))
-            _schedule.Checked(Now);
-        if (surroundings.Ticks >= _overAtTick) End();
+        if (_hasTurn && (core.Role != RaftRole.Leader || surroundings.Ticks >= _turnEndsAtTick)) EndTurn();
+        if (surroundings.Ticks >= _overAtTick) TimeOut();
+        if (_wantsTurn || _hasTurn || _isHashing || core.Role != RaftRole.Leader || core.IsAsleep || !_schedule.IsDue(Now)) return;
+        _wantsTurn = true;
+        host.CheckTurns.Request(core.Group);
+    }
+
+    /// <summary>Proposes the check that was waiting for the node's other checks. If that is impossible now, a later tick queues it again.</summary>
+    public void TakeTurn()
+    {
+        (_wantsTurn, _hasTurn, _turnEndsAtTick) = (false, true, surroundings.Ticks + TimeoutTicks);
+        if (!_schedule.IsDue(Now) || host.Log.IsCongested || host.Log.IsShortOfSpace || !core.ProposeCheck(Payload)) EndTurn();
     }
 
     /// <summary>Handles an applied entry. Must be called before the next entry is applied.</summary>
     public void Applied(Entry entry)
     {
-        if (entry.Kind == EntryKind.Command) _schedule.Changed();
-        else if (entry.Kind == EntryKind.Check) Begin(entry);
+        if (entry.Kind == EntryKind.Check) Begin(entry);
+        if (entry.Kind != EntryKind.Command) return;
+        _schedule.Changed();
+        if (_unchecked.IsRecorded || host.Options.ReplicaCheckInterval <= TimeSpan.Zero) return;
+        _unchecked.Changed(Now);
+        handle.UncheckedSince = _unchecked.Since;
     }
 
     /// <summary>Handles the completed hash of this replica's state.</summary>
     public void Answer(StateHashed hashed)
     {
-        _isHashing = false;
-        _hashed = hashed;
-        if (_comparison?.Index == hashed.Index) Compare(core.Self, hashed.Hash);
+        var took = surroundings.Ticks - _beganAtTick;
+        (_isHashing, _hashed, _own) = (false, hashed, (hashed.Index, hashed.Hash));
+        _overAtTick = surroundings.Ticks + TimeoutTicks + (4 * took);
+
+        // The next check waits for slower replicas, so that their queues stay short, but not for long for one that is down.
+        _turnEndsAtTick = surroundings.Ticks + (2 * host.Options.ElectionTicks) + (2 * took);
+        if (ComparisonAt(hashed.Index) is { } comparison) Compare(comparison, core.Self, hashed.Hash);
         else if (!core.Leader.IsNone && core.Leader != core.Self) Send(core.Leader, hashed.Index, hashed.Hash, agreed: false);
     }
 
     /// <summary>
-    /// Handles a replica's hash on the leader, or the agreed hash from the leader. Both are valid regardless of the term in which they were sent.
+    /// Handles a replica's hash on the leader, or the agreed hash from the leader. Both are valid regardless of the term in which they were sent, and
+    /// however late they arrive.
     /// </summary>
     public void Receive(RaftMessage message)
     {
         if (message.To != core.Self.Value) return;
         var said = message.StateHash;
         if (said.Agreed) Judge(said.Index, said.Hash);
-        else if (_comparison?.Index == said.Index) Compare(new NodeUid(message.From), said.Hash);
+        else if (ComparisonAt(said.Index) is { } comparison) Compare(comparison, new NodeUid(message.From), said.Hash);
     }
+
+    ReplicaComparison? ComparisonAt(ulong index) => _comparisons.Find(comparison => comparison.Index == index);
 
     void Begin(Entry entry)
     {
         _schedule.Checked(Now);
         if (entry.Payload is not { Length: 1 } || entry.Payload[0] != StateHasher.Version) return; // proposed by a different version
-        End();
-        if (core.Role == RaftRole.Leader) _comparison = new ReplicaComparison(entry.Index, core.Config);
-        _overAtTick = surroundings.Ticks + TimeoutTicks;
+        if (entry.Index <= _recoveredIndex)
+        {
+            _unchecked.Began(entry.Index);
+            Complete(entry.Index);
+            return;
+        }
 
-        // Skip this check if the previous one is still being hashed.
-        if (_isHashing) return;
-        _isHashing = true;
+        End();
+        (_index, _reportedOdd, _turnEndsAtTick) = (entry.Index, -1, long.MaxValue);
+        if (core.Role == RaftRole.Leader) _comparisons.Add(new ReplicaComparison(entry.Index, core.Config));
+        if (_comparisons.Count > MaxComparisons) _comparisons.RemoveAt(0);
+        if (_isHashing)
+        {
+            Repeat(LogLevel.Warning, "this replica is still hashing its state for an earlier check; raise ReplicaCheckMegabytesPerSecond");
+            return;
+        }
+
+        (_isHashing, _beganAtTick) = (true, surroundings.Ticks);
+        _unchecked.Began(entry.Index);
         var captured = stateMachine.Capture();
         Invariant.Check(captured.AppliedIndex == entry.Index, $"the state was captured at index {captured.AppliedIndex} instead of {entry.Index}");
-        surroundings.RunCheck(() => new StateHashed(entry.Index, entry.Term, StateHasher.Of(captured), captured));
+        surroundings.RunCheck(() => host.Hash(captured) is { } hash ? new StateHashed(entry.Index, entry.Term, hash, captured) : null);
     }
 
+    void TimeOut()
+    {
+        if (ComparisonAt(_index) is { } comparison)
+            Repeat(LogLevel.Warning, $"it has no hash from {string.Join(", ", comparison.Missing)} yet; a hash that arrives later still counts");
+        else if (_own is not null) Repeat(LogLevel.Information, "no leader has sent the majority's hash yet");
+        End();
+    }
+
+    /// <summary>Reports a check that is incomplete, and makes the next one due after the interval even without a write.</summary>
+    void Repeat(LogLevel level, string reason)
+    {
+        _schedule.Changed();
+        RaftMetrics.IncompleteChecks.Add(1);
+        LogIncomplete(logger, level, core.Group, _index, reason);
+    }
+
+    /// <summary>Reports a difference without a majority, and releases the captured state.</summary>
     void End()
     {
-        if (_comparison is { Agreed: null, Finding: { } finding }) Report(finding);
-        (_comparison, _hashed, _reportedOdd, _overAtTick) = (null, null, -1, long.MaxValue);
+        if (ComparisonAt(_index) is { Agreed: null, Finding: { } finding }) Report(finding);
+        (_hashed, _overAtTick) = (null, long.MaxValue);
     }
 
-    void Compare(NodeUid from, ulong hash)
+    void EndTurn()
     {
-        var comparison = _comparison!;
+        _hasTurn = false;
+        host.CheckTurns.End(core.Group);
+    }
+
+    void Complete(ulong index)
+    {
+        _unchecked.Completed(index);
+        handle.UncheckedSince = _unchecked.Since;
+    }
+
+    void Compare(ReplicaComparison comparison, NodeUid from, ulong hash)
+    {
         if (!comparison.Add(from, hash)) return;
         if (comparison.Agreed is { } agreed)
         {
@@ -128,8 +198,12 @@ sealed class ReplicaCheck(
         }
 
         if (comparison.Finding is { } finding && (comparison.Agreed is not null || comparison.AllAnswered)) Report(finding);
-        else if (comparison.AllAnswered && !divergence.IsOwn) divergence.Clear();
-        if (comparison.AllAnswered) End();
+        if (!comparison.AllAnswered) return;
+        _comparisons.Remove(comparison);
+        if (comparison.Index != _index) return;
+        if (comparison.Finding is null && !divergence.IsOwn) divergence.Clear();
+        End();
+        if (_hasTurn) EndTurn();
     }
 
     /// <summary>
@@ -137,15 +211,20 @@ sealed class ReplicaCheck(
     /// </summary>
     void Judge(ulong index, ulong agreed, Divergence? finding = null)
     {
-        if (_hashed is not { } own || own.Index != index) return;
+        if (_own is not { } own || own.Index != index) return;
+        _own = null;
+        Complete(index);
         if (own.Hash == agreed) Heal(index);
-        else Diverge(own, agreed, finding);
-        if (_comparison is null) End();
+        else Diverge(_hashed ?? CaptureLate(own.Hash), own.Index, agreed, finding);
+        if (ComparisonAt(index) is null) End();
     }
 
-    void Diverge(StateHashed own, ulong agreed, Divergence? finding)
+    /// <summary>Returns the current state as evidence, because the one that was hashed has been released.</summary>
+    StateHashed CaptureLate(ulong hash) => new(core.AppliedIndex, core.TermAt(core.AppliedIndex) ?? core.Term, hash, stateMachine.Capture());
+
+    void Diverge(StateHashed own, ulong index, ulong agreed, Divergence? finding)
     {
-        finding ??= new Divergence(own.Index, agreed, [core.Self], new Dictionary<NodeUid, ulong> { [core.Self] = own.Hash });
+        finding ??= new Divergence(index, agreed, [core.Self], new Dictionary<NodeUid, ulong> { [core.Self] = own.Hash });
         divergence.Become(finding);
         Report(finding);
         core.BarFromLeading();
@@ -163,7 +242,7 @@ sealed class ReplicaCheck(
         if (!divergence.IsOwn)
         {
             // A finding from this replica's time as leader is out of date. The leader of this check reports the current result.
-            if (_comparison is null) divergence.Clear();
+            if (ComparisonAt(index) is null) divergence.Clear();
             return;
         }
 
@@ -193,4 +272,7 @@ sealed class ReplicaCheck(
         Term = core.Term,
         StateHash = new StateHash { Index = index, Hash = hash, Agreed = agreed },
     });
+
+    [LoggerMessage(Message = "group {Group}: the check of the replicas at index {Index} is incomplete and will be repeated: {Reason}")]
+    static partial void LogIncomplete(ILogger logger, LogLevel level, GroupId group, ulong index, string reason);
 }

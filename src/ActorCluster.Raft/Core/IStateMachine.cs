@@ -36,6 +36,12 @@ public interface IStateMachine
     {
     }
 
+    /// <summary>Gets whether a requested snapshot is useful even without a new entry, because it frees memory or disk space.</summary>
+    internal bool NeedsSnapshot => false;
+
+    /// <summary>Gets whether a snapshot would cost much more now than shortly afterward.</summary>
+    internal bool DefersSnapshot => false;
+
     /// <summary>
     /// Reads a snapshot into a new state, separate from the current one. May run on another thread while the state machine serves reads. No entries
     /// are applied in the meantime.
@@ -91,6 +97,9 @@ public interface IStateInFiles : IStateSnapshot
 {
     /// <summary>Writes the file-based part of the state to new folders in a directory, and the rest to the stream.</summary>
     void Save(Stream output, string directory);
+
+    /// <summary>Gets whether most files are links to those of another group, which must not be read while requests wait for this one.</summary>
+    internal bool SharesFiles => false;
 }
 
 /// <summary>The folders that hold the files of a snapshot.</summary>

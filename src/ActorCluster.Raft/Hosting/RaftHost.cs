@@ -48,7 +48,6 @@ public sealed partial class RaftHost : IAsyncDisposable
     /// <summary>The groups that keep their priority although the node has resigned.</summary>
     HashSet<GroupId> _exempt = [];
     readonly long _clockStart;
-    Task _checking = Task.CompletedTask;
     int _ticking;
     int _snapshotsBeingWritten;
     int _priority;
@@ -100,6 +99,8 @@ public sealed partial class RaftHost : IAsyncDisposable
             CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         _ = _failed.Task.ContinueWith(
             static task => _ = task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        _checkRate = new SnapshotThrottle(options.ReplicaCheckBytesPerSecond, time);
+        CheckTurns = new CheckTurns(GroupOf, system.Root);
         Watch = new PeerWatch(this, time);
         Support = new SupportService(this, random.NextUInt64() >> 1);
         Links = new RaftLinks(this, links, system.Root, time);
@@ -108,6 +109,7 @@ public sealed partial class RaftHost : IAsyncDisposable
         _outbox = new SnapshotOutbox(self, options.Snapshots, snapshots, directory, transport, options.BlockingWork, time, _logger);
         _intake = new SnapshotIntake(self, options.Snapshots, new SnapshotGroups(this, system.Root), options.BlockingWork, time, _logger);
         transport.Serve(_intake.ReceiveAsync);
+        RaftMetrics.Hosts.Add(this, this);
         _ticker = time.CreateTimer(static host => ((RaftHost)host!).Tick(), this, options.Tick, options.Tick);
     }
 
@@ -184,11 +186,18 @@ public sealed partial class RaftHost : IAsyncDisposable
     /// <param name="content">Writes the initial state.</param>
     /// <param name="stateMachine">Creates the state machine that reads the initial state.</param>
     /// <exception cref="DiskFullException">There is no space for the initial state. Nothing was changed.</exception>
-    public IReplicaGroup Found(GroupId id, SnapshotMeta first, Action<Stream> content, Func<IStateMachine> stateMachine)
+    public IReplicaGroup Found(GroupId id, SnapshotMeta first, Action<Stream> content, Func<IStateMachine> stateMachine) =>
+        FoundWith(id, first, () => Snapshots.Save(id, first, content), stateMachine);
+
+    /// <summary>Creates the first replica of a group whose initial state has files.</summary>
+    internal IReplicaGroup FoundInFiles(GroupId id, SnapshotMeta first, IStateInFiles state, Func<IStateMachine> stateMachine) =>
+        FoundWith(id, first, () => Snapshots.Save(id, first, state), stateMachine);
+
+    IReplicaGroup FoundWith(GroupId id, SnapshotMeta first, Func<SnapshotMeta> save, Func<IStateMachine> stateMachine)
     {
         Invariant.Check(!IsKnown(id), $"cannot create group {id}: this node already has state for it");
         // The snapshot must be durable before the log refers to the group. A crash in between leaves a file that the next start removes.
-        var saved = Snapshots.Save(id, first, content);
+        var saved = save();
         var state = new HardState(first.Term, NodeUid.None, first.Index);
         Log.Submit(new LogWrite(id, state, [], Snapshot: saved, Config: first.Config), static () => { });
         return Start(new RecoveredGroup(id, state, first.Config, saved, []), stateMachine);
@@ -370,6 +379,7 @@ public sealed partial class RaftHost : IAsyncDisposable
         await HandOverAsync(_groups).ConfigureAwait(false);
         await _ticker.DisposeAsync().ConfigureAwait(false);
         Log.SnapshotWanted -= AskForSnapshot;
+        RaftMetrics.Hosts.Remove(this);
         await Task.WhenAll(_groups.Select(group => _system.Root.StopAsync(group.Pid!))).ConfigureAwait(false);
         foreach (var group in _groups) group.Close("the node is stopping");
         Support.Close();
@@ -392,21 +402,6 @@ public sealed partial class RaftHost : IAsyncDisposable
     }
 
     internal TimeProvider Time => _time;
-
-    /// <summary>
-    /// Runs state hashing in the background, one job at a time per node, because hashing occupies a CPU core for as long as writing a snapshot does.
-    /// </summary>
-    internal void RunCheck(Action work)
-    {
-        lock (_gate)
-        {
-            _checking = _checking.ContinueWith(
-                _ => work(),
-                CancellationToken.None,
-                TaskContinuationOptions.DenyChildAttach | TaskContinuationOptions.LongRunning,
-                Options.BlockingWork);
-        }
-    }
 
     /// <summary>Runs work on a dedicated thread, so that blocking disk I/O does not take thread pool threads away from the actors.</summary>
     internal void RunBlocking(Action work)
@@ -517,6 +512,7 @@ public sealed partial class RaftHost : IAsyncDisposable
             var groups = _groups;
             if (Options.SleepAfterTicks > 0 && !HasFailed) Watch.Tick(groups);
             Support.Tick();
+            CheckTurns.Advance();
             foreach (var group in groups) group.SendTick();
         }
         catch (Exception e)

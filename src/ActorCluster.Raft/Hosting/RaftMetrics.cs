@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 
 namespace ActorCluster.Raft.Actors;
 
@@ -14,4 +15,18 @@ static class RaftMetrics
     /// <summary>Consistency checks that found diverged replicas.</summary>
     public static readonly Counter<long> Divergences = Meter.CreateCounter<long>(
         "actorcluster.raft.divergences", description: "Checks that found replicas of a group with different states");
+
+    /// <summary>Consistency checks that a replica skipped, or whose result it did not learn in time.</summary>
+    public static readonly Counter<long> IncompleteChecks = Meter.CreateCounter<long>(
+        "actorcluster.raft.incomplete_checks", description: "Checks of a group's replicas that did not complete in time and will be repeated");
+
+    /// <summary>The running hosts, which the gauge reads.</summary>
+    public static readonly ConditionalWeakTable<RaftHost, RaftHost> Hosts = [];
+
+    /// <summary>How far the consistency checks lag behind the changes.</summary>
+    public static readonly ObservableGauge<double> OldestUnchecked = Meter.CreateObservableGauge(
+        "actorcluster.raft.oldest_unchecked",
+        () => Hosts.Select(host => host.Key.OldestUnchecked.TotalSeconds).DefaultIfEmpty().Max(),
+        "s",
+        "Age of the oldest change to a replica that no comparison with the other replicas has covered");
 }

@@ -107,6 +107,9 @@ public sealed record RaftOptions
     /// </summary>
     public TimeSpan ReplicaCheckInterval { get; init; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>The maximum rate at which the node reads the states of all its replicas for those comparisons. Zero means no limit.</summary>
+    public long ReplicaCheckBytesPerSecond { get; init; } = 8 * 1024 * 1024;
+
     /// <summary>The scheduler for writing, reading and restoring snapshots. This work blocks and must not delay an actor.</summary>
     public TaskScheduler BlockingWork { get; init; } = TaskScheduler.Default;
 }

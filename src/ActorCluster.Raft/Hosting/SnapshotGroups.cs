@@ -8,7 +8,13 @@ namespace ActorCluster.Raft.Actors;
 /// <summary>Routes incoming snapshots to the node's group actors.</summary>
 sealed class SnapshotGroups(RaftHost host, IRootContext root) : ISnapshotTarget
 {
+    /// <summary>The state of a smaller snapshot would stay in memory anyway.</summary>
+    const ulong LeastUnpackedBytes = 1024 * 1024;
+
     public Task<SnapshotAnswer> Offer(SnapshotOffer offer) => Ask(offer, answer => new SnapshotOffered(offer, answer));
+
+    public ISnapshotUnpacker? BeginUnpacking(SnapshotOffer offer) =>
+        offer.Meta.SizeBytes < LeastUnpackedBytes ? null : host.Snapshots.BeginUnpacking(new GroupId(offer.Group));
 
     public Task<SnapshotAnswer> Install(SnapshotOffer offer, PartialSnapshot content) =>
         Ask(offer, answer => new SnapshotArrived(offer, content, answer));

@@ -62,7 +62,7 @@ sealed class RaftGroupActor : IActor
         _firstElection = new FirstElection(core);
         _sendings = new OutgoingSnapshots(core, _surroundings);
         _snapshots = new SnapshotWork(host, core, stateMachine, _surroundings, divergence, growth, logger);
-        _check = new ReplicaCheck(host, core, stateMachine, _surroundings, divergence, _snapshots, _proposals, _reads, logger);
+        _check = new ReplicaCheck(host, core, handle, stateMachine, _surroundings, divergence, _snapshots, _proposals, _reads, logger);
 
         // Applying the results and reporting the status.
         _applying = new EntryApplier(
@@ -168,6 +168,7 @@ sealed class RaftGroupActor : IActor
             case SnapshotSendEnded ended: _sendings.End(ended); break;
 
             // The replica consistency check.
+            case CheckTurn: _check.TakeTurn(); break;
             case StateHashed hashed: _check.Answer(hashed); _status.Update(); break;
             case ReplicaDiverged diverged: _status.Update(); _surroundings.Publish(diverged); break;
             case EvidenceKept: _snapshots.FinishKeepingEvidence(); break;

@@ -31,16 +31,19 @@ sealed class ReplicaContext(RaftHost host)
     public void Submit(LogWrite write, object report) => host.Log.Submit(write, () => SendSelf(report));
 
     /// <summary>Runs work that blocks on disk I/O in the background, and sends its result to the actor.</summary>
-    public void RunBlocking(Func<object> work) => host.RunBlocking(() => SendSelf(ResultOf(work)));
+    public void RunBlocking(Func<object> work) => host.RunBlocking(() => SendSelf(ResultOf(work)!));
 
-    /// <summary>Runs state hashing in the background, and sends its result to the actor.</summary>
-    public void RunCheck(Func<object> work) => host.RunCheck(() => SendSelf(ResultOf(work)));
+    /// <summary>Runs state hashing in the background, and sends its result, if any, to the actor.</summary>
+    public void RunCheck(Func<object?> work) => host.RunCheck(() =>
+    {
+        if (ResultOf(work) is { } result) SendSelf(result);
+    });
 
     /// <summary>Starts a snapshot transfer. The actor receives a <see cref="SnapshotSendEnded"/> when it ends.</summary>
     public void Send(OutgoingSnapshot sending) => host.Send(sending, _self);
 
     /// <summary>Runs work and converts an exception to a <see cref="WorkFailed"/>, which stops the node.</summary>
-    static object ResultOf(Func<object> work)
+    static object? ResultOf(Func<object?> work)
     {
         try
         {

@@ -36,6 +36,7 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
 
     /// <summary>The number of ticks skipped while the replica is asleep. Used only by the tick callback.</summary>
     int _ticksSlept;
+    long _uncheckedSinceTicks = -1;
     int _wakeUpSent;
     int _tickSent;
     int _proposals;
@@ -53,6 +54,13 @@ sealed class ReplicaGroup(GroupId id, IRootContext root, RaftOptions options, Su
     {
         get => _support;
         set => _support = value;
+    }
+
+    /// <inheritdoc cref="Checking.UncheckedChanges.Since"/>
+    public TimeSpan? UncheckedSince
+    {
+        get => Volatile.Read(ref _uncheckedSinceTicks) is >= 0 and var ticks ? new TimeSpan(ticks) : null;
+        set => Volatile.Write(ref _uncheckedSinceTicks, value?.Ticks ?? -1);
     }
 
     /// <summary>The configuration that the replica was created with.</summary>

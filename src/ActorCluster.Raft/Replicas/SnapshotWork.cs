@@ -55,8 +55,12 @@ sealed class SnapshotWork(
     bool MayTake =>
         _step == SnapshotStep.Idle
         && (!divergence.IsOwn || growth.HasOutgrown(DivergedLogFactor))
-        && core.AppliedIndex > _newestIndex
+        && (core.AppliedIndex > _newestIndex || MayReplace)
+        && (!stateMachine.DefersSnapshot || growth.HasOutgrown(times: 2))
         && !IsPaused;
+
+    /// <summary>Gets a value that indicates whether the latest snapshot should be taken again, at the same index but with other files.</summary>
+    bool MayReplace => stateMachine.NeedsSnapshot && core.AppliedIndex == _newestIndex && core.Snapshot?.Index == _newestIndex;
 
     /// <summary>Takes a snapshot of the local state if the log has outgrown the last snapshot and the node has a free snapshot slot.</summary>
     public void TakeIfDue()
@@ -72,8 +76,12 @@ sealed class SnapshotWork(
     {
         if (!MayTake) return;
         host.BeginSnapshot();
-        RaftLogging.SnapshotWanted(logger, core.Group, growth.Entries);
-        RaftMetrics.SnapshotsWanted.Add(1);
+        if (!stateMachine.NeedsSnapshot)
+        {
+            RaftLogging.SnapshotWanted(logger, core.Group, growth.Entries);
+            RaftMetrics.SnapshotsWanted.Add(1);
+        }
+
         Take();
     }
 
@@ -83,8 +91,9 @@ sealed class SnapshotWork(
         Go(SnapshotStep.Taking, SnapshotStep.Marking);
         stateMachine.EndKeeping();
         host.SnapshotFailures.Clear(core.Group, host.Self);
+        if (meta.Index == _newestIndex) surroundings.SendSelf(new SnapshotMarked(meta)); // The log has the marker of the replaced snapshot.
+        else surroundings.Submit(new LogWrite(core.Group, null, [], Snapshot: meta), new SnapshotMarked(meta));
         _newestIndex = meta.Index;
-        surroundings.Submit(new LogWrite(core.Group, null, [], Snapshot: meta), new SnapshotMarked(meta));
     }
 
     /// <summary>Finishes a local snapshot once its marker is durable. The log before the snapshot can now be compacted.</summary>
@@ -137,7 +146,7 @@ sealed class SnapshotWork(
         Go(SnapshotStep.Idle, SnapshotStep.Receiving);
         _arrived = arrived;
         meta = meta.Clone();
-        Write(() => new SnapshotReceived(host.Snapshots.Save(core.Group, meta, arrived.Content.CopyTo)));
+        Write(() => new SnapshotReceived(arrived.Content.SaveTo(host.Snapshots, core.Group, meta)));
     }
 
     /// <summary>Passes a leader's snapshot to the core after it has been saved in the store.</summary>
@@ -228,7 +237,9 @@ sealed class SnapshotWork(
         var captured = stateMachine.CaptureToKeep();
         Invariant.Check(captured.AppliedIndex == index, $"the state was captured at index {captured.AppliedIndex} instead of {index}");
         growth.Restart();
-        var meta = new SnapshotMeta { Index = index, Term = core.TermAt(index)!.Value, Config = core.ConfigAt(index).Clone() };
+        var meta = index == _newestIndex
+            ? core.Snapshot!.Clone()
+            : new SnapshotMeta { Index = index, Term = core.TermAt(index)!.Value, Config = core.ConfigAt(index).Clone() };
         Write(() =>
         {
             try

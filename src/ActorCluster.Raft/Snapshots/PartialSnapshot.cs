@@ -15,6 +15,7 @@ sealed class PartialSnapshot : IDisposable
     readonly IStorageFile _file;
     readonly ulong _from;
     uint _running = uint.MaxValue;
+    long _fileBytes;
 
     /// <exception cref="IOException">There is no space for the whole snapshot, or the directory is not accessible.</exception>
     public PartialSnapshot(SnapshotOffer offer, IFileSystem files, string directory)
@@ -38,6 +39,9 @@ sealed class PartialSnapshot : IDisposable
 
     public SnapshotMeta Meta { get; }
 
+    /// <summary>Gets what takes the content first, if anything. The scratch file then holds only what that leaves over.</summary>
+    public ISnapshotUnpacker? Unpacker { get; init; }
+
     /// <summary>Gets the offset up to which the content has been received.</summary>
     public long Offset { get; private set; }
 
@@ -59,24 +63,36 @@ sealed class PartialSnapshot : IDisposable
 
     public void Append(ReadOnlySpan<byte> content)
     {
-        _file.Write(Offset, content);
+        using var rest = new MemoryStream();
+        Unpacker?.Add(content, rest);
+        var kept = Unpacker is null ? content : rest.GetBuffer().AsSpan(0, (int)rest.Length);
+        _file.Write(_fileBytes, kept);
+        _fileBytes += kept.Length;
         _running = Crc32C.Continue(_running, content);
         Offset += content.Length;
     }
 
+    /// <summary>Saves the snapshot, which must have arrived completely.</summary>
+    public SnapshotMeta SaveTo(ISnapshotStore store, GroupId group, SnapshotMeta meta) =>
+        Unpacker is null ? store.Save(group, meta, CopyTo) : store.Save(group, meta, Unpacker.Complete(meta.Index, CopyTo));
+
     public void CopyTo(Stream target)
     {
         var buffer = new byte[SnapshotFormat.ChunkBytes];
-        for (var offset = 0L; offset < Offset;)
+        for (var offset = 0L; offset < _fileBytes;)
         {
-            var read = _file.Read(offset, buffer.AsSpan(0, (int)Math.Min(buffer.Length, Offset - offset)));
-            if (read == 0) throw new EndOfStreamException($"the scratch file of snapshot {Meta.Index} ends at {offset} of {Offset} bytes");
+            var read = _file.Read(offset, buffer.AsSpan(0, (int)Math.Min(buffer.Length, _fileBytes - offset)));
+            if (read == 0) throw new EndOfStreamException($"the scratch file of snapshot {Meta.Index} ends at {offset} of {_fileBytes} bytes");
             target.Write(buffer, 0, read);
             offset += read;
         }
     }
 
-    public void Dispose() => _file.Dispose();
+    public void Dispose()
+    {
+        Unpacker?.Dispose();
+        _file.Dispose();
+    }
 
     static string PrefixOf(NodeUid self) => $"{Prefix}{self}-";
 }

@@ -98,7 +98,10 @@ sealed partial class SnapshotIntake(
         try
         {
             half = _halves.Take(offer)
-                ?? await RunAsync(() => new PartialSnapshot(offer, options.ScratchFiles, options.ScratchDirectory)).ConfigureAwait(false);
+                ?? await RunAsync(() => new PartialSnapshot(offer, options.ScratchFiles, options.ScratchDirectory)
+                {
+                    Unpacker = groups.BeginUnpacking(offer),
+                }).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -154,6 +157,10 @@ sealed partial class SnapshotIntake(
                     catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                     {
                         return NoRoom(offer, e);
+                    }
+                    catch (InvalidDataException e)
+                    {
+                        return SnapshotAnswers.Of(SnapshotVerdict.Damaged, e.Message);
                     }
 
                     await WriteAsync(output, SnapshotAnswers.GoOn(half.Offset), ct).ConfigureAwait(false);

@@ -29,6 +29,7 @@ public interface IFileSystem
 
     /// <summary>
     /// Renames a file within its directory, atomically replacing any file with the new name. The change is durable after <see cref="SyncDirectory"/>.
+    /// A file system that lists directories can also give one a name that is not in use.
     /// </summary>
     void Rename(string from, string to);
 

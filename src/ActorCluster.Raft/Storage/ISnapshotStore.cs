@@ -1,5 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Snapshots;
 
 namespace ActorCluster.Raft.Storage;
 
@@ -16,6 +17,9 @@ public interface ISnapshotStore
 
     /// <summary>Saves a captured state as a snapshot, which may include separate files (see <see cref="IStateInFiles"/>).</summary>
     SnapshotMeta Save(GroupId group, SnapshotMeta meta, IStateSnapshot state) => Save(group, meta, state.WriteTo);
+
+    /// <summary>Returns what moves the bulk of an arriving snapshot into files, or null if the group has no state in files on this node.</summary>
+    ISnapshotUnpacker? BeginUnpacking(GroupId group) => null;
 
     /// <summary>Returns the latest valid snapshot of a group, or null.</summary>
     SnapshotMeta? Newest(GroupId group);

@@ -108,7 +108,8 @@ public sealed class NodeStorage : IDisposable
             }
             else if (newest is null || newest.Index == mark?.Index)
             {
-                groups.Add(group);
+                // The marker has outdated sizes if the snapshot was replaced at the same index.
+                groups.Add(newest is null || newest.Equals(mark) ? group : group with { Snapshot = newest });
             }
             else
             {

@@ -52,7 +52,11 @@ public sealed class OsFileSystem : IFileSystem
     public bool IsOfSystem => true;
 
     /// <inheritdoc/>
-    public void Rename(string from, string to) => InUse.Unlink(to, () => File.Move(from, to, overwrite: true));
+    public void Rename(string from, string to) => InUse.Unlink(to, () =>
+    {
+        if (Directory.Exists(from)) Directory.Move(from, to);
+        else File.Move(from, to, overwrite: true);
+    });
 
     /// <inheritdoc/>
     public void Delete(string path) => InUse.Unlink(path, () => File.Delete(path));

@@ -20,8 +20,9 @@ static class SnapshotFiles
     /// <param name="files">The file system.</param>
     /// <param name="directory">The directory of the new snapshot.</param>
     /// <param name="before">The directory of the previous snapshot. Files that both snapshots share are not read again.</param>
+    /// <param name="readsTables">Whether to compute the checksums of new tables. If not, the next snapshot does.</param>
     /// <returns>The total size of the files.</returns>
-    public static long Seal(IFileSystem files, string directory, string? before)
+    public static long Seal(IFileSystem files, string directory, string? before, bool readsTables = true)
     {
         var known = new Dictionary<(string, string), SnapshotFileEntry>();
         foreach (var entry in before is null ? [] : ReadList(files, before)?.Files ?? []) known.Add((entry.Folder, entry.Name), entry);
@@ -36,15 +37,19 @@ static class SnapshotFiles
                 file.Sync();
                 var end = ChecksumOf(file, Math.Max(0, file.Length - EndBytes));
                 if (!known.TryGetValue((folder, name), out var entry) || entry.Bytes != (ulong)file.Length || entry.EndChecksum != end
-                    || !IsTable(name))
+                    || !IsTable(name) || entry.LacksChecksum)
+                {
+                    var isRead = readsTables || !IsTable(name);
                     entry = new SnapshotFileEntry
                     {
                         Folder = folder,
                         Name = name,
                         Bytes = (ulong)file.Length,
-                        Checksum = ChecksumOf(file, 0),
+                        Checksum = isRead ? ChecksumOf(file, 0) : 0,
+                        LacksChecksum = !isRead,
                         EndChecksum = end,
                     };
+                }
 
                 list.Files.Add(entry);
                 bytes += (long)entry.Bytes;
@@ -80,12 +85,15 @@ static class SnapshotFiles
             if ((ulong)file.Length != entry.Bytes)
                 throw new SnapshotDamagedException(
                     snapshot, group, $"its file {entry.Folder}/{entry.Name} has {file.Length} bytes instead of {entry.Bytes}");
-            if (content && ChecksumOf(file, 0) != entry.Checksum)
+            if (content && !entry.LacksChecksum && ChecksumOf(file, 0) != entry.Checksum)
                 throw new SnapshotDamagedException(snapshot, group, $"the checksum of its file {entry.Folder}/{entry.Name} is wrong");
         }
 
         return new SnapshotFolders(directory, [.. list.Files.Select(f => f.Folder).Distinct()]);
     }
+
+    public static bool LacksChecksums(IFileSystem files, string snapshot) =>
+        ReadList(files, DirectoryOf(snapshot))!.Files.Any(entry => entry.LacksChecksum);
 
     /// <summary>
     /// Returns whether a file is a RocksDB sorted table. Such a table is immutable and ends with properties that identify the session that wrote it

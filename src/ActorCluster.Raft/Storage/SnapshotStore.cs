@@ -1,5 +1,6 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft.Snapshots;
 
 namespace ActorCluster.Raft.Storage;
 
@@ -8,7 +9,7 @@ namespace ActorCluster.Raft.Storage;
 /// run only one save at a time.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotStore : ISnapshotStore
+public sealed partial class SnapshotStore : ISnapshotStore
 {
     const string UnfinishedExtension = ".new";
     const string DamagedExtension = ".damaged";
@@ -27,6 +28,7 @@ public sealed class SnapshotStore : ISnapshotStore
         _files = files;
         _directory = directory;
         files.CreateDirectory(directory);
+        FinishReplacements();
         var leftovers = new List<string>();
         foreach (var name in files.ListFiles(directory))
         {
@@ -49,6 +51,9 @@ public sealed class SnapshotStore : ISnapshotStore
     /// </summary>
     public Func<GroupId, Stream, SnapshotFolders, Stream>? Whole { get; set; }
 
+    /// <summary>Gets or sets the inverse of <see cref="Whole"/>, which returns null for a group whose state has no files on this node.</summary>
+    public Func<GroupId, ISnapshotUnpacker?>? Unpacker { get; set; }
+
     /// <summary>Gets the groups that have a snapshot, ordered by id.</summary>
     public IReadOnlyList<GroupId> Groups
     {
@@ -58,22 +63,20 @@ public sealed class SnapshotStore : ISnapshotStore
         }
     }
 
-    /// <exception cref="DiskFullException">The disk is full. The previous snapshot is intact.</exception>
-    public SnapshotMeta Save(GroupId group, SnapshotMeta meta, Action<Stream> write) => Save(group, meta, write, directory: null);
+    /// <inheritdoc/>
+    public ISnapshotUnpacker? BeginUnpacking(GroupId group) => Unpacker?.Invoke(group);
 
     /// <exception cref="DiskFullException">The disk is full. The previous snapshot is intact.</exception>
-    public SnapshotMeta Save(GroupId group, SnapshotMeta meta, IStateSnapshot state)
-    {
-        if (state is not IStateInFiles inFiles) return Save(group, meta, state.WriteTo);
-        var directory = SnapshotFiles.DirectoryOf(PathOf(group, meta.Index, meta.Term));
-        return Save(group, meta, output => inFiles.Save(output, directory), directory);
-    }
+    public SnapshotMeta Save(GroupId group, SnapshotMeta meta, Action<Stream> write) => Save(group, meta, write, inFiles: null);
+
+    /// <exception cref="DiskFullException">The disk is full. The previous snapshot is intact.</exception>
+    public SnapshotMeta Save(GroupId group, SnapshotMeta meta, IStateSnapshot state) => Save(group, meta, state.WriteTo, state as IStateInFiles);
 
     /// <summary>
     /// Saves a snapshot, which exists once its file has its final name. The directory of accompanying files becomes durable before that file and is
     /// deleted after it.
     /// </summary>
-    SnapshotMeta Save(GroupId group, SnapshotMeta meta, Action<Stream> write, string? directory)
+    SnapshotMeta Save(GroupId group, SnapshotMeta meta, Action<Stream> write, IStateInFiles? inFiles)
     {
         (ulong Index, ulong Term)? older = null;
         lock (_gate)
@@ -81,44 +84,54 @@ public sealed class SnapshotStore : ISnapshotStore
             if (_newest.TryGetValue(group, out var found)) older = found;
         }
         Invariant.Check(older is null || meta.Index >= older.Value.Index, $"group {group}: snapshot {meta.Index} is older than {older?.Index}");
+        if (inFiles is not null && older == (meta.Index, meta.Term)) return Replace(group, meta, inFiles);
 
         var path = PathOf(group, meta.Index, meta.Term);
-        SnapshotMeta saved;
+        var before = older is { } last ? PathOf(group, last.Index, last.Term) : null;
+        var saved = WriteUnfinished(path, group, meta, write, inFiles, SnapshotFiles.DirectoryOf(path), before);
+        RenameDurably(path + UnfinishedExtension, path);
+
+        lock (_gate) _newest[group] = (meta.Index, meta.Term);
+        if (before is not null && before != path) DeleteFile(before);
+        return saved;
+    }
+
+    /// <summary>Writes a snapshot's file under its temporary name, and its accompanying files.</summary>
+    /// <param name="path">The final path of the snapshot file.</param>
+    /// <param name="group">The group that the state belongs to.</param>
+    /// <param name="meta">The snapshot's metadata.</param>
+    /// <param name="write">Writes the content of a state without files.</param>
+    /// <param name="inFiles">The state if it has files; otherwise, null.</param>
+    /// <param name="directory">The directory for those files.</param>
+    /// <param name="before">The path of the previous snapshot.</param>
+    SnapshotMeta WriteUnfinished(
+        string path, GroupId group, SnapshotMeta meta, Action<Stream> write, IStateInFiles? inFiles, string directory, string? before)
+    {
+        path += UnfinishedExtension;
         try
         {
-            if (directory is not null)
-            {
-                Invariant.Check(older != (meta.Index, meta.Term), $"group {group}: snapshot {meta.Index} already exists, and its files are in use");
-                DeleteFiles(directory); // left by a damaged snapshot that was quarantined
-                _files.CreateDirectory(directory);
-            }
-
-            var before = older is { } last ? SnapshotFiles.DirectoryOf(PathOf(group, last.Index, last.Term)) : null;
-            saved = WriteFile(path + UnfinishedExtension, group, meta, write, directory, before);
+            if (inFiles is null) return WriteFile(path, group, meta, write);
+            DeleteFiles(directory); // left by a damaged snapshot that was quarantined
+            _files.CreateDirectory(directory);
+            var known = before is null ? null : SnapshotFiles.DirectoryOf(before);
+            long Seal() => SnapshotFiles.Seal(_files, directory, known, readsTables: !inFiles.SharesFiles);
+            return WriteFile(path, group, meta, output => inFiles.Save(output, directory), Seal);
         }
         catch (DiskFullException)
         {
             // Nothing depends on the unfinished snapshot, and the log needs the space.
-            if (_files.FileExists(path + UnfinishedExtension)) _files.Delete(path + UnfinishedExtension);
-            if (directory is not null) DeleteFiles(directory);
+            if (_files.FileExists(path)) _files.Delete(path);
+            if (inFiles is not null) DeleteFiles(directory);
             throw;
         }
-
-        _files.Rename(path + UnfinishedExtension, path);
-        _files.SyncDirectory(_directory);
-
-        lock (_gate) _newest[group] = (meta.Index, meta.Term);
-        if (older is { } o && o != (meta.Index, meta.Term)) DeleteFile(PathOf(group, o.Index, o.Term));
-        return saved;
     }
 
     /// <param name="path">The path of the snapshot file.</param>
     /// <param name="group">The group that the state belongs to.</param>
     /// <param name="meta">The snapshot's metadata.</param>
     /// <param name="write">Writes the content and the accompanying files.</param>
-    /// <param name="directory">The directory of the accompanying files, or null if there are none.</param>
-    /// <param name="before">The corresponding directory of the previous snapshot.</param>
-    SnapshotMeta WriteFile(string path, GroupId group, SnapshotMeta meta, Action<Stream> write, string? directory = null, string? before = null)
+    /// <param name="seal">Makes the accompanying files durable and returns their size, or is null if there are none.</param>
+    SnapshotMeta WriteFile(string path, GroupId group, SnapshotMeta meta, Action<Stream> write, Func<long>? seal = null)
     {
         var saved = meta.Clone();
         using var file = _files.Open(path, FileOpening.Create);
@@ -126,7 +139,7 @@ public sealed class SnapshotStore : ISnapshotStore
         using var stream = new SnapshotWriteStream(file, group, meta, contentStart);
         write(stream);
         saved.SizeBytes = (ulong)stream.Complete();
-        saved.FilesBytes = directory is null ? 0 : (ulong)SnapshotFiles.Seal(_files, directory, before);
+        saved.FilesBytes = (ulong)(seal?.Invoke() ?? 0);
         file.Write(0, SnapshotFormat.Header(group, saved, contentStart));
         file.Sync();
         return saved;
@@ -144,6 +157,7 @@ public sealed class SnapshotStore : ISnapshotStore
             if (!_newest.TryGetValue(group, out newest)) return null;
         }
         var path = PathOf(group, newest.Index, newest.Term);
+        using var unchanged = ReplacementLock(group).EnterScope();
         using var file = _files.Open(path, FileOpening.Read);
         var meta = Checked(SnapshotFormat.ReadHeader(file, path, group).Meta, newest, path, group);
         if (meta.FilesBytes > 0) SnapshotFiles.Check(_files, path, group, content: false);
@@ -170,6 +184,9 @@ public sealed class SnapshotStore : ISnapshotStore
 
     public Stream OpenWhole(GroupId group, SnapshotMeta meta)
     {
+        using var unchanged = ReplacementLock(group).EnterScope();
+        if (meta.FilesBytes == 0 && Newest(group) is { FilesBytes: > 0 } now && now.Index == meta.Index)
+            throw new IOException($"snapshot {meta.Index} of group {group} has been replaced by one with files");
         var content = Open(group, meta);
         if (meta.FilesBytes == 0) return content;
         try
@@ -232,7 +249,10 @@ public sealed class SnapshotStore : ISnapshotStore
         if (Newest(group) is not { } meta) return null;
         var path = PathOf(group, meta.Index, meta.Term);
         var sound = SnapshotFormat.Verify(_files, path, group);
-        if (_files.FileExists(path + DoubtedExtension)) _files.Delete(path + DoubtedExtension);
+        if (!_files.FileExists(path + DoubtedExtension)) return sound;
+        if (meta.FilesBytes > 0 && SnapshotFiles.LacksChecksums(_files, path))
+            throw new SnapshotDamagedException(path, group, "a read has failed, and the files from a split have no checksums yet to rule out damage");
+        _files.Delete(path + DoubtedExtension);
         return sound;
     }
 

@@ -22,4 +22,9 @@ interface IRowStoreFactory : IDisposable
 {
     /// <summary>Creates an empty store for a replica of a group.</summary>
     IRowStore NewStore(GroupId group);
+
+    /// <summary>Deletes the files that stores have replaced and that are no longer being read. It may block.</summary>
+    void CloseReplacedFiles()
+    {
+    }
 }

@@ -277,6 +277,16 @@ public sealed class ActorClusterOptions
     }
 
     /// <summary>
+    /// Gets or sets how many MiB per second this node reads to compare its replicas with the others. Zero means no limit. If more data changes in
+    /// one <see cref="ReplicaCheckInterval"/> than the node can read in it, the comparisons become less frequent.
+    /// </summary>
+    public int ReplicaCheckMegabytesPerSecond
+    {
+        get => (int)(Raft.ReplicaCheckBytesPerSecond / MiB);
+        set => Raft = Raft with { ReplicaCheckBytesPerSecond = value * MiB };
+    }
+
+    /// <summary>
     /// Gets or sets how long a node with <see cref="StopMeaning.Leave"/> waits until no group needs it. After that time it stops and remains a
     /// member.
     /// </summary>

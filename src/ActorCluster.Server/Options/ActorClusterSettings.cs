@@ -209,6 +209,10 @@ public static class ActorClusterSettings
             "ReplicaCheckInterval", "--replica-check-interval", ZeroOrBetween("1s", "1d"),
             "interval between comparisons of a group's replicas; 0s: never",
             o => o.ReplicaCheckInterval, (o, v) => o.ReplicaCheckInterval = v),
+        Integer(
+            "ReplicaCheckMegabytesPerSecond", "--replica-check-megabytes-per-second", Between(0, 100_000),
+            "rate limit on what this node reads for those comparisons, in MiB per second; 0: no limit",
+            o => o.ReplicaCheckMegabytesPerSecond, (o, v) => o.ReplicaCheckMegabytesPerSecond = v),
         Duration(
             "LeaveTimeout", "--leave-timeout", Between("1s", "1d"),
             "with OnStop = leave: how long a stopping node waits until no group needs it; after that it stops and remains a member",

@@ -149,7 +149,9 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, 
     /// </remarks>
     public IEnumerable<ByteString> Capture(IRowView rows)
     {
-        foreach (var chunk in Chunks(rows.Read([], null))) yield return chunk;
+        // The view may be one of all stored rows.
+        var range = ReferenceEquals(_rows, _stored) ? HashRange.All : _range;
+        return Chunks(rows.Read([], null).Where(row => range.IsAll || SplitRowFilter.Belongs(row, range)));
     }
 
     public void Import(ByteString chunk, HashRange range, in ApplyContext context)
@@ -277,14 +279,28 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, 
         return new TableReply();
     }
 
-    public IEnumerable<ByteString> Divide(Division division)
+    public IEnumerable<ByteString> Divide(Division division) => ((IPartitionPart)this).DivideRows(division).Chunks;
+
+    DividedPart IPartitionPart.DivideRows(Division division)
     {
         var (rows, whole) = (_rows.Capture(), new HashRange(division.Kept.First, division.Gone.Last));
         var shards = division.ClosesShards ? StreamShards.Split(_rows, _tables, division) : [];
         SplitRowFilter.TakeShare(_rows, division.Gone, whole);
-        See(new SplitRowFilter(_stored, division.Kept));
+        SeeOnly(division.Kept);
+        var upper = SplitRowFilter.Upper(rows, division.Gone, whole).Concat(shards);
+        return new DividedPart(Chunks(upper), SplitRowFilter.PatchOf(rows, division.Gone, whole, shards));
+    }
+
+    void IPartitionPart.HideLeftovers(HashRange range)
+    {
+        Hold(range);
+        SeeOnly(range);
+    }
+
+    void SeeOnly(HashRange range)
+    {
+        See(new SplitRowFilter(_stored, range));
         _tidied = [];
-        return Chunks(SplitRowFilter.Upper(rows, division.Gone, whole).Concat(shards));
     }
 
     public IEnumerable<(ulong Hash, long Bytes)> Weigh() => Weigh(_rows.Capture());
@@ -316,7 +332,7 @@ public sealed class TablePart : IPartitionPart, ITransactionTables, IDatedPart, 
     public bool Tidy(int atMost)
     {
         if (ReferenceEquals(_rows, _stored)) return false;
-        var (rows, hasMore) = CleanupBatch.Take(_stored.Read(_tidied, null), atMost, row => row.Value.Length);
+        var (rows, hasMore) = CleanupBatch.Take(_stored.ReadToDelete(_tidied, null), atMost, row => row.Value.Length);
         foreach (var row in rows)
             if (!SplitRowFilter.Belongs(row, _range)) _stored.Remove(row.Key);
         _tidied = hasMore ? [.. rows[^1].Key, 0] : [];

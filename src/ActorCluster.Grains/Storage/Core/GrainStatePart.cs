@@ -356,6 +356,7 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
     {
         _store.Rows.Dispose();
         _store = new GrainStore(rows);
+        _tidied = GrainRows.AllGrains.From;
         _areEffectsHeld = rows.TryGet(GrainRows.Held, out _);
         Publish();
     });
@@ -369,13 +370,16 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
     }
 
     /// <summary>Splits off a hash range. Grains take their collections, reminders, undelivered messages and dead letters with them.</summary>
-    public IEnumerable<ByteString> Divide(Division division)
+    public IEnumerable<ByteString> Divide(Division division) => ((IPartitionPart)this).DivideRows(division).Chunks;
+
+    DividedPart IPartitionPart.DivideRows(Division division)
     {
         _tidied = GrainRows.AllGrains.From;
-        var gone = GrainChunks.Of(_store.WithLocks().Capture(), division.Gone, _store.Outbox.Divide(division));
+        var before = _store.WithLocks().Capture();
+        var outbox = _store.Outbox.Divide(division);
         _store.Letters.Remove(division.Gone);
         _store.Locks.Remove(division.Gone);
-        return gone;
+        return new DividedPart(GrainChunks.Of(before, division.Gone, outbox), GrainDivision.PatchOf(before, division.Gone, outbox));
     }
 
     public IEnumerable<(ulong Hash, long Bytes)> Weigh() => GrainChunks.Weigh(_store.Rows.Capture());
@@ -409,7 +413,7 @@ public sealed class GrainStatePart : IPartitionPart, IArchivedPart
 
     bool TidyGrains(int atMost)
     {
-        var (rows, hasMore) = CleanupBatch.Take(_store.Rows.Read(_tidied, GrainRows.AllGrains.To), atMost, row => row.Value.Length);
+        var (rows, hasMore) = CleanupBatch.Take(_store.Rows.ReadToDelete(_tidied, GrainRows.AllGrains.To), atMost, row => row.Value.Length);
         foreach (var row in rows)
         {
             var key = GrainRows.KeyOf(row.Key);

@@ -17,6 +17,8 @@ sealed class JournaledRows(IRowStore rows, ChangeJournal journal, Func<byte, boo
 
     public bool TakesFiles => rows.TakesFiles;
 
+    public RowSizes? Sizes => rows.Sizes;
+
     public void Set(byte[] key, ByteString value)
     {
         journal.Add(sectionOf(key[0], false), key);
@@ -50,6 +52,10 @@ sealed class JournaledRows(IRowStore rows, ChangeJournal journal, Func<byte, boo
     public IRowFiles? BeginKeeping() => rows.BeginKeeping();
 
     public void EndKeeping() => rows.EndKeeping();
+
+    public void Plan(RowUpkeep upkeep) => rows.Plan(upkeep);
+
+    public IRowFork? Fork() => rows.Fork();
 
     public void Dispose() => rows.Dispose();
 

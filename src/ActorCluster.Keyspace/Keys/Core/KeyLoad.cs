@@ -31,6 +31,8 @@ sealed class KeyLoad(KvStore like) : IDisposable
         (_rows ?? throw new InvalidDataException("partition snapshot: the keys are in files, but this node stores keys in memory")).AddFiles(
             directory);
 
+    public void Flush() => _rows?.Flush();
+
     public KvStore Complete() => _rows is null ? _inMemory : new KvStore(_rows.Complete());
 
     public void Dispose() => _rows?.Dispose();

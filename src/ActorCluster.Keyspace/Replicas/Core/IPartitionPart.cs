@@ -46,8 +46,7 @@ public interface IPartitionPart
     IEnumerable<ByteString> Capture();
 
     /// <summary>
-    /// Gets the row store if it holds the part's entire state; otherwise, null. Such rows can be saved to and loaded from files, except while the
-    /// part still has leftover data from a split.
+    /// Gets the row store if it holds the part's entire state; otherwise, null. Such rows can be saved to and loaded from files.
     /// </summary>
     IRowStore? Rows => null;
 
@@ -77,6 +76,12 @@ public interface IPartitionPart
     /// The other half's state, as <see cref="Capture()"/> would produce it. It is read later, on any thread, possibly more than once.
     /// </returns>
     IEnumerable<ByteString> Divide(Division division) => Capture();
+
+    /// <summary>Works like <see cref="Divide"/>, and also describes how the other half can start from the part's <see cref="Rows"/>.</summary>
+    internal DividedPart DivideRows(Division division) => new(Divide(division));
+
+    /// <summary>Hides the restored rows of other hashes until <see cref="Tidy"/> has removed them, as <see cref="Divide"/> does.</summary>
+    internal void HideLeftovers(HashRange range) => Hold(range);
 
     /// <summary>
     /// Returns the hashes that currently have data, each with its size. Any thread may read the result. Data that belongs to no hash is omitted.

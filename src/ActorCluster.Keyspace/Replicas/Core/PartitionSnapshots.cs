@@ -29,31 +29,47 @@ public static class PartitionSnapshots
     internal static IStateSnapshot Capture(PartitionStateMachine machine, IReadOnlyList<IPartitionPart> parts) =>
         Capture(machine, machine.Place, machine.Carried, [.. parts.Select(p => new CapturedPart(p.Name, p.Capture()))]);
 
-    /// <summary>
-    /// Captures the state, saving large row stores to files. Files are not used while leftovers from a split remain, because they would include them.
-    /// </summary>
+    /// <summary>Captures the state, saving large row stores to files. Those include the leftovers of a split, and are marked if so.</summary>
     internal static IStateSnapshot CaptureToKeep(PartitionStateMachine machine, IReadOnlyList<IPartitionPart> parts)
     {
-        if (machine.HasLeftovers) return Capture(machine, parts);
+        if (!machine.MayKeepFiles) return Capture(machine, parts);
         var keys = machine.Store.Rows?.BeginKeeping();
         CapturedPart[] captured =
         [
-            .. parts.Select(p => p.BeginKeeping() is { } files ? new CapturedPart(p.Name, p.Capture(files), files) : new(p.Name, p.Capture())),
+            .. parts.Select(p => p.BeginKeeping() is { } files
+                ? new CapturedPart(p.Name, p.Capture(files), Saving(files))
+                : new CapturedPart(p.Name, p.Capture())),
         ];
-        var state = Capture(machine, machine.Place, machine.Carried, captured, keys);
-        return keys is not null || captured.Any(p => p.Files is not null) ? new CapturedInFiles(state) : state;
+        var state = Capture(machine, machine.Place, machine.Carried, captured, keys, keys is null ? null : Saving(keys));
+        return keys is not null || captured.Any(p => p.Files is not null) ? new CapturedInFiles(state, machine.HasLeftovers) : state;
     }
 
     /// <summary>Captures the initial state of a split-off partition: the upper keys, and copies of the per-caller state.</summary>
     /// <param name="machine">The state machine being split.</param>
     /// <param name="place">The new partition's position in the keyspace.</param>
     /// <param name="state">The new partition's metadata.</param>
-    /// <param name="parts">The state of the new partition's parts.</param>
+    /// <param name="keys">The rows of the keys before the split, if their files can be shared.</param>
+    /// <param name="parts">The same for each part, and the state that the new partition gets from it.</param>
     internal static SplitOff SplitOff(
-        PartitionStateMachine machine, OwnPlace place, SplitOffState state, IEnumerable<(string Name, IEnumerable<ByteString> Chunks)> parts) => new(
-            state,
-            Capture(machine, place, null, [.. parts.Select(p => new CapturedPart(p.Name, p.Chunks))], forOther: true).Chunks(directory: null).Select(
-                c => c.ToByteString()));
+        PartitionStateMachine machine, OwnPlace place, SplitOffState state, IRowFork? keys, (string Name, IRowFork? Rows, DividedPart Part)[] parts)
+    {
+        CapturedPart[] divided = [.. parts.Select(p => new CapturedPart(p.Name, p.Part.Chunks, Linking(p.Rows, p.Part.Patch)))];
+        var first = Capture(machine, place, null, divided, keyFiles: Linking(keys, RowPatch.None), forOther: true);
+        var hasFiles = keys is not null || divided.Any(p => p.Files is not null);
+        return new SplitOff(state, first.Chunks(directory: null).Select(c => c.ToByteString()))
+        {
+            Linked = hasFiles ? new CapturedInFiles(first, hasLeftovers: true, isLinked: true) : null,
+        };
+    }
+
+    static FolderWriter Saving(IRowFiles files) => directory =>
+    {
+        files.Save(directory);
+        return true;
+    };
+
+    static FolderWriter? Linking(IRowFork? rows, RowPatch? patch) =>
+        rows is null || patch is null ? null : directory => rows.TrySave(directory, patch);
 
     /// <summary>Captures the final state of a partition that is ending.</summary>
     internal static EndedPartition Ended(PartitionStateMachine machine, IReadOnlyList<IPartitionPart> parts) => new(
@@ -63,7 +79,8 @@ public static class PartitionSnapshots
         parts);
 
     static Captured Capture(
-        PartitionStateMachine machine, OwnPlace place, SplitOff? carried, CapturedPart[] parts, IRowFiles? keys = null, bool forOther = false) => new(
+        PartitionStateMachine machine, OwnPlace place, SplitOff? carried, CapturedPart[] parts, IRowView? keys = null,
+        FolderWriter? keyFiles = null, bool forOther = false) => new(
         new PartitionSnapshot
         {
             Format = Format,
@@ -78,7 +95,7 @@ public static class PartitionSnapshots
         },
         machine.Sessions.Capture(),
         keys is null ? machine.Store.Capture() : new KeyView(keys),
-        keys,
+        keyFiles,
         place.Range,
         machine.Answered.Capture(),
         machine.Nested.Capture(),
@@ -151,6 +168,7 @@ public static class PartitionSnapshots
             foreach (var pair in chunk.LeasedKeys) restored.Leased.Bind(pair.Key, pair.Lease);
             foreach (var state in chunk.Parts)
             {
+                restored.HasLeftovers |= state.HasLeftovers;
                 if (state.InFiles && state.Part == KeysFolder && files is not null)
                 {
                     keys.AddFiles(Path.Combine(files.Directory, KeysFolder));
@@ -237,23 +255,30 @@ public static class PartitionSnapshots
         public SplitOff? Carried { get; set; }
 
         public RestoreStep? RestoreStep { get; set; }
+
+        public bool HasLeftovers { get; set; }
     }
 
-    readonly record struct CapturedPart(string Name, IEnumerable<ByteString> Chunks, IRowFiles? Files = null);
+    /// <summary>Creates a folder with the files of some rows, or returns false if the snapshot must include the rows as chunks instead.</summary>
+    delegate bool FolderWriter(string directory);
 
-    sealed class CapturedInFiles(Captured state) : IStateInFiles
+    readonly record struct CapturedPart(string Name, IEnumerable<ByteString> Chunks, FolderWriter? Files = null);
+
+    sealed class CapturedInFiles(Captured state, bool hasLeftovers, bool isLinked = false) : IStateInFiles
     {
         public ulong AppliedIndex => state.AppliedIndex;
 
+        public bool SharesFiles => isLinked;
+
         public void WriteTo(Stream output) => state.WriteTo(output);
 
-        public void Save(Stream output, string directory) => state.Write(output, directory);
+        public void Save(Stream output, string directory) => state.Write(output, directory, hasLeftovers);
     }
 
     /// <param name="header">The first chunk.</param>
     /// <param name="sessions">All sessions.</param>
     /// <param name="items">All stored keys.</param>
-    /// <param name="itemFiles">The same keys, if they are to be saved as files.</param>
+    /// <param name="itemFiles">Saves the same keys, if they are to be saved as files.</param>
     /// <param name="range">The hashes that belong to the state.</param>
     /// <param name="answered">The replies to requests with idempotency keys.</param>
     /// <param name="nested">The replies to the requests of handlers.</param>
@@ -266,7 +291,7 @@ public static class PartitionSnapshots
         PartitionSnapshot header,
         Session[] sessions,
         KeyView items,
-        IRowFiles? itemFiles,
+        FolderWriter? itemFiles,
         HashRange range,
         OrderedStore<AnsweredRequest>.View answered,
         IEnumerable<ByteString> nested,
@@ -280,13 +305,14 @@ public static class PartitionSnapshots
 
         public void WriteTo(Stream output) => Write(output, directory: null);
 
-        public void Write(Stream output, string? directory)
+        public void Write(Stream output, string? directory, bool hasLeftovers = false)
         {
-            foreach (var chunk in Chunks(directory)) chunk.WriteDelimitedTo(output);
+            foreach (var chunk in Chunks(directory, hasLeftovers)) chunk.WriteDelimitedTo(output);
         }
 
         /// <param name="directory">The directory for data saved as files, or null to put everything in the chunks.</param>
-        public IEnumerable<PartitionSnapshot> Chunks(string? directory)
+        /// <param name="hasLeftovers">Whether the files may also hold rows that a split has moved away.</param>
+        public IEnumerable<PartitionSnapshot> Chunks(string? directory, bool hasLeftovers = false)
         {
             yield return header;
             var chunk = new PartitionSnapshot();
@@ -303,6 +329,13 @@ public static class PartitionSnapshots
             chunk.End = true;
             yield return chunk;
 
+            bool TrySave(string name, FolderWriter? files)
+            {
+                if (directory is null || files?.Invoke(Path.Combine(directory, name)) != true) return false;
+                chunk.Parts.Add(new PartState { Part = name, InFiles = true, HasLeftovers = hasLeftovers });
+                return true;
+            }
+
             // Adds one element at a time to the current chunk, and yields its size.
             IEnumerable<int> Fill()
             {
@@ -314,13 +347,7 @@ public static class PartitionSnapshots
                     yield return state.CalculateSize();
                 }
 
-                if (directory is not null && itemFiles is not null)
-                {
-                    itemFiles.Save(Path.Combine(directory, KeysFolder));
-                    chunk.Parts.Add(new PartState { Part = KeysFolder, InFiles = true });
-                }
-
-                foreach (var (key, entry) in directory is null || itemFiles is null ? items.Entries() : [])
+                foreach (var (key, entry) in TrySave(KeysFolder, itemFiles) ? [] : items.Entries())
                 {
                     if (!range.Contains(key)) continue;
                     chunk.Items.Add(ItemOf(key, entry));
@@ -353,13 +380,7 @@ public static class PartitionSnapshots
 
                 foreach (var (name, states, files) in parts)
                 {
-                    if (directory is not null && files is not null)
-                    {
-                        files.Save(Path.Combine(directory, name));
-                        chunk.Parts.Add(new PartState { Part = name, InFiles = true });
-                        continue;
-                    }
-
+                    if (TrySave(name, files)) continue;
                     foreach (var state in states)
                     {
                         chunk.Parts.Add(new PartState { Part = name, State = state });

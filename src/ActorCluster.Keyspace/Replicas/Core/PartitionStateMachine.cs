@@ -129,7 +129,7 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
     public SplitOff? Carried => _splits.Carried;
 
     /// <summary>
-    /// Gets a value that indicates whether data that a split moved away is still in memory. <see cref="Tidy"/> removes it. Any thread may read it.
+    /// Gets a value that indicates whether data that a split moved away is still stored. <see cref="Tidy"/> removes it. Any thread may read it.
     /// </summary>
     public bool HasLeftovers => _splits.HasLeftovers;
 
@@ -240,13 +240,18 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
 
     public IStateSnapshot Capture() => PartitionSnapshots.Capture(this, _parts);
 
-    public IStateSnapshot CaptureToKeep() => PartitionSnapshots.CaptureToKeep(this, _parts);
+    public IStateSnapshot CaptureToKeep()
+    {
+        BeginUpkeep();
+        return PartitionSnapshots.CaptureToKeep(this, _parts);
+    }
 
     public void EndKeeping()
     {
         Store.Rows?.EndKeeping();
         foreach (var part in _parts) part.EndKeeping();
         Measure(); // rows flushed to files no longer use memory
+        EndUpkeep();
     }
 
     public Action Prepare(Stream snapshot)
@@ -291,7 +296,8 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
         TimeMs = restored.TimeMs;
         _restoreStep = restored.RestoreStep;
         foreach (var part in restored.Parts) part.Complete();
-        _splits.Become(restored.Place, restored.Carried);
+        foreach (var part in restored.HasLeftovers ? _parts : []) part.HideLeftovers(restored.Place.Range);
+        _splits.Become(restored.Place, restored.Carried, restored.HasLeftovers);
         Settle();
         Measure();
         Observer?.Restored(Version, ClockMs);
@@ -454,7 +460,8 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
             TimeMs = TimeMs,
             ClosesShards = split.ClosesShards,
         };
-        var parts = _parts.Select(p => (p.Name, p.Divide(division))).ToArray();
+        var keys = split.SharesFiles ? Store.Rows?.Fork() : null;
+        var parts = _parts.Select(p => (p.Name, split.SharesFiles ? p.Rows?.Fork() : null, p.DivideRows(division))).ToArray();
         var state = new SplitOffState
         {
             Partition = split.Partition,
@@ -464,10 +471,11 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
             Voters = { split.Voters },
         };
         var place = new OwnPlace(split.Generation, gone, OwnPlace.FirstSessionOf(group)) { Numbering = Place.Numbering };
-        var splitOff = PartitionSnapshots.SplitOff(this, place, state, parts);
+        var splitOff = PartitionSnapshots.SplitOff(this, place, state, keys, parts);
         Store.TidyFromStart();
         Leased.Keep(kept);
         if (!kept.Contains(LeaseIds.HomeHash)) Leases = new LeaseTable();
+        _splits.SharesFiles = split.SharesFiles;
         _splits.Begin(Place with { Generation = split.Generation, Range = kept }, splitOff);
         Settle();
         return new CommandReply();
@@ -524,5 +532,6 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
         Volatile.Write(ref _sessionBytes, _sessions.ReplyBytes);
         Volatile.Write(ref _bytes, bytes);
         Volatile.Write(ref _recentBytes, recent);
+        MeasureFiles();
     }
 }

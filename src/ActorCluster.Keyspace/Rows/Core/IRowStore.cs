@@ -50,6 +50,17 @@ public interface IRowStore : IRowReader, IDisposable
     void EndKeeping()
     {
     }
+
+    /// <summary>Gets the sizes of the rows, or null if the store has no files.</summary>
+    internal RowSizes? Sizes => null;
+
+    /// <summary>Sets what the next <see cref="BeginKeeping"/> does in addition.</summary>
+    internal void Plan(RowUpkeep upkeep)
+    {
+    }
+
+    /// <summary>Captures the rows for a store that will share their files, or returns null if they have none.</summary>
+    internal IRowFork? Fork() => null;
 }
 
 /// <summary>A point-in-time view of the rows. It holds its resources until it is disposed or garbage-collected.</summary>
@@ -81,6 +92,11 @@ public interface IRowLoad : IDisposable
 
     /// <summary>Loads the files that <see cref="IRowFiles.Save"/> wrote, without modifying them. No other rows may be added.</summary>
     void AddFiles(string directory);
+
+    /// <summary>Writes the added rows that are still in memory to files, unless the store would have only few rows.</summary>
+    internal void Flush()
+    {
+    }
 
     /// <summary>Completes the load and transfers ownership of the store to the caller.</summary>
     IRowStore Complete();

@@ -1,6 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Raft;
+using ActorCluster.Raft;
 using Google.Protobuf;
 
 namespace ActorCluster.Keyspace.Splitting;
@@ -27,6 +28,9 @@ public sealed class SplitOff
     internal SplitOffState State { get; }
 
     internal IEnumerable<ByteString> Chunks => _chunks;
+
+    /// <summary>Gets the same state in a form that shares the parent's files on this node, or null if it has none to share.</summary>
+    internal IStateInFiles? Linked { get; init; }
 
     /// <summary>Writes the content of the initial snapshot.</summary>
     public void WriteTo(Stream output)

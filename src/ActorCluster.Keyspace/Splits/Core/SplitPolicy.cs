@@ -4,8 +4,8 @@ namespace ActorCluster.Keyspace.Splitting;
 public sealed record SplitPolicyOptions
 {
     /// <summary>
-    /// The state size, in bytes, at which a partition is split. 0 disables splitting by size. Writes to keys that move wait until the new group has
-    /// its state on disk, so larger partitions pause for longer.
+    /// The uncompressed state size, in bytes, at which a partition is split. 0 disables splitting by size. Writes to keys that move wait until the
+    /// new group has its state on disk, so partitions with more state in memory pause for longer.
     /// </summary>
     public long Bytes { get; init; } = 128L << 20;
 

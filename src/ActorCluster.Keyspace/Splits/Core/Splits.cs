@@ -23,8 +23,11 @@ sealed class Splits
     /// <summary>The partition's final state, or null if it has not ended or a snapshot was just restored.</summary>
     public EndedPartition? Ended => Volatile.Read(ref _ended);
 
-    /// <summary>Whether data that a split moved away is still in memory. This is local to the node and not replicated.</summary>
+    /// <summary>Whether data that a split moved away is still stored. This is local to the node and not replicated.</summary>
     public bool HasLeftovers => Volatile.Read(ref _hasLeftovers);
+
+    /// <summary>Whether the files of snapshots may include the leftovers. Only the applying thread may use it.</summary>
+    public bool SharesFiles { get; set; }
 
     /// <summary>Returns the failure for a command on data that the partition no longer owns, or null.</summary>
     public Failure? Check(PartitionCommand command)
@@ -71,15 +74,16 @@ sealed class Splits
         if (_carried?.Group == group) Volatile.Write(ref _carried, null);
     }
 
-    /// <summary>Records that no moved data remains in memory.</summary>
+    /// <summary>Records that no moved data remains.</summary>
     public void IsTidy() => Volatile.Write(ref _hasLeftovers, false);
 
     /// <summary>Replaces the state with that of a snapshot.</summary>
-    public void Become(OwnPlace place, SplitOff? carried)
+    public void Become(OwnPlace place, SplitOff? carried, bool hasLeftovers)
     {
+        SharesFiles = hasLeftovers;
         Volatile.Write(ref _ended, null);
         Volatile.Write(ref _carried, carried);
-        Volatile.Write(ref _hasLeftovers, false);
+        Volatile.Write(ref _hasLeftovers, hasLeftovers);
         Volatile.Write(ref _place, place);
     }
 }

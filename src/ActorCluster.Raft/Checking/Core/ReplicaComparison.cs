@@ -28,6 +28,9 @@ public sealed class ReplicaComparison(ulong index, GroupConfig config)
 
     public bool AllAnswered => _answers.Count == _members.Length;
 
+    /// <summary>Gets the members that have not responded.</summary>
+    internal IEnumerable<NodeUid> Missing => _members.Except(_answers.Keys);
+
     /// <summary>Gets a value that indicates whether any two hashes differ.</summary>
     public bool Differs { get; private set; }
 

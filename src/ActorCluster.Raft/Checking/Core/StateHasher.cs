@@ -15,16 +15,24 @@ public static class StateHasher
     /// </summary>
     public const byte Version = 2;
 
-    public static ulong Of(IStateSnapshot state)
+    const int PacedBytes = 64 * 1024;
+
+    public static ulong Of(IStateSnapshot state) => Of(state, static _ => { });
+
+    /// <param name="state">The state.</param>
+    /// <param name="pace">Receives the number of bytes that were hashed since its last call, and may delay the next ones.</param>
+    internal static ulong Of(IStateSnapshot state, Action<int> pace)
     {
-        using var sink = new HashingStream();
+        using var sink = new HashingStream(pace);
         state.WriteTo(sink);
+        sink.Pace();
         return sink.Hash;
     }
 
-    sealed class HashingStream : Stream
+    sealed class HashingStream(Action<int> pace) : Stream
     {
         ulong _hash = StableHash.Begin;
+        int _unpaced;
 
         public ulong Hash => StableHash.Finish(_hash);
 
@@ -42,7 +50,19 @@ public static class StateHasher
             set => throw new NotSupportedException();
         }
 
-        public override void Write(ReadOnlySpan<byte> buffer) => _hash = StableHash.Add(_hash, buffer);
+        public void Pace()
+        {
+            var bytes = _unpaced;
+            _unpaced = 0;
+            pace(bytes);
+        }
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            _hash = StableHash.Add(_hash, buffer);
+            _unpaced += buffer.Length;
+            if (_unpaced >= PacedBytes) Pace();
+        }
 
         public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 

@@ -39,6 +39,12 @@ sealed class SplitRowFilter(IRowStore rows, HashRange range) : IRowStore
         all.Read([], null).Where(r => Belongs(r, upper) && !RowSpaces.IsOfStream(r.Key))
             .Select(r => RowSpaces.IsCounts(r.Key) ? r with { Value = Share(r.Value, upper, whole, ofLower: false) } : r);
 
+    /// <summary>Returns what turns all rows into those of <see cref="Upper"/> and its shards, apart from the rows that the filter hides.</summary>
+    public static RowPatch PatchOf(IRowReader all, HashRange upper, HashRange whole, IEnumerable<Row> shards) => new(
+        [(RowSpaces.AllRecords, [RowSpaces.Streams + 1]), (RowSpaces.AllLineages, [RowSpaces.Lineages + 1])],
+        all.Read(RowSpaces.AllCounts, KeyWriter.After(RowSpaces.AllCounts))
+            .Select(row => row with { Value = Share(row.Value, upper, whole, ofLower: false) }).Concat(shards));
+
     /// <summary>Reduces the counts to the lower half's share.</summary>
     public static void TakeShare(IRowStore rows, HashRange upper, HashRange whole)
     {

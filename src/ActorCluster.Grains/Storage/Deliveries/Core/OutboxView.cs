@@ -18,6 +18,9 @@ sealed class OutboxView(IRowView rows)
         }
     }
 
+    /// <summary>Gets the rows of the messages, of the open channels and of their number, in key order.</summary>
+    public IEnumerable<Row> Rows => rows.Read(GrainRows.AllMessages.From, [.. GrainRows.Channel, 0]);
+
     /// <summary>Returns the chunks for a snapshot. An outbox that was never used has none.</summary>
     public IEnumerable<GrainStates> Chunks()
     {

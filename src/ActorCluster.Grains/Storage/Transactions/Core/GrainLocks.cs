@@ -32,6 +32,8 @@ sealed class GrainLocks
         _hasAny = _locks.Count > 0;
     }
 
+    public static (byte[] From, byte[] To) AllRows { get; } = ([Prefix], [Prefix + 1]);
+
     /// <summary>Gets whether any grain is locked. Any thread may read it.</summary>
     public bool HasAny => _hasAny;
 
@@ -82,7 +84,7 @@ sealed class GrainLocks
     }
 
     public static IEnumerable<GrainLock> Read(IRowReader rows) =>
-        rows.Read([Prefix], [Prefix + 1]).Select(row => GrainLock.Parser.ParseFrom(row.Value));
+        rows.Read(AllRows.From, AllRows.To).Select(row => GrainLock.Parser.ParseFrom(row.Value));
 
     /// <summary>Returns the snapshot chunks of the locks in a range.</summary>
     public static IEnumerable<ByteString> Chunks(IRowReader rows, HashRange range) =>
