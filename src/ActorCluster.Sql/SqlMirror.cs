@@ -71,9 +71,10 @@ public sealed class SqlMirror : IDisposable
     {
         get
         {
-            var (state, isWaiting, error) = _last;
+            var (state, isWaiting, error, blockedViews) = _last;
             var currentAt = state is { CurrentMs: > 0 } ? Times.Of((ulong)state.CurrentMs) : _created;
-            var lag = TimeSpan.FromTicks(isWaiting ? 0 : Math.Max(0, (_time.GetUtcNow() - currentAt).Ticks));
+            var lag = TimeSpan.FromTicks(Math.Max(0, (_time.GetUtcNow() - currentAt).Ticks));
+            var blocked = _time.GetUtcNow() - blockedViews?.Since > _maxLag ? blockedViews?.Reason : null;
             return new SqlMirrorStatus
             {
                 Point = state?.Point ?? 0,
@@ -81,7 +82,7 @@ public sealed class SqlMirror : IDisposable
                 Lag = lag,
                 RejectedRows = state?.RejectedRows ?? 0,
                 IsWaiting = isWaiting,
-                Problem = error ?? (lag > _maxLag ? $"the mirror has not held the newest point for {(long)lag.TotalSeconds} s" : null),
+                Problem = error ?? (lag > _maxLag ? $"the mirror has not held the newest point for {(long)lag.TotalSeconds} s" : blocked),
             };
         }
     }
@@ -102,9 +103,9 @@ public sealed class SqlMirror : IDisposable
             try
             {
                 // SQLite has no asynchronous I/O, so it must not run on the caller's thread.
+                var wasWaiting = _last.IsWaiting;
                 await Task.Run(() => WriteAsync(FollowAsync, ct), ct);
-                if (!_last.IsWaiting) MirrorLog.Waiting(_logger, _address.ToString());
-                _last = new(null, IsWaiting: true, Error: null);
+                if (!wasWaiting) MirrorLog.Waiting(_logger, _address.ToString());
                 failures = 0;
             }
             catch (Exception e)
@@ -126,7 +127,7 @@ public sealed class SqlMirror : IDisposable
                 {
                     await session.SynchronizeAsync(at: null, progress, ct);
                     if (_last.Error is not null) MirrorLog.Recovered(_logger, session.State.Point);
-                    _last = new(session.State, IsWaiting: false, Error: null);
+                    _last = new(session.State, IsWaiting: false, Error: null, session.BlockedViews);
                     failures = 0;
                     await Task.Delay(_pollInterval, _time, ct);
                 }
@@ -156,6 +157,12 @@ public sealed class SqlMirror : IDisposable
         async Task CopyPointAsync(MirrorSession session)
         {
             await session.SynchronizeAsync(at, progress, ct);
+            while (session.BlockedViews is not null)
+            {
+                await Task.Delay(_pollInterval, _time, ct);
+                await session.CompleteViewsAsync(ct);
+            }
+
             _last = new(session.State, IsWaiting: false, Error: null);
         }
     }
@@ -187,7 +194,13 @@ public sealed class SqlMirror : IDisposable
 
         // A mistyped location must leave no files. An existing database is opened first, so that it records the error.
         if (database.WouldCreateFiles) await new PointFinder(_archive, _time).ClusterIdAsync(ct);
-        if (!await database.TryOpenAsync(ct)) return false;
+        if (!await database.TryOpenAsync(ct))
+        {
+            // The holder of the lock may have stalled, so the lag is that of the database.
+            _last = new(await MirrorState.PeekAsync(database, ct), IsWaiting: true, Error: null);
+            return false;
+        }
+
         var session = new MirrorSession(database, _archive, _formats, _time, _logger);
         await session.OpenAsync(ct);
         _last = _last with { State = session.State, IsWaiting = false };
@@ -213,5 +226,5 @@ public sealed class SqlMirror : IDisposable
         _ => $"{error.GetType().Name}: {error.Message}",
     });
 
-    sealed record Observation(MirrorState? State, bool IsWaiting, string? Error);
+    sealed record Observation(MirrorState? State, bool IsWaiting, string? Error, (string Reason, DateTimeOffset Since)? BlockedViews = null);
 }

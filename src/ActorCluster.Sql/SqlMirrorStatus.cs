@@ -11,7 +11,7 @@ public sealed record SqlMirrorStatus
 
     /// <summary>
     /// Gets the time since the database was last known to hold the archive's newest point. Until that is known, it counts from the mirror's
-    /// creation. It is zero while the mirror waits for another follower.
+    /// creation. While the mirror waits for another follower, it reads that time from the database.
     /// </summary>
     public TimeSpan Lag { get; init; }
 
@@ -21,6 +21,6 @@ public sealed record SqlMirrorStatus
     /// <summary>Gets whether another follower writes to the database.</summary>
     public bool IsWaiting { get; init; }
 
-    /// <summary>Gets why the last attempt has failed or that the lag is too high, or null.</summary>
+    /// <summary>Gets why the last attempt has failed, that the lag is too high, or what keeps columns from a view; or null.</summary>
     public string? Problem { get; init; }
 }

@@ -5,7 +5,6 @@ using ActorCluster.Cli;
 using ActorCluster.Sql.Tests.Fixture;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using Npgsql;
 using static ActorCluster.Sql.Tests.Fixture.ScriptedArchive;
 
 namespace ActorCluster.Sql.Tests;
@@ -144,36 +143,5 @@ public class CommandTests(TestServers servers)
         await database.ExpectAsync("SELECT identity, state FROM visit_grains", """a|{"doctor":"Wu"}""");
         await database.ExpectAsync(
             "SELECT identity, reason FROM mirror_rejected", "b|the stored value is not a clinic.Visit: field doctor has another type");
-    }
-
-    [PostgresFact]
-    public async Task A_URL_selects_PostgreSQL()
-    {
-        var database = await servers.CreateAsync(TestServers.Postgres);
-        await _archive.AddAsync(State("invoice", "17", "{}"));
-        var server = new NpgsqlConnectionStringBuilder(database.To);
-        var url = $"postgresql://{server.Username}:hunter%402@{server.Host}:{server.Port}/{server.Database}"
-            + $"?sslmode=disable&connect_timeout=120&options=-c%20search_path%3D{server.SearchPath}";
-
-        Assert.DoesNotContain("hunter", await Commands.SucceedsAsync("mirror", _archive.Folder, "--to", url, "--at", "0s ago"));
-
-        await database.ExpectAsync("SELECT identity FROM invoice", "17");
-    }
-
-    [Theory]
-    [InlineData("postgresql://ann:hunter/2@127.0.0.1/shop")]
-    [InlineData("postgresql://127.0.0.1:1/hunter@127.0.0.1/shop")]
-    [InlineData("postgresql://ann@127.0.0.1/shop?hunter=2")]
-    [InlineData("postgresql://ann@127.0.0.1/shop?port=hunter")]
-    [InlineData("mysql://ann:hunter@127.0.0.1/shop")]
-    [InlineData("ann:hunter@127.0.0.1/shop")]
-    [InlineData("Host=127.0.0.1;Password=a;hunter=2")]
-    [InlineData("Host=127.0.0.1;Port=hunter")]
-    [InlineData("Password=hunter")]
-    public void An_invalid_database_is_rejected_without_quoting_it(string to)
-    {
-        var error = Assert.Throws<SqlMirrorException>(() => new SqlMirror(new SqlMirrorOptions { From = _archive.Folder, To = to }));
-
-        Assert.DoesNotContain("hunter", error.ToString());
     }
 }

@@ -110,9 +110,10 @@ public class RealDataTests(TestServers servers)
         await query.ExecuteNonQueryAsync(Soon);
 
         var copy = database.CopyAsync(_archive.Folder);
-        await UntilAsync(async () => await database.OneAsync("SELECT count(*) FROM pg_locks WHERE NOT granted") == "1", () => $"{copy.Status}");
+        await UntilAsync(async () => await database.OneAsync("SELECT point FROM mirror_status") == "2", () => $"{copy.Status}");
 
         await database.ExpectAsync("SELECT count(*) FROM probe", "1");
+        Assert.False(copy.IsCompleted);
         await report.CloseAsync();
         await copy;
         await database.ExpectAsync("SELECT added FROM probe", "2");

@@ -28,13 +28,21 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
     protected abstract string ElementsOfJsonArray { get; }
 
     /// <summary>Connects, and takes the lock that the only writer holds until it is disposed or its process ends.</summary>
-    /// <returns>False if another follower has the lock.</returns>
+    /// <returns>False if another follower has the lock. The database can then still be read.</returns>
     public abstract Task<bool> TryOpenAsync(CancellationToken ct);
+
+    /// <summary>Fails if the lock has been lost.</summary>
+    public virtual Task KeepLockAsync(CancellationToken ct) => Task.CompletedTask;
 
     /// <summary>Returns whether a table, a view or an index has a name.</summary>
     public abstract Task<bool> ExistsAsync(string name, CancellationToken ct);
 
-    public abstract Task ReplaceViewAsync(string name, string query, CancellationToken ct);
+    /// <summary>Returns the number of a view's columns, or 0 if it is missing.</summary>
+    public abstract Task<int> CountColumnsAsync(string name, CancellationToken ct);
+
+    /// <summary>Creates or replaces a view in the current transaction, which then blocks the view's readers.</summary>
+    /// <returns>Null, or a description of the readers that have prevented it.</returns>
+    public abstract Task<string?> TryReplaceViewAsync(string name, string query, CancellationToken ct);
 
     /// <summary>Returns an expression over a key or a column of JSON, which never fails.</summary>
     public abstract string ExpressionOf(ViewColumn column);

@@ -1,4 +1,3 @@
-using System.Data;
 using System.Data.Common;
 using ActorCluster.Sql.Schema;
 using Npgsql;
@@ -7,24 +6,31 @@ using NpgsqlTypes;
 namespace ActorCluster.Sql.Databases;
 
 /// <summary>The current schema of a PostgreSQL database.</summary>
-sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection)
+sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLock) : Database(connection)
 {
-    /// <summary>The first key of the advisory lock, "ACmr" in ASCII. The second one is the schema.</summary>
-    const int LockClass = 0x41436d72;
-
     const string InSchema = "relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())";
 
-    const int ReleaseSeconds = 10;
+    /// <summary>Describes the transactions that have used a view and are not about to end. Other users' start times are hidden.</summary>
+    const string Blockers = $"""
+        SELECT string_agg(DISTINCT format('process %s (%s, user %s)', pid, application_name, usename), ', ')
+        FROM pg_locks JOIN pg_stat_activity USING (pid)
+        WHERE relation = (SELECT oid FROM pg_class WHERE relname = $1 AND {InSchema}) AND datname = current_database()
+          AND granted AND pid <> pg_backend_pid() AND coalesce(xact_start < clock_timestamp() - interval '500ms', $2)
+        """;
 
-    bool _hasLock;
+    string _schema = "";
 
     public override SqlTypes Types { get; } = new("timestamptz", "jsonb", "bytea", HasRichTypes: true);
 
     public override string StatusColumns => "to_timestamp(point_ms / 1000.0) AS point_time, to_timestamp(current_ms / 1000.0) AS current_at, "
         + "round(extract(epoch FROM clock_timestamp())::numeric - current_ms / 1000.0, 3) AS lag_seconds";
 
-    /// <summary>The connection's defaults could make the transaction fail for a conflict with a reader.</summary>
-    public override string Begin => "BEGIN ISOLATION LEVEL READ COMMITTED";
+    /// <summary>
+    /// The connection's defaults could make the transaction fail for a conflict with a reader, and a first load can take longer than any timeout.
+    /// The settings are local, because a pooler would pass those of the session on to other clients.
+    /// </summary>
+    public override string Begin => $"BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL search_path = {_schema}; SET LOCAL statement_timeout = 0; "
+        + "SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL jit = off";
 
     protected override string ElementsOfJsonArray => "SELECT jsonb_array_elements_text($2::jsonb)";
 
@@ -34,38 +40,38 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
         var settings = (await QueryAsync("SELECT current_schema()::text, current_setting('server_encoding')", [], ct))[0];
         if (settings[0] is not string schema) throw new SqlMirrorException("no schema of the connection's search path exists; create one");
         if (settings[1] is not "UTF8") throw new SqlMirrorException($"the database has the encoding {settings[1]}; expected UTF8");
-
-        // The probes make the server release the lock of a follower whose machine has vanished. A first load can take longer than any timeout.
-        await ExecuteAsync("""
-            SELECT set_config('search_path', quote_ident($1), false), set_config('tcp_keepalives_idle', '20', false),
-              set_config('tcp_keepalives_interval', '5', false), set_config('tcp_keepalives_count', '4', false),
-              set_config('statement_timeout', '0', false), set_config('idle_in_transaction_session_timeout', '0', false),
-              set_config('jit', 'off', false)
-            """, [schema], ct);
-        var locked = await QueryAsync("SELECT pg_try_advisory_lock($1, oid::int) FROM pg_namespace WHERE nspname = $2", [LockClass, schema], ct);
-        return _hasLock = (bool)locked[0][0];
+        _schema = $"\"{schema.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+        return await writerLock.TryTakeAsync(connection, schema, ct);
     }
+
+    public override Task KeepLockAsync(CancellationToken ct) => writerLock.KeepAsync(ct);
 
     public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>
         (await QueryAsync($"SELECT 1 FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct)).Count > 0;
 
-    /// <summary>New queries of a view wait behind a statement that waits to replace it, so each attempt is short.</summary>
-    public override async Task ReplaceViewAsync(string name, string query, CancellationToken ct)
+    public override async Task<int> CountColumnsAsync(string name, CancellationToken ct) =>
+        await QueryAsync($"SELECT relnatts::int FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct) is [[int count]] ? count : 0;
+
+    /// <summary>New queries of a view wait behind a statement that waits to replace it, so an attempt is short, and skipped if it is hopeless.</summary>
+    public override async Task<string?> TryReplaceViewAsync(string name, string query, CancellationToken ct)
     {
-        await ExecuteAsync("SAVEPOINT replacing", [], ct);
-        while (true)
+        if (await BlockersOfAsync(name, includesHidden: false, ct) is { } blockers) return blockers;
+        var view = SqlNames.Quote(name);
+        await ExecuteAsync("SAVEPOINT replacing; SET LOCAL lock_timeout = '500ms'", [], ct);
+        try
         {
-            try
-            {
-                await ExecuteAsync("SET LOCAL lock_timeout = '500ms'", [], ct);
-                await ExecuteAsync($"CREATE OR REPLACE VIEW {SqlNames.Quote(name)} AS {query}", [], ct);
-                await ExecuteAsync("SET LOCAL lock_timeout = DEFAULT; RELEASE replacing", [], ct);
-                return;
-            }
-            catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
-            {
-                await ExecuteAsync("ROLLBACK TO replacing; SELECT pg_sleep(1)", [], ct);
-            }
+            // Replacing a view resets its options, such as security_invoker. The first statement only locks it, so that they cannot change.
+            await ExecuteAsync($"ALTER VIEW IF EXISTS {view} ALTER identity DROP DEFAULT", [], ct);
+            var options = await QueryAsync($"SELECT unnest(reloptions) FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct);
+            var with = options.Count > 0 ? $"WITH ({string.Join(", ", options.Select(row => row[0]))})" : "";
+            await ExecuteAsync($"CREATE OR REPLACE VIEW {view} {with} AS {query}", [], ct);
+            await ExecuteAsync("SET LOCAL lock_timeout = DEFAULT; RELEASE replacing", [], ct);
+            return null;
+        }
+        catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected)
+        {
+            await ExecuteAsync("ROLLBACK TO replacing; RELEASE replacing", [], ct);
+            return await BlockersOfAsync(name, includesHidden: true, ct) ?? "queries that have ended since";
         }
     }
 
@@ -165,8 +171,7 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
 
     public override async ValueTask DisposeAsync()
     {
-        // Closing the connection releases the lock too, but only after a moment, in which the next copy would find it taken.
-        if (_hasLock && connection.State == ConnectionState.Open) await ReleaseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await writerLock.DisposeAsync();
         await base.DisposeAsync();
     }
 
@@ -176,10 +181,10 @@ sealed class PostgresDatabase(NpgsqlConnection connection) : Database(connection
 
     protected override DbParameter ParameterOf(int number, object value) => new NpgsqlParameter { Value = value };
 
-    async Task ReleaseAsync()
+    async Task<string?> BlockersOfAsync(string view, bool includesHidden, CancellationToken ct)
     {
-        await using var command = CommandOf("SELECT pg_advisory_unlock_all()", []);
-        command.CommandTimeout = ReleaseSeconds;
-        await command.ExecuteNonQueryAsync();
+        // A transaction otherwise keeps its first view of pg_stat_activity.
+        await ExecuteAsync("SELECT pg_stat_clear_snapshot()", [], ct);
+        return (await QueryAsync(Blockers, [view, includesHidden], ct))[0][0] as string;
     }
 }

@@ -47,6 +47,7 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
         }
         catch (IOException e) when (SharingViolations.Contains(e.HResult))
         {
+            await connection.OpenAsync(ct);
             return false;
         }
         catch (DirectoryNotFoundException)
@@ -65,8 +66,14 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
     public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>
         (await QueryAsync("SELECT 1 FROM sqlite_master WHERE name = $1 COLLATE NOCASE", [name], ct)).Count > 0;
 
-    public override Task ReplaceViewAsync(string name, string query, CancellationToken ct) =>
-        ExecuteAsync($"DROP VIEW IF EXISTS {SqlNames.Quote(name)}; CREATE VIEW {SqlNames.Quote(name)} AS {query}", [], ct);
+    public override async Task<int> CountColumnsAsync(string name, CancellationToken ct) =>
+        (await QueryAsync("SELECT 1 FROM pragma_table_info($1)", [name], ct)).Count;
+
+    public override async Task<string?> TryReplaceViewAsync(string name, string query, CancellationToken ct)
+    {
+        await ExecuteAsync($"DROP VIEW IF EXISTS {SqlNames.Quote(name)}; CREATE VIEW {SqlNames.Quote(name)} AS {query}", [], ct);
+        return null;
+    }
 
     public override string ExpressionOf(ViewColumn column)
     {

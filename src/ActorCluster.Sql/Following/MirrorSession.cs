@@ -26,6 +26,9 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
 
     public MirrorState State { get; private set; } = null!;
 
+    /// <summary>Gets why some views lack their new columns and since when, or null.</summary>
+    public (string Reason, DateTimeOffset Since)? BlockedViews { get; private set; }
+
     public async Task OpenAsync(CancellationToken ct)
     {
         State = await MirrorState.OpenAsync(database, ct);
@@ -44,6 +47,7 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
     public async Task SynchronizeAsync(DateTimeOffset? at, IProgress<BackupProgress>? progress, CancellationToken ct)
     {
         var beganMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        await database.KeepLockAsync(ct);
         var clusterId = await _points.ClusterIdAsync(ct);
         if (State.ClusterId.Length > 0 && State.ClusterId != clusterId)
         {
@@ -69,6 +73,15 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
         }
         else await MoveAsync(applied, target, next, progress, ct);
         LogNewNotes();
+        await CompleteViewsAsync(ct);
+    }
+
+    /// <summary>Gives views the columns that their readers have prevented so far.</summary>
+    public async Task CompleteViewsAsync(CancellationToken ct)
+    {
+        var reason = await _catalog.CompleteViewsAsync(ct) is { } text ? Printable.Of(text) : null;
+        if (reason is not null && reason != BlockedViews?.Reason) MirrorLog.ViewsBlocked(logger, reason);
+        BlockedViews = reason is null ? null : (reason, BlockedViews?.Since ?? time.GetUtcNow());
     }
 
     /// <summary>Rolls back, and stores an error for those who can see only the database.</summary>

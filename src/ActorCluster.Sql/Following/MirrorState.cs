@@ -23,12 +23,14 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
         if (await database.QueryAsync("SELECT format FROM mirror_state", [], ct) is not [[Format]])
             throw new SqlMirrorException($"mirror_state does not have one row of format {Format}; use a newer version, or an empty database");
         foreach (var table in (string[])["mirror_kinds", "mirror_columns", "mirror_rejected"]) await database.RequireOwnTableAsync(table, ct);
-        const string columns = "cluster_id, point, point_hash, settings, coalesce(point_ms, 0), coalesce(current_ms, 0), rejected_rows";
-        var row = (await database.QueryAsync($"SELECT {columns} FROM mirror_state", [], ct))[0];
-        return new((string)row[0], (long)row[1], (string)row[2], (string)row[3], (long)row[4], (long)row[5], (long)row[6]);
+        return await ReadAsync(database, ct);
     }
 
-    /// <summary>Replaces the row, and clears its error. The condition stops a second writer that a connection pooler has let past the lock.</summary>
+    /// <summary>Reads the row that another follower writes, or returns null if that one has not created it yet.</summary>
+    public static async Task<MirrorState?> PeekAsync(Database database, CancellationToken ct) =>
+        await database.ExistsAsync("mirror_state", ct) ? await ReadAsync(database, ct) : null;
+
+    /// <summary>Replaces the row, and clears its error. The condition stops a writer that has lost its lock and not noticed yet.</summary>
     /// <exception cref="IOException">Another follower has changed the row.</exception>
     public async Task SaveAsync(Database database, MirrorState before, CancellationToken ct)
     {
@@ -37,7 +39,14 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
             SET cluster_id = $1, point = $2, point_hash = $3, settings = $4, point_ms = $5, current_ms = $6, rejected_rows = $7, error = NULL
             WHERE point_hash = $8 AND settings = $9
             """, [ClusterId, Point, PointHash, Settings, PointMs, CurrentMs, RejectedRows, before.PointHash, before.Settings], ct);
-        if (changed != 1) throw new IOException("another follower has written to the database; connect without a transaction pooler");
+        if (changed != 1) throw new IOException("another follower has written to the database");
+    }
+
+    static async Task<MirrorState> ReadAsync(Database database, CancellationToken ct)
+    {
+        const string columns = "cluster_id, point, point_hash, settings, coalesce(point_ms, 0), coalesce(current_ms, 0), rejected_rows";
+        var row = (await database.QueryAsync($"SELECT {columns} FROM mirror_state", [], ct))[0];
+        return new((string)row[0], (long)row[1], (string)row[2], (string)row[3], (long)row[4], (long)row[5], (long)row[6]);
     }
 
     static async Task CreateAsync(Database database, CancellationToken ct)

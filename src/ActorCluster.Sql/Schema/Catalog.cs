@@ -12,6 +12,7 @@ sealed class Catalog(Database database)
     static readonly string[] ReservedPrefixes = ["mirror_", "sqlite_", "pg_"];
 
     readonly Dictionary<string, MirroredKind> _kinds = new(StringComparer.Ordinal);
+    readonly List<(MirroredKind Kind, View View)> _blocked = [];
 
     public IEnumerable<MirroredKind> Kinds => _kinds.Values;
 
@@ -86,12 +87,13 @@ sealed class Catalog(Database database)
 
     /// <summary>
     /// Extends the views, creates those that are missing, and stores what has changed. Replacing a view blocks its readers, so this is the last
-    /// step of a point.
+    /// step of a point. A view that a reader keeps locked is left to <see cref="CompleteViewsAsync"/>, so that the rows need not wait.
     /// </summary>
     public async Task SaveAsync(CancellationToken ct)
     {
         var status = $"SELECT cluster_id, point, {database.StatusColumns}, rejected_rows, error FROM mirror_state";
-        if (!await database.ExistsAsync("mirror_status", ct)) await database.ReplaceViewAsync("mirror_status", status, ct);
+        if (!await database.ExistsAsync("mirror_status", ct)) await database.TryReplaceViewAsync("mirror_status", status, ct);
+        _blocked.Clear();
         foreach (var kind in _kinds.Values)
         {
             if (kind.HasGrains) await SaveViewAsync(kind, kind.States, ct);
@@ -104,6 +106,23 @@ sealed class Catalog(Database database)
                 [kind.Kind, kind.Name, kind.HasGrains ? kind.Grains : "", kind.HasEntries ? kind.Entries : "", current.Notes], ct);
             kind.Stored = current;
         }
+    }
+
+    /// <summary>Retries the views that lack columns, each in a transaction of its own, so that one cannot delay the readers of another.</summary>
+    /// <returns>Null, or what still prevents it.</returns>
+    public async Task<string?> CompleteViewsAsync(CancellationToken ct)
+    {
+        List<string> problems = [];
+        foreach (var (kind, view) in _blocked.ToList())
+        {
+            await database.ExecuteAsync(database.Begin, [], ct);
+            var blockers = await database.TryReplaceViewAsync(view.Name, QueryOf(kind, view), ct);
+            await database.ExecuteAsync("COMMIT", [], ct);
+            if (blockers is null) _blocked.Remove((kind, view));
+            else problems.Add($"the view {view.Name} gets its new columns when these transactions end: {blockers}");
+        }
+
+        return problems.Count > 0 ? string.Join("; ", problems) : null;
     }
 
     async Task SaveViewAsync(MirroredKind kind, View view, CancellationToken ct)
@@ -128,8 +147,13 @@ sealed class Catalog(Database database)
         }
 
         if (!view.WasCreated) await database.RequireFreeAsync(view.Name, ct);
-        if (added.Count > 0 || !await database.ExistsAsync(view.Name, ct)) await database.ReplaceViewAsync(view.Name, QueryOf(kind, view), ct);
         view.WasCreated = true;
+        var present = await database.CountColumnsAsync(view.Name, ct);
+        if (added.Count == 0 && present >= view.FixedColumns.Length + view.Columns.Count) return;
+
+        // Each wait also blocks the readers of the views that this transaction has replaced, so it waits in vain only once.
+        var isHopeless = present > 0 && _blocked.Count > 0;
+        if (isHopeless || await database.TryReplaceViewAsync(view.Name, QueryOf(kind, view), ct) is not null) _blocked.Add((kind, view));
     }
 
     string QueryOf(MirroredKind kind, View view)

@@ -1,0 +1,65 @@
+using ActorCluster.Sql.Tests.Fixture;
+using Npgsql;
+using static ActorCluster.Sql.Tests.Fixture.ScriptedArchive;
+
+namespace ActorCluster.Sql.Tests;
+
+/// <summary>A new column changes a view that analysts are using and have configured.</summary>
+[Collection(TestServers.Name)]
+public class PostgresViewTests(TestServers servers)
+{
+    readonly ScriptedArchive _archive = new(servers.NewFolder());
+
+    [PostgresFact]
+    public async Task A_new_column_keeps_the_access_rules_of_a_view()
+    {
+        var database = await servers.CreateAsync(TestServers.Postgres);
+        await _archive.AddAsync(State("member", "ann", """{"Tenant":"a"}"""), State("member", "bob", """{"Tenant":"b"}"""));
+        await database.CopyAsync(_archive.Folder);
+        await database.QueryAsync($"""
+            CREATE ROLE analyst;
+            GRANT USAGE ON SCHEMA {new NpgsqlConnectionStringBuilder(database.To).SearchPath} TO analyst;
+            GRANT SELECT ON member, member_grains TO analyst;
+            ALTER TABLE member_grains ENABLE ROW LEVEL SECURITY;
+            CREATE POLICY tenant ON member_grains TO analyst USING (state ->> 'Tenant' = 'a');
+            ALTER VIEW member SET (security_invoker = true, security_barrier = true)
+            """);
+
+        await _archive.AddAsync(State("member", "ann", """{"Tenant":"a","Points":3}"""));
+        await database.CopyAsync(_archive.Folder);
+
+        await database.ExpectAsync("SET ROLE analyst; SELECT identity, points FROM member", "ann|3");
+        await database.ExpectAsync(
+            "SELECT unnest(reloptions) FROM pg_class WHERE oid = 'member'::regclass ORDER BY 1", "security_barrier=true", "security_invoker=true");
+    }
+
+    [PostgresFact]
+    public async Task An_open_transaction_delays_only_the_columns_of_its_own_view()
+    {
+        var database = await servers.CreateAsync(TestServers.Postgres);
+        await _archive.AddAsync(State("account", "a", """{"Cents":1}"""), State("member", "a", """{"Points":1}"""));
+        await database.CopyAsync(_archive.Folder);
+        await using var report = new NpgsqlConnection($"{database.To};Application Name=monthly-report");
+        await report.OpenAsync(Soon);
+        await using var transaction = await report.BeginTransactionAsync(Soon);
+        await using (var query = new NpgsqlCommand("SELECT * FROM member", report)) await query.ExecuteNonQueryAsync(Soon);
+        await _archive.AddAsync(State("account", "a", """{"Cents":2,"Owner":"ann"}"""), State("member", "a", """{"Points":2,"Level":7}"""));
+
+        await using (var follower = new Follower(database.Options(_archive.Folder)))
+        {
+            await follower.UntilPointAsync(2);
+            await database.ExpectAsync("SELECT cents, owner, points FROM account, member", "2|ann|2");
+            await UntilAsync(() => follower.Log.ToString().Contains($"{report.ProcessID} (monthly-report", StringComparison.Ordinal));
+            await _archive.AddAsync(State("member", "a", """{"Points":3,"Level":8}"""));
+            await follower.UntilPointAsync(3);
+            await database.ExpectAsync("SELECT points FROM member", "3");
+        }
+
+        // The next follower finds the missing column by itself, and reports it once it has waited for longer than the allowed lag.
+        await using var next = new Follower(database.Options(_archive.Folder, options => options.MaxLag = TimeSpan.FromSeconds(1)));
+        await next.UntilAsync(status => status.Problem?.Contains("monthly-report", StringComparison.Ordinal) == true);
+        await transaction.CommitAsync(Soon);
+        await next.UntilPointAsync(3);
+        await database.ExpectAsync("SELECT points, level FROM member", "3|8");
+    }
+}
