@@ -13,16 +13,21 @@ static class TcpTraffic
     const int BytesAckedOffset = 120;
 
     /// <summary>Returns the payload bytes that the open connections have delivered.</summary>
-    public static long SentBytes()
+    public static long SentBytes() => Sum(BytesAckedOffset);
+
+    /// <summary>Returns the payload bytes that the open connections have received. That is the next field, <c>tcpi_bytes_received</c>.</summary>
+    public static long ReceivedBytes() => Sum(BytesAckedOffset + sizeof(long));
+
+    static long Sum(int offset)
     {
-        var info = new byte[BytesAckedOffset + sizeof(long)];
+        var info = new byte[offset + sizeof(long)];
         var sum = 0L;
         foreach (var path in Directory.GetFileSystemEntries("/proc/self/fd"))
         {
             var descriptor = int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture);
             var length = info.Length;
             var isTcp = GetSocketOption(descriptor, ProtocolTcp, OptionTcpInfo, info, ref length) == 0;
-            if (isTcp) sum += BitConverter.ToInt64(info, BytesAckedOffset);
+            if (isTcp) sum += BitConverter.ToInt64(info, offset);
         }
 
         return sum;

@@ -54,6 +54,13 @@ sealed class ActorClusterShapes : IShapeSystem
 
     public async Task<Usage> UsageAsync(CancellationToken ct) => CallMeter.CpuOf(Servers) + await UsageEndpoint.ReadAsync(_usage, ct);
 
+    public Task<Usage> UsageOfAsync(ServerProcess server, CancellationToken ct) => UsageEndpoint.ReadAsync([_usage[IndexOf(server)]], ct);
+
+    public string AddressOf(ServerProcess server) => _system.Addresses[IndexOf(server)];
+
+    /// <inheritdoc cref="KvSystem.WaitHealthyAsync"/>
+    public Task WaitHealthyAsync(CancellationToken ct) => _system.WaitHealthyAsync(ct);
+
     /// <inheritdoc cref="ActorClusterSystem.LeaderCountsAsync"/>
     public Task<int[]> LeaderCountsAsync(CancellationToken ct) => _system.LeaderCountsAsync(ct);
 
@@ -88,4 +95,6 @@ sealed class ActorClusterShapes : IShapeSystem
             if (_client is { } client) await client.DisposeAsync();
         }
     }
+
+    int IndexOf(ServerProcess server) => Servers.Index().First(other => other.Item == server).Index;
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Benchmarks.Calls;
 using ActorCluster.Benchmarks.Customers;
+using ActorCluster.Benchmarks.Growth;
 using ActorCluster.Benchmarks.VirtualActors;
 
 namespace ActorCluster.Benchmarks.Shapes;
@@ -10,6 +11,7 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
 {
     public const string Ours = "ActorCluster";
     public const string LeaseReads = "LeaseReads";
+    public const string Disk = "Disk";
     public const string Baseline = "Baseline";
     public const string Peer = "Orleans";
 
@@ -23,9 +25,9 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
 
     public static Option<string> SystemsOption() => new Option<string>("--systems")
     {
-        Description = "systems to measure: actorcluster, orleans, and lease-reads, which is ActorCluster with LeaseReads",
+        Description = "systems to measure: actorcluster, orleans, and ActorCluster with LeaseReads (lease-reads) or with grains on disk (disk)",
         DefaultValueFactory = _ => "actorcluster,orleans",
-    }.ListOf(["actorcluster", "orleans", "lease-reads"]);
+    }.ListOf(["actorcluster", "orleans", "lease-reads", "disk"]);
 
     public static Option<FileInfo> BaselineOption() => new Option<FileInfo>("--baseline")
     {
@@ -42,11 +44,17 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
             _running.Push(system);
             await system.StartAsync(ct);
             progress($"{system.Name}: {system.Processes}");
+
+            // A replica under 1 MiB stays in memory, so the disk needs more data than the rows have. Memory gets the same.
+            if (selected.Contains("disk") && system is ActorClusterShapes nodes) await new Documents(20_000, 5_000).StoreAsync(nodes.Client, ct);
             var meter = new CallMeter(system.Name, system.UsageAsync, schedule, progress);
             prepared.Add((meter, await prepare(system, meter)));
         }
 
-        return await AlternatingRuns.MeasureAsync(prepared, schedule.Runs, ct);
+        var rows = await AlternatingRuns.MeasureAsync(prepared, schedule.Runs, ct);
+        foreach (var node in _running.OfType<ActorClusterShapes>().Where(system => system.Name == Disk).SelectMany(system => system.Servers))
+            node.ThrowUnlessRowFilesAreOpen();
+        return rows;
     }
 
     /// <summary>Stops every system, even if stopping another one fails.</summary>
@@ -69,6 +77,7 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
         }
 
         if (selected.Contains("lease-reads")) yield return Nodes("lease-reads", host with { Name = LeaseReads, LeaseReads = true });
+        if (selected.Contains("disk")) yield return Nodes("disk", host with { Name = Disk, GrainsOnDisk = true });
     }
 
     ActorClusterShapes Nodes(string folder, GrainHostSettings host) => new(Path.Combine(directory, folder), host: host);

@@ -22,6 +22,7 @@ static class ComparisonTables
         var systems = SystemsOf(rows);
         if (systems.Contains(Comparison.Baseline) && systems.Contains(Comparison.Ours))
             yield return Throughput(rows, Comparison.Ours, Comparison.Baseline);
+        if (systems.Contains(Comparison.Disk) && systems.Contains(Comparison.Ours)) yield return Throughput(rows, Comparison.Disk, Comparison.Ours);
         var peer = systems.Contains(Comparison.Peer) ? Comparison.Peer : Comparison.Ours;
         if (systems.Contains(Comparison.LeaseReads) && systems.Contains(peer)) yield return Throughput(rows, Comparison.LeaseReads, peer);
     }

@@ -52,7 +52,7 @@ static class GrainHost
             builder.Services
                 .AddSingleton<IFileSystem>(files)
                 .AddHostedService(_ => new UsageEndpoint(IPEndPoint.Parse(parsed.GetValue(usage)!), () => files.LogBytes))
-                .AddActorCluster(node =>
+                .AddActorCluster(builder.Configuration.GetSection("ActorCluster"), node =>
                 {
                     node.Name = parsed.GetValue(name)!;
                     node.Storage = !parsed.GetValue(noStorage);
@@ -91,6 +91,7 @@ static class GrainHost
             .AddGrain<Reentrancy.GatewayGrain>()
             .AddGrain<Topics.TotalGrain>()
             .AddGrain<Topics.StalledGrain>(Topics.StalledGrain.KindName)
+            .AddGrain<Growth.DocumentGrain>()
             .AddGrain<CatalogGrain>()
             .AddGrain<InventoryGrain>(options: options);
         if (hasCustomers) ActorClusterCustomers.AddGrains(services, options);

@@ -21,6 +21,9 @@ sealed class ServerProcess(string name, IPEndPoint http, string logFile, string 
 
     public bool IsRunning => _process is { HasExited: false };
 
+    /// <summary>Gets the environment variables that the next start adds.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public void Start()
     {
         _process?.Dispose();
@@ -29,10 +32,12 @@ sealed class ServerProcess(string name, IPEndPoint http, string logFile, string 
         var start = new ProcessStartInfo("/bin/sh");
         foreach (var argument in (string[])["-c", "log=$1; shift; exec \"$@\" >>\"$log\" 2>&1 </dev/null", "sh", logFile, program, .. arguments])
             start.ArgumentList.Add(argument);
+        foreach (var (variable, value) in Variables) start.Environment[variable] = value;
         _process = Process.Start(start) ?? throw new InvalidOperationException("/bin/sh could not be started");
     }
 
     public const int SignalKill = 9;
+    public const int SignalTerminate = 15;
     public const int SignalStop = 19;
     public const int SignalContinue = 18;
 
@@ -51,12 +56,32 @@ sealed class ServerProcess(string name, IPEndPoint http, string logFile, string 
         process.WaitForExit();
     }
 
-    /// <summary>Resident memory, in bytes.</summary>
-    public long ResidentBytes()
+    /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
+    public async Task StopAsync(CancellationToken ct)
     {
-        var line = File.ReadLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{_process!.Id}/status")).First(
-            l => l.StartsWith("VmRSS:", StringComparison.Ordinal));
-        return 1024 * long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture);
+        Signal(SignalTerminate);
+        await _process!.WaitForExitAsync(ct);
+        if (_process.ExitCode != 0) ThrowIfEnded();
+        _process.Dispose();
+        _process = null;
+    }
+
+    /// <summary>Resident memory, in bytes.</summary>
+    public long ResidentBytes() => 1024 * Counter("status", "VmRSS:");
+
+    public long PeakResidentBytes() => 1024 * Counter("status", "VmHWM:");
+
+    /// <summary>Returns the bytes that the process has sent to the disk since its start, in whole pages.</summary>
+    public long WrittenBytes() => Counter("io", "write_bytes:");
+
+    /// <summary>Returns the bytes that the process has read from files, including those in the operating system's cache.</summary>
+    public long ReadBytes() => Counter("io", "rchar:");
+
+    /// <summary>Fails unless the node serves rows from files. A small replica stays in memory whatever the setting.</summary>
+    public void ThrowUnlessRowFilesAreOpen()
+    {
+        if (!new DirectoryInfo(ProcPath("fd")).EnumerateFileSystemInfos().Any(open => Path.GetExtension(open.LinkTarget) == ".sst"))
+            throw new InvalidOperationException($"{name} reads no rows from files");
     }
 
     /// <summary>Processor time that it has used, in user and in kernel mode.</summary>
@@ -84,6 +109,14 @@ sealed class ServerProcess(string name, IPEndPoint http, string logFile, string 
     /// <summary>Lists the process IDs of running servers in the format of <c>perf record -p</c>, and that of the load generator.</summary>
     public static string Describe(IEnumerable<ServerProcess> servers) =>
         string.Create(CultureInfo.InvariantCulture, $"server pids {string.Join(',', servers.Select(s => s.Id))}; client pid {Environment.ProcessId}");
+
+    string ProcPath(string file) => string.Create(CultureInfo.InvariantCulture, $"/proc/{Id}/{file}");
+
+    long Counter(string file, string label)
+    {
+        var line = File.ReadLines(ProcPath(file)).First(line => line.StartsWith(label, StringComparison.Ordinal));
+        return long.Parse(line[label.Length..].TrimEnd('k', 'B'), CultureInfo.InvariantCulture);
+    }
 
     [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
     static extern int SendSignal(int process, int signal);
