@@ -32,7 +32,7 @@ public sealed class SoakTests(ITestOutputHelper output)
             heapBytes: 768 * MiB,
             program: typeof(DossierGrain).Assembly.Location);
         await using var client = await ConnectAsync(cluster, WaitTimeout);
-        var baseline = await LargestHeapAsync(client);
+        var baseline = await Heaps.LargestAsync(client);
         using var done = new CancellationTokenSource();
         var visits = VisitAsync(cluster, done.Token);
         try
@@ -60,7 +60,8 @@ public sealed class SoakTests(ITestOutputHelper output)
 
         Assert.Equal(await visits, (await client.Dossier("visits").Describe()).Reviews);
         var heap = 0L;
-        await cluster.EventuallyAsync(async () => (heap = await LargestHeapAsync(client)) < baseline + KeptBytes ? null : $"heap: {heap}", Settling);
+        await cluster.EventuallyAsync(
+            async () => (heap = await Heaps.LargestAsync(client)) < baseline + KeptBytes ? null : $"heap: {heap}", Settling);
         Report($"the largest heap is {heap / MiB} MiB, and was {baseline / MiB} MiB");
     }
 
@@ -69,13 +70,6 @@ public sealed class SoakTests(ITestOutputHelper output)
 
     static Task ForEachAsync(IGrainCaller client, int grains, int step, Func<IDossier, Task> call) => Parallel.ForAsync(
         0, grains / step, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (i, _) => await call(client.Dossier($"{i * step}")));
-
-    static async Task<long> LargestHeapAsync(IGrainCaller client)
-    {
-        var byProcess = new Dictionary<int, IDossier>();
-        foreach (var grain in Enumerable.Range(0, 64).Select(i => client.Dossier($"probe {i}"))) byProcess[await grain.ProcessId()] = grain;
-        return (await Task.WhenAll(byProcess.Values.Select(grain => grain.HeapBytes()))).Max();
-    }
 
     /// <summary>Writes to an unrelated grain from short-lived clients. Every call must succeed.</summary>
     async Task<int> VisitAsync(ProcessCluster cluster, CancellationToken done)

@@ -2,8 +2,10 @@ using ActorCluster;
 using ActorCluster.Client;
 using ActorCluster.Testing.Claims;
 using ActorCluster.Testing.Observers;
+using ActorCluster.Testing.Soak;
 using ActorCluster.Workflows;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 // Is the client that ObserverKillTests starts as `PurseNode watch BULLETIN SEED…` and then kills.
@@ -22,4 +24,6 @@ builder.Services.AddActorCluster(builder.Configuration.GetSection("ActorCluster"
 var claimVersions = builder.Configuration.GetValue<int>("claims");
 if (claimVersions >= 1) builder.Services.AddWorkflow<Claim>();
 if (claimVersions >= 2) builder.Services.AddWorkflow<AuditedClaim>();
+if (builder.Configuration.GetValue<TimeSpan?>("bill-retention") is { } retention)
+    builder.Services.AddWorkflow<Bill>().Configure<WorkflowOptions>(options => options.Retention = retention);
 await builder.Build().RunAsync();
