@@ -66,6 +66,9 @@ public sealed class DiskRows : IDisposable
     /// <summary>Creates an empty store for a replica of a group.</summary>
     public IRowStore NewStore(GroupId group) => new DiskRowStore(this, group);
 
+    /// <summary>Deletes the files that stores have replaced and that are no longer being read. It may block.</summary>
+    public void CloseReplacedFiles() => Replaced.Close();
+
     /// <summary>Closes everything. Call it after all writes have ended; anything still being read closes when the read finishes.</summary>
     public void Dispose()
     {

@@ -415,8 +415,7 @@ public sealed partial class ClusterNode : IAsyncDisposable
             HasBackup = !string.IsNullOrEmpty(_options.BackupTo),
         };
         _member.MakeMembership(System, settings, [KeyspaceHost.CoordinatorPart(), Access.Part, new ArchivePart(), new ApplicationBuildsPart()]);
-        var cacheBytes = _options.CacheMegabytes == 0 ? Memory.Cache : _options.CacheMegabytes * 1024L * 1024;
-        _rows = new NodeRowStores(_options, _setup, cacheBytes, _member, Fail);
+        _rows = new NodeRowStores(_options, _setup, Memory, _member, Fail);
         var keyspace = _options.Keyspace with { Memory = Memory };
         if (!string.IsNullOrEmpty(_options.BackupTo)) keyspace = keyspace with { TracksChanges = true };
         var directory = _options.IsInMemory || !_setup.Files.IsOfSystem ? null : _options.DataDirectory;

@@ -16,6 +16,7 @@ namespace ActorCluster;
 sealed partial class NodeRowStores : IDisposable
 {
     const string DirectoryName = "rows";
+    const long MiB = 1024 * 1024;
 
     readonly IRowStoreFactory? _disk;
     readonly bool _tablesOnDisk;
@@ -25,12 +26,13 @@ sealed partial class NodeRowStores : IDisposable
 
     /// <param name="options">The node's settings.</param>
     /// <param name="setup">The node's disk, row engine and loggers.</param>
-    /// <param name="cacheBytes">The size of the read cache.</param>
+    /// <param name="memory">The node's memory budget.</param>
     /// <param name="member">The owner of the node's snapshots, whose files are read here.</param>
     /// <param name="fail">Called when the node must stop.</param>
     /// <exception cref="InvalidOperationException">A snapshot has row files, and their engine is not available.</exception>
-    public NodeRowStores(ActorClusterOptions options, ClusterNodeSetup setup, long cacheBytes, MembershipHost member, Action<Exception> fail)
+    public NodeRowStores(ActorClusterOptions options, ClusterNodeSetup setup, MemoryBudget memory, MembershipHost member, Action<Exception> fail)
     {
+        var cacheBytes = options.CacheMegabytes == 0 ? memory.Cache : options.CacheMegabytes * MiB;
         MostRecentBytes = cacheBytes / 4;
         if (options.IsInMemory || !setup.Files.IsOfSystem) return;
         var hasFiles = member.Recovered.Any(group => group.Snapshot is { FilesBytes: > 0 });
@@ -46,7 +48,8 @@ sealed partial class NodeRowStores : IDisposable
         if ((hasFiles || wantsDisk) && engine.Check() is { } problem)
         {
             if (hasFiles) throw SnapshotsUnreadable(problem, options);
-            _libraryWarning = $"{problem}, so the node keeps all data in memory, in addition to its log and snapshots. "
+            _libraryWarning = $"{problem}, so the node keeps all data in memory, in addition to its log and snapshots, "
+                + $"and rejects writes at {memory.State.Limit / MiB} MiB, whatever the size of its disk. "
                 + "Deploy the library and restart the node, or set TablesOn, KeysOn and GrainsOn to memory";
             return;
         }
@@ -99,7 +102,7 @@ sealed partial class NodeRowStores : IDisposable
     IRowStore NewStore(GroupId group, bool onDisk) => onDisk ? _disk!.NewStore(group) : new MemoryRowStore();
 
     static Exception SnapshotsUnreadable(string cause, ActorClusterOptions options) =>
-        StartErrors.Mark(new InvalidOperationException($"{cause}. The snapshots in {options.DataDirectory} need it."));
+        StartErrors.Mark(new InvalidOperationException($"{cause}. The snapshots in {options.DataDirectory} need it. Deploy it, and start again."));
 
     [LoggerMessage(
         Level = LogLevel.Information,
