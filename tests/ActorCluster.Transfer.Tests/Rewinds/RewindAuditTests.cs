@@ -63,7 +63,11 @@ public sealed class RewindAuditTests
         await using var other = await DeployedCluster.StartAsync();
         await using var cluster = await DeployedCluster.StartAsync();
         var shelf = cluster.Client.Shelf("a");
-        await Task.WhenAll(other.Client.Shelf("a").Add(7), shelf.Add(1));
+        await other.Client.Shelf("a").Add(7);
+
+        // Changes with the same version, writer and millisecond cannot be told apart.
+        await other.BackedUpAsync();
+        await shelf.Add(1);
         var rewind = $"restore shelf a --from {other.Place} --at {await other.BackedUpAsync()}";
         var otherId = (await other.Client.Admin.MembersAsync()).ClusterId;
 
