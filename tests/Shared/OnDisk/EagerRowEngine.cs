@@ -33,6 +33,8 @@ sealed class EagerRowEngine : IRowEngine
     {
         public IRowStore NewStore(GroupId group) => disk.NewStore(group);
 
+        public void CloseReplacedFiles() => disk.CloseReplacedFiles();
+
         public void Dispose() => disk.Dispose();
     }
 }
