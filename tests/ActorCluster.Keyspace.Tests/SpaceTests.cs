@@ -102,7 +102,7 @@ public sealed class SpaceTests
     [Fact]
     public void The_moves_at_a_time_grow_with_the_nodes_but_one_node_receives_at_most_four()
     {
-        var cluster = new SizedCluster(nodes: 21, partitions: 420, MiB);
+        var cluster = new SizedCluster(nodes: 21, partitions: 210, MiB);
         cluster.Nodes.Remove(new(21));
         Assert.Equal(20, cluster.Plan()!.Partitions.Count(partition => !partition.IsSettled));
         cluster.Settle();

@@ -16,7 +16,7 @@ namespace ActorCluster.Space;
 
 /// <summary>
 /// Measures the memory and the disk space of this node's replicas. It reports them to the coordinator's voters, which place replicas, and reports
-/// a nearly full memory to all members, which may lead its partitions from disk. Thread-safe.
+/// a nearly full memory to the other replicas of its partitions, which may lead from disk. Thread-safe.
 /// </summary>
 sealed class SpaceMonitor : IDisposable
 {
@@ -25,7 +25,7 @@ sealed class SpaceMonitor : IDisposable
     /// <summary>The free disk space that stored data cannot use: two segments of the log.</summary>
     const long DiskReserve = 128 * MiB;
 
-    /// <summary>The share of the memory for state from which all members get reports.</summary>
+    /// <summary>The share of the memory for state from which the other replicas get reports.</summary>
     const double PressureShare = 0.75;
 
     const int TicksPerReport = 8;
@@ -45,7 +45,7 @@ sealed class SpaceMonitor : IDisposable
     readonly ITimer _timer;
     volatile NodeSpace _own;
 
-    /// <summary>The end of the reports to all members. They also follow a start, to replace those of the previous process.</summary>
+    /// <summary>The end of the reports to other replicas. They also follow a start, to replace those of the previous process.</summary>
     long _pressureUntilMs = FullFollowers.LifetimeMs;
     long _ticks;
     int _isTicking;
@@ -110,7 +110,7 @@ sealed class SpaceMonitor : IDisposable
             var own = _own = Describe(isReportDue ? MeasureDisk(now) : _own.Disk);
             var members = _state.Members;
             if (_memory.Used >= _memory.Limit * PressureShare) _pressureUntilMs = Math.Max(_pressureUntilMs, now + 1000);
-            if (now < _pressureUntilMs) Send(members.Members.Values, () => new LinkMessage { MemoryPressure = own });
+            if (now < _pressureUntilMs) Send(Peers().Select(members.Find), () => new LinkMessage { MemoryPressure = own });
             if (!isReportDue || _state.Map is null) return;
             var report = new NodeSpace(own) { Replicas = { _state.Replicas.Select(Describe) } };
             report.Memory.UsedBytes = report.Replicas.Sum(replica => replica.MemoryBytes); // Placement relies on both being from the same moment.
@@ -121,6 +121,10 @@ sealed class SpaceMonitor : IDisposable
             Volatile.Write(ref _isTicking, 0);
         }
     }
+
+    /// <summary>Returns the nodes that share a partition with this one. It has links to them anyway.</summary>
+    IEnumerable<NodeUid> Peers() => (_state.Map?.Partitions ?? []).Where(partition => partition.HasReplica(_state.Self))
+        .SelectMany(partition => partition.Replicas.Concat(partition.Holders)).Distinct().Where(node => node != _state.Self);
 
     void Send(IEnumerable<Member?> members, Func<LinkMessage> message)
     {
@@ -158,7 +162,7 @@ sealed class SpaceMonitor : IDisposable
         Partition = replica.Partition.Id,
         MemoryBytes = replica.Bytes,
         DiskBytes = replica.Group.Status.SnapshotBytes,
-        StateBytes = replica.StateBytes,
+        StateBytes = Math.Max(replica.StateBytes, replica.Bytes),
         GrainsBytes = replica.Part<GrainStatePart>().Bytes,
         KeysBytes = replica.KeysBytes,
         TablesBytes = replica.Part<TablePart>().Bytes,
