@@ -403,7 +403,7 @@ public sealed partial class PartitionReplica(
     /// never rejects a command for its size.
     /// </summary>
     public Failure? Full() => LimitedBytes < options.MaxPartitionBytes
-        ? options.Memory.State.Full() ?? options.Memory.Logs.Full()
+        ? options.Memory.State.Full() ?? FollowerFull(factor: 1) ?? options.Memory.Logs.Full()
         : Failures.NotExecuted(
         ErrorCode.Overloaded, $"partition {partition.Id} holds about {LimitedBytes} bytes; at most {options.MaxPartitionBytes} are allowed");
 
@@ -465,7 +465,8 @@ public sealed partial class PartitionReplica(
     internal Failure? Full(bool usesReserve) => usesReserve && IsBelow(1.0625) ? options.Memory.Logs.Full() : Full();
 
     bool IsBelow(double factor) =>
-        LimitedBytes < options.MaxPartitionBytes * factor && options.Memory.State.Used < options.Memory.State.Limit * factor;
+        LimitedBytes < options.MaxPartitionBytes * factor && options.Memory.State.Used < options.Memory.State.Limit * factor
+        && FollowerFull(factor) is null;
 
     Failure TooMany() => Failures.NotExecuted(
         ErrorCode.Overloaded, $"partition {partition.Id} has reached its limit of {options.MaxInFlightPerPartition} in-flight requests; retry later");

@@ -1,3 +1,4 @@
+using ActorCluster.Keyspace.Space;
 using ActorCluster.Keyspace.Splitting;
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Actors;
@@ -77,6 +78,7 @@ sealed class ReplicaOpener(PartitionHost.Services services)
             Journal = options.TracksChanges ? new ChangeJournal(JournalBytes) : null,
             PlaceChanged = placeChanged,
         };
+        machine.CheckMemory = loaded => LoadLimit.Check(partition.Id, services.State.Bytes - machine.Bytes + loaded, options.Memory);
         IReplicaGroup group;
         try
         {
@@ -90,6 +92,10 @@ sealed class ReplicaOpener(PartitionHost.Services services)
         catch (DiskFullException) when (first is not null)
         {
             return new NoRoom(partition.Group); // nothing was acknowledged yet, so it can be retried
+        }
+        catch (OutOfMemoryException e) when (e is not InsufficientMemoryException)
+        {
+            throw LoadLimit.Exceeded(partition.Id, options.Memory, e);
         }
 
         // The first leader of a split or a merge is chosen by the leader that performs it.

@@ -127,7 +127,8 @@ public static class PartitionSnapshots
         }
     }
 
-    static Restored Read(Stream input, KeyLoad keys, (string Name, IPartRestore Restore)[] restores, SnapshotFolders? files, Action<long>? checkMemory)
+    static Restored Read(
+        Stream input, KeyLoad keys, (string Name, IPartRestore Restore)[] restores, SnapshotFolders? files, Action<long>? checkMemory)
     {
         var restored = new Restored { Keys = keys, Parts = [.. restores.Select(r => r.Restore)] };
         var answered = new List<AnsweredRequest>();

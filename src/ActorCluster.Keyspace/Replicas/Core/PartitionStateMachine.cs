@@ -256,14 +256,14 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
 
     public Action Prepare(Stream snapshot)
     {
-        var restored = PartitionSnapshots.Read(snapshot, Store, _parts, files: null);
+        var restored = PartitionSnapshots.Read(snapshot, Store, _parts, files: null, CheckMemory);
         return () => Become(restored);
     }
 
     public Action? Prepare(Stream content, SnapshotFolders files)
     {
         if (files.Names.Any(name => RowsOf(name) is not { TakesFiles: true })) return null;
-        var restored = PartitionSnapshots.Read(content, Store, _parts, files);
+        var restored = PartitionSnapshots.Read(content, Store, _parts, files, CheckMemory);
         return () => Become(restored);
     }
 
