@@ -39,8 +39,11 @@ sealed class RestoreRounds(BackupPoint point, Restore restore, PieceImport impor
     }
 
     /// <summary>Reading a piece mostly decompresses and parses it, so the lanes use the thread pool.</summary>
-    static async Task<Work[]> NextAsync(IAsyncEnumerator<Work>[] readers) =>
-        [.. (await Task.WhenAll(readers.Select(reader => Task.Run(async () => await reader.MoveNextAsync() ? reader.Current : null)))).OfType<Work>()];
+    static async Task<Work[]> NextAsync(IAsyncEnumerator<Work>[] readers)
+    {
+        var next = await Task.WhenAll(readers.Select(reader => Task.Run(async () => await reader.MoveNextAsync() ? reader.Current : null)));
+        return [.. next.OfType<Work>()];
+    }
 
     async IAsyncEnumerable<Work> ReadAsync(IEnumerable<BackupPart> parts, [EnumeratorCancellation] CancellationToken ct)
     {

@@ -9,7 +9,7 @@ sealed class FirstElection(RaftNode core)
     readonly ulong _firstTerm = core.Term;
     bool _isOver;
 
-    /// <summary>Repeats the pre-vote on each tick, because the other nodes may not have opened their replicas yet.</summary>
+    /// <summary>Retries the pre-vote on each tick, because the other nodes may not have opened their replicas yet.</summary>
     /// <param name="goesFirst">Whether this replica is the preferred leader and its ticks are slowed.</param>
     public void Tick(bool goesFirst)
     {

@@ -19,7 +19,7 @@ sealed record ArchiveCheckpoint(ulong TakenMs, BackupCheckpoint? Layers, IReadOn
     /// <summary>The longest pause of each attempt. It grows, so that slow networks and busy nodes get a checkpoint too.</summary>
     static readonly uint[] HoldsMs = [50, 200, 800];
 
-    /// <summary>The shortest pause suffices for the requests of this many partitions. An attempt that runs out of time pauses writes in vain.</summary>
+    /// <summary>The shortest pause suffices for this many partitions. An attempt that runs out of time pauses writes in vain.</summary>
     const int PartitionsPerHold = 128;
 
     /// <param name="caller">Calls the partitions.</param>
