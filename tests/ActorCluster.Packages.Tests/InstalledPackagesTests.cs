@@ -45,7 +45,8 @@ public class InstalledPackagesTests(Installation installed)
         var files = new DirectoryInfo(installed.Folder("Shop/out")).GetFiles("*", SearchOption.AllDirectories);
         Assert.Contains(files, file => file.Name == "ActorCluster.dll");
         Assert.All(files, file => Assert.DoesNotMatch("(?i)AWSSDK|DynamoDb", file.Name));
-        var others = files.Where(file => !file.Name.Contains("rocksdb", StringComparison.OrdinalIgnoreCase));
+        string[] ofRocksDb = ["rocksdb", "DiskStore", "ZstdSharp"];
+        var others = files.Where(file => !ofRocksDb.Any(name => file.Name.Contains(name, StringComparison.OrdinalIgnoreCase)));
         Assert.InRange(others.Sum(file => file.Length), 1, 15_000_000);
     }
 

@@ -11,7 +11,7 @@ namespace ActorCluster.Cli.Workflows;
 /// <summary><c>actorctl workflow purge</c> deletes instances that have ended, before their retention expires.</summary>
 sealed class WorkflowPurgeCommand
 {
-    const string Warning = "Warning: A purged ID can start again, so a repeated start runs its workflow a second time.";
+    const string Warning = "Warning: A purged ID can start again, so a duplicate start runs its workflow a second time.";
     const string Purged = "Purged the instance.";
     const string Kept = "Kept the instance, because it has changed meanwhile or is still stopping its children.";
 

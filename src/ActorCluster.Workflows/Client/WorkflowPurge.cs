@@ -7,7 +7,7 @@ public static class WorkflowPurge
 
     /// <summary>
     /// Permanently deletes the instances that have ended and match a filter, with their histories and results. <b>Their IDs can then start again</b>,
-    /// so a repeated start runs the workflow a second time. An instance that is started, retried or restarted meanwhile is kept.
+    /// so a duplicate start runs the workflow a second time. An instance that is started, retried or restarted meanwhile is kept.
     /// </summary>
     /// <param name="grains">The grain caller.</param>
     /// <param name="name">The name of the workflow.</param>
