@@ -160,7 +160,7 @@ sealed class KeyspaceHost(
         _space = new SpaceMonitor(
             name, State, member.Links, options, rows, () => dataDirectory is null ? null : setup.FreeDiskBytes(dataDirectory), setup.Time);
         var splits = new SplitConditions(
-            () => State.Replicas.Where(r => r.Group.Status.Role == RaftRole.Leader).Select(r => (r.Partition.Id, r.StateBytes)), options);
+            () => State.Replicas.Where(r => r.Group.Status.Role == RaftRole.Leader).Select(r => (r.Partition.Id, r.DataBytes)), options);
         member.Warnings!.Watch(_space.DiskNearlyFull, splits.Large, splits.Ending(() => State.Map?.Partitions.Count ?? 0));
         member.Warnings.Watch(_spaceBook.Conditions);
         member.Warnings.Watch(RowConditions.Many(() => State.Replicas.Sum(replica => replica.ResidentRows)));
@@ -193,7 +193,7 @@ sealed class KeyspaceHost(
         await _runtime.StopAsync();
     }
 
-    IEnumerable<(uint Partition, long Bytes)> Sizes() => State.Replicas.Select(replica => (replica.Partition.Id, replica.Bytes));
+    IEnumerable<(uint Partition, long Bytes)> Sizes() => State.Replicas.Select(replica => (replica.Partition.Id, replica.LimitedBytes));
 
     void Fail(Exception error) => fail(error);
 

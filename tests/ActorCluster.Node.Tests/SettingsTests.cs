@@ -46,6 +46,21 @@ public class SettingsTests
         Assert.Equal("Partitions (--partitions) is \"0\"; expected 1 to 1024", problems[4].ToString());
     }
 
+    /// <summary>A set threshold applies whatever a snapshot costs, so no source of settings may write the default back.</summary>
+    [Fact]
+    public void The_snapshot_threshold_counts_as_set_only_if_it_was_given()
+    {
+        var section = new ConfigurationBuilder().AddInMemoryCollection([new("ActorCluster:Tick", "40ms")]).Build().GetSection("ActorCluster");
+        var configured = new ActorClusterOptions();
+        new ActorClusterSection(section).Configure(configured);
+
+        Assert.False(IsSet(configured));
+        Assert.False(IsSet(Read(With(("Tick", "40ms")), out _)));
+        Assert.True(IsSet(Read(With(("SnapshotEntries", "10000")), out _)));
+
+        static bool IsSet(ActorClusterOptions options) => options.Raft == options.Raft with { SnapshotEntries = options.SnapshotEntries };
+    }
+
     [Fact]
     public void Valid_settings_pass_and_keep_the_defaults()
     {

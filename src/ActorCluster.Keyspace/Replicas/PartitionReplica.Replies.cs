@@ -18,7 +18,7 @@ public sealed partial class PartitionReplica
     public long LimitedBytes => Bytes - IdempotencyBytes;
 
     /// <summary>Gets the size that counts toward a split. Stored replies expire within minutes, whereas a partition stays.</summary>
-    internal long DataBytes => Math.Max(0, StateBytes - ReplyBytes);
+    public long DataBytes => Math.Max(0, StateBytes - ReplyBytes);
 
     /// <summary>
     /// Advances the partition's time through the log while it stores replies that expire, unless writes have done so. It is never rejected for lack

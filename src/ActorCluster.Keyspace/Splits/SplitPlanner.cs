@@ -72,7 +72,7 @@ public sealed class SplitPlanner(KeyspaceState state, MapChanges map, KeyspaceOp
             r.Carried is not null || r.HasLeftovers || now.ByGroup(r.Partition.Group) is not { IsSettled: true, CarriedBy: null }
                 || now.CarriedBy(r.Partition.Group) is not null))
             return null;
-        var work = led.Select(r => new PartitionWork(r.Partition.Id, r.StateBytes, r.Requests)).ToArray();
+        var work = led.Select(r => new PartitionWork(r.Partition.Id, r.DataBytes, r.Requests)).ToArray();
         return _policy.Decide(NowMs, work, now.Partitions.Count);
     }
 
@@ -82,7 +82,8 @@ public sealed class SplitPlanner(KeyspaceState state, MapChanges map, KeyspaceOp
     async Task<(ulong? At, bool IsKnown)> FindAsync(PartitionReplica replica, HashRange range, bool isForLoad)
     {
         if (isForLoad) return (SplitPoint.Of(range, replica.Sample!.Take()), true);
-        var ((stored, inMemory), failure) = await replica.ReadAsync(m => (m.Weigh(), m.Bytes), deadlines.After(options.RequestTimeout));
+        var ((stored, inMemory), failure) = await replica.ReadAsync(
+            m => (m.Weigh(), m.Bytes - replica.ReplyBytes), deadlines.After(options.RequestTimeout));
         if (failure is not null) return default;
         // The size of the rows in files is an estimate.
         var minBytes = inMemory >= options.Splits.Bytes ? 0 : options.Splits.Bytes * 3 / 4;

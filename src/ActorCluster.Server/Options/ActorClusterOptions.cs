@@ -252,7 +252,10 @@ public sealed class ActorClusterOptions
     /// <summary>Gets or sets the size of the read cache for state on disk, in MiB. Zero means one eighth of the node's memory.</summary>
     public int CacheMegabytes { get; set; }
 
-    /// <summary>Gets or sets the number of applied entries after which a group takes a snapshot and releases its log.</summary>
+    /// <summary>
+    /// Gets or sets the number of applied entries after which a group takes a snapshot and releases its log. Unless it is set, a group also waits
+    /// until its log has about a third of the last snapshot's size.
+    /// </summary>
     public int SnapshotEntries
     {
         get => Raft.SnapshotEntries;

@@ -190,7 +190,8 @@ public static class ActorClusterSettings
             "size of the read cache for state on disk, in MiB; 0: one eighth of the node's memory",
             o => o.CacheMegabytes, (o, v) => o.CacheMegabytes = v),
         Integer(
-            "SnapshotEntries", "--snapshot-entries", Between(1, 10_000_000), "number of applied entries between snapshots of a group",
+            "SnapshotEntries", "--snapshot-entries", Between(1, 10_000_000),
+            "number of applied entries between snapshots of a group; unless it is set, a group with a large snapshot waits for more",
             o => o.SnapshotEntries, (o, v) => o.SnapshotEntries = v),
         Integer(
             "MaxLogMegabytes", "--max-log-megabytes", Between(512, 1_000_000), "size limit of this node's log, in MiB",

@@ -57,7 +57,7 @@ public sealed class TransactionKeeper(
                 else _seen.Remove(led.Partition.Id);
             }
 
-            if (state.Members.Capability < Capabilities.PlainSurvivors) return;
+            if (state.Members.Capability < Capabilities.DecisionExpiry) return;
             var replicas = state.Led.Select(led => state.Replica(led.Partition.Group)).OfType<PartitionReplica>();
             await Task.WhenAll(replicas.Where(replica => replica.Part<TablePart>().DecisionsDueMs <= replica.NowMs).Select(ExpireDecisionsAsync));
         }

@@ -174,8 +174,8 @@ public static class UnitedState
             _leases.Select(lease => new LeaseState(lease) { ExpiresMs = lease.ExpiresMs + clockMs - Header.ClockMs });
 
         /// <summary>
-        /// Returns the stored replies for the keys that this partition owned (a split copies all replies to both halves), preserving their remaining
-        /// retention.
+        /// Returns the stored replies for the keys that this partition owned (before level 10, a split copied all replies to both halves),
+        /// preserving their remaining retention.
         /// </summary>
         public IEnumerable<AnsweredRequest> Answered(ulong nowMs, HashRange range) => _answered
             .Where(request => range.Contains(IdempotencyTable.KeyOf(request.Id)))

@@ -50,11 +50,13 @@ public static class PartitionSnapshots
     /// <param name="state">The new partition's metadata.</param>
     /// <param name="keys">The rows of the keys before the split, if their files can be shared.</param>
     /// <param name="parts">The same for each part, and the state that the new partition gets from it.</param>
+    /// <param name="answered">The new partition's replies to requests with idempotency keys.</param>
     internal static SplitOff SplitOff(
-        PartitionStateMachine machine, OwnPlace place, SplitOffState state, IRowFork? keys, (string Name, IRowFork? Rows, DividedPart Part)[] parts)
+        PartitionStateMachine machine, OwnPlace place, SplitOffState state, IRowFork? keys, (string Name, IRowFork? Rows, DividedPart Part)[] parts,
+        IEnumerable<AnsweredRequest> answered)
     {
         CapturedPart[] divided = [.. parts.Select(p => new CapturedPart(p.Name, p.Part.Chunks, Linking(p.Rows, p.Part.Patch)))];
-        var first = Capture(machine, place, null, divided, keyFiles: Linking(keys, RowPatch.None), forOther: true);
+        var first = Capture(machine, place, null, divided, keyFiles: Linking(keys, RowPatch.None), forOther: true, answered: answered);
         var hasFiles = keys is not null || divided.Any(p => p.Files is not null);
         return new SplitOff(state, first.Chunks(directory: null).Select(c => c.ToByteString()))
         {
@@ -80,7 +82,7 @@ public static class PartitionSnapshots
 
     static Captured Capture(
         PartitionStateMachine machine, OwnPlace place, SplitOff? carried, CapturedPart[] parts, IRowView? keys = null,
-        FolderWriter? keyFiles = null, bool forOther = false) => new(
+        FolderWriter? keyFiles = null, bool forOther = false, IEnumerable<AnsweredRequest>? answered = null) => new(
         new PartitionSnapshot
         {
             Format = Format,
@@ -97,7 +99,7 @@ public static class PartitionSnapshots
         keys is null ? machine.Store.Capture() : new KeyView(keys),
         keyFiles,
         place.Range,
-        machine.Answered.Capture(),
+        answered ?? machine.Answered.CaptureFor(HashRange.All),
         machine.Nested.Capture(),
         place.Range.Contains(LeaseIds.HomeHash) ? machine.Leases.Capture() : [],
         machine.Leased.Capture(),
@@ -294,7 +296,7 @@ public static class PartitionSnapshots
         KeyView items,
         FolderWriter? itemFiles,
         HashRange range,
-        OrderedStore<AnsweredRequest>.View answered,
+        IEnumerable<AnsweredRequest> answered,
         IEnumerable<ByteString> nested,
         IEnumerable<LeaseState> leases,
         LeasedView leased,
@@ -355,7 +357,7 @@ public static class PartitionSnapshots
                     yield return key.Length + entry.Value.Length + 16;
                 }
 
-                foreach (var (_, request) in answered.Entries())
+                foreach (var request in answered)
                 {
                     chunk.Answered.Add(request);
                     yield return request.CalculateSize();

@@ -471,7 +471,9 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
             Voters = { split.Voters },
         };
         var place = new OwnPlace(split.Generation, gone, OwnPlace.FirstSessionOf(group)) { Numbering = Place.Numbering };
-        var splitOff = PartitionSnapshots.SplitOff(this, place, state, keys, parts);
+        var answered = _answered.CaptureFor(split.DividesReplies ? gone : HashRange.All);
+        var splitOff = PartitionSnapshots.SplitOff(this, place, state, keys, parts, answered);
+        if (split.DividesReplies) _answered.Keep(kept);
         Store.TidyFromStart();
         Leased.Keep(kept);
         if (!kept.Contains(LeaseIds.HomeHash)) Leases = new LeaseTable();

@@ -121,12 +121,10 @@ public sealed class IdempotencyTable
         return grain[(grain.IndexOf('/', StringComparison.Ordinal) + 1)..];
     }
 
-    internal OrderedStore<AnsweredRequest>.View Capture() => _answered.Capture();
-
     /// <summary>Captures the replies for the keys and grains in a range, in the order of their IDs. Any thread may enumerate them later.</summary>
     internal IEnumerable<AnsweredRequest> CaptureFor(HashRange range)
     {
-        var captured = Capture();
+        var captured = _answered.Capture();
         return Enumerate();
 
         IEnumerable<AnsweredRequest> Enumerate()

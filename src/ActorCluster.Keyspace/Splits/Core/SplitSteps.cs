@@ -51,6 +51,7 @@ public static class SplitSteps
                 FirstHash = partition.FirstHash,
                 LastHash = map.RangeOf(half).Last,
                 ClosesShards = level >= Capabilities.TableLineage,
+                DividesReplies = level >= Capabilities.DividedReplies,
                 SharesFiles = level >= Capabilities.SharedFiles,
             };
             split.Voters.AddRange(half.Founders.Select(f => f.Value));

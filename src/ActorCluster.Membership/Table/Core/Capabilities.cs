@@ -129,6 +129,12 @@ public static class Capabilities
     /// <summary>The level from which a plain virtual actor outlasts the leader of its partition, and the fences of survivors cover it.</summary>
     public const uint PlainSurvivors = 10;
 
+    /// <summary>The level from which a split gives each half only the idempotency records of its own keys and grains.</summary>
+    public const uint DividedReplies = 10;
+
+    /// <summary>The level from which a partition removes expired transaction decisions although it decides no new transaction.</summary>
+    public const uint DecisionExpiry = 10;
+
     /// <summary>The level from which both halves of a split share the files of their rows, which an older node would take for its own rows.</summary>
     public const uint SharedFiles = 10;
 
