@@ -49,7 +49,7 @@ sealed class CheckTurns(Func<GroupId, ReplicaGroup?> find, IRootContext root)
     }
 }
 
-/// <summary>Tells a group that it may start its check.</summary>
+/// <summary>Notifies a group that it may start its check.</summary>
 sealed record CheckTurn
 {
     public static readonly CheckTurn Instance = new();

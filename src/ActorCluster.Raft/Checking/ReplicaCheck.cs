@@ -105,7 +105,7 @@ sealed partial class ReplicaCheck(
         // The next check waits for slower replicas, so that their queues stay short, but not for long for one that is down.
         _turnEndsAtTick = surroundings.Ticks + (2 * host.Options.ElectionTicks) + (2 * took);
         if (ComparisonAt(hashed.Index) is { } comparison) Compare(comparison, core.Self, hashed.Hash);
-        else if (!core.Leader.IsNone && core.Leader != core.Self) Send(core.Leader, hashed.Index, hashed.Hash, agreed: false);
+        else SendToLeader(hashed.Index, hashed.Hash);
     }
 
     /// <summary>
@@ -118,6 +118,7 @@ sealed partial class ReplicaCheck(
         var said = message.StateHash;
         if (said.Agreed) Judge(said.Index, said.Hash);
         else if (ComparisonAt(said.Index) is { } comparison) Compare(comparison, new NodeUid(message.From), said.Hash);
+        else _schedule.Changed(); // Another leader has the other hashes, so only a new check can cover this replica.
     }
 
     ReplicaComparison? ComparisonAt(ulong index) => _comparisons.Find(comparison => comparison.Index == index);
@@ -154,7 +155,12 @@ sealed partial class ReplicaCheck(
     {
         if (ComparisonAt(_index) is { } comparison)
             Repeat(LogLevel.Warning, $"it has no hash from {string.Join(", ", comparison.Missing)} yet; a hash that arrives later still counts");
-        else if (_own is not null) Repeat(LogLevel.Information, "no leader has sent the majority's hash yet");
+        else if (_own is { } own)
+        {
+            Repeat(LogLevel.Information, "no leader has sent the majority's hash yet");
+            SendToLeader(own.Index, own.Hash);
+        }
+
         End();
     }
 
@@ -262,6 +268,11 @@ sealed partial class ReplicaCheck(
 
         // The actor publishes the event after it has updated the status, which subscribers may read.
         surroundings.SendSelf(new ReplicaDiverged(core.Group, finding));
+    }
+
+    void SendToLeader(ulong index, ulong hash)
+    {
+        if (!core.Leader.IsNone && core.Leader != core.Self) Send(core.Leader, index, hash, agreed: false);
     }
 
     void Send(NodeUid to, ulong index, ulong hash, bool agreed) => host.Links.Send(new RaftMessage

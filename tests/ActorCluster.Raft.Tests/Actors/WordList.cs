@@ -27,7 +27,10 @@ sealed class WordList : IStateMachine
     /// <summary>Gets a callback that runs on the reading thread before a snapshot is read.</summary>
     public Action Reading { get; init; } = static () => { };
 
-    public IStateSnapshot Capture() => new Captured(AppliedIndex, [.. _words]);
+    /// <summary>Gets a callback that runs on the writing thread before a captured state is saved or hashed.</summary>
+    public Action Writing { get; init; } = static () => { };
+
+    public IStateSnapshot Capture() => new Captured(AppliedIndex, [.. _words], Writing);
 
     public Action Prepare(Stream snapshot)
     {
@@ -40,12 +43,13 @@ sealed class WordList : IStateMachine
         return () => (AppliedIndex, _words) = (applied, words);
     }
 
-    sealed class Captured(ulong appliedIndex, string[] words) : IStateSnapshot
+    sealed class Captured(ulong appliedIndex, string[] words, Action writing) : IStateSnapshot
     {
         public ulong AppliedIndex => appliedIndex;
 
         public void WriteTo(Stream output)
         {
+            writing();
             using var writer = new BinaryWriter(output, Encoding.UTF8, leaveOpen: true);
             writer.Write(appliedIndex);
             writer.Write(words.Length);
