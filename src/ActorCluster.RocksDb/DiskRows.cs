@@ -67,13 +67,14 @@ public sealed class DiskRows : IDisposable
     public IRowStore NewStore(GroupId group) => new DiskRowStore(this, group);
 
     /// <summary>Deletes the files that stores have replaced and that are no longer being read. It may block.</summary>
-    public void CloseReplacedFiles() => Replaced.Close();
+    /// <returns>False if views still hold some of them.</returns>
+    public bool TryCloseReplacedFiles() => Replaced.TryClose();
 
     /// <summary>Closes everything. Call it after all writes have ended; anything still being read closes when the read finishes.</summary>
     public void Dispose()
     {
         foreach (var open in _open.Keys.OrderBy(open => open is DiskRowStore ? 0 : open is Database ? 2 : 1)) open.Dispose();
-        if (_open.IsEmpty) return;
+        if (Replaced.TryClose() && _open.IsEmpty) return;
         // Captured states that were hashed are left to the garbage collector, and hold their files until they are finalized.
         GC.Collect();
         GC.WaitForPendingFinalizers();

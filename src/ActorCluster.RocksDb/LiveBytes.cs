@@ -1,14 +1,11 @@
 namespace ActorCluster.DiskStore;
 
 /// <summary>
-/// Estimates the uncompressed size of a store's live rows. RocksDB cannot tell, because it learns what a change replaces only when it compacts. The
+/// Estimates the uncompressed size of a store's live rows. RocksDB does not know it, because it learns what a change replaces only when it compacts. The
 /// size of a replaced row costs a read, so after the first few changes only a sample is read. A rewrite of the files makes the estimate exact again.
 /// </summary>
 sealed class LiveBytes
 {
-    const int ExactChanges = 128;
-    const int SampleBits = 5;
-
     /// <summary>The size of the live rows below the recent ones, at the time when the recent layer began.</summary>
     long _base;
     long _replaced;
@@ -38,5 +35,9 @@ sealed class LiveBytes
     public void SetBase(long bytes) => _base = bytes;
 
     /// <remarks>Multiplying by the golden ratio keeps the sample from following the period of a workload.</remarks>
-    static int WeightOf(uint number) => number <= ExactChanges ? 1 : unchecked(number * 0x9E3779B9) >> (32 - SampleBits) == 0 ? 1 << SampleBits : 0;
+    static int WeightOf(uint number)
+    {
+        var weight = number switch { <= 32 => 1, <= 128 => 4, _ => 32 };
+        return unchecked(number * 0x9E3779B9) <= uint.MaxValue / (uint)weight ? weight : 0;
+    }
 }

@@ -22,7 +22,7 @@ sealed class RocksDbFeature : NodeFeature, IRowEngine
     {
         public IRowStore NewStore(GroupId group) => rows.NewStore(group);
 
-        public void CloseReplacedFiles() => rows.CloseReplacedFiles();
+        public bool TryCloseReplacedFiles() => rows.TryCloseReplacedFiles();
 
         public void Dispose() => rows.Dispose();
     }

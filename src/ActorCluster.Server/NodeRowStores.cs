@@ -86,8 +86,8 @@ sealed partial class NodeRowStores : IDisposable
     /// <summary>Creates the store for a partition's grains.</summary>
     public IRowStore Grains(GroupId group) => NewStore(group, _grainsOnDisk);
 
-    /// <inheritdoc cref="IRowStoreFactory.CloseReplacedFiles"/>
-    public void CloseReplacedFiles() => _disk?.CloseReplacedFiles();
+    /// <inheritdoc cref="IRowStoreFactory.TryCloseReplacedFiles"/>
+    public bool TryCloseReplacedFiles() => _disk?.TryCloseReplacedFiles() ?? true;
 
     public void Dispose() => _disk?.Dispose();
 

@@ -21,6 +21,8 @@ sealed class SpaceReclaimer : IDisposable
     /// <summary>The longest wait for such a pause or for a snapshot, and the delay after a rewrite that freed nothing.</summary>
     static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
 
+    static readonly TimeSpan ShortestCollectionPause = TimeSpan.FromSeconds(4);
+
     readonly RaftHost _raft;
     readonly KeyspaceState _state;
     readonly NodeRowStores _rows;
@@ -28,6 +30,8 @@ sealed class SpaceReclaimer : IDisposable
     readonly ITimer _timer;
     Dictionary<GroupId, Waste> _wasteful = [];
     (PartitionReplica Replica, long At)? _asked;
+    long? _collectedAt;
+    TimeSpan _collectionPause = ShortestCollectionPause;
     int _looking;
 
     public SpaceReclaimer(RaftHost raft, KeyspaceState state, NodeRowStores rows, TimeProvider time)
@@ -45,8 +49,8 @@ sealed class SpaceReclaimer : IDisposable
     {
         // Timer callbacks can overlap.
         if (Interlocked.Exchange(ref _looking, 1) != 0) return;
-        _rows.CloseReplacedFiles();
         var now = _time.GetTimestamp();
+        CloseReplacedFiles(now);
         var replicas = _state.Replicas.Where(IsWasteful).ToList();
         _wasteful = replicas.ToDictionary(replica => replica.Partition.Group, replica => Updated(replica, now));
         if (_asked is not { Replica.HasUpkeep: true } asked || _time.GetElapsedTime(asked.At) >= LongestWait) AskNext(replicas, now);
@@ -54,6 +58,20 @@ sealed class SpaceReclaimer : IDisposable
         // A replica ignores the request while it takes or receives another snapshot.
         if (_asked is { } current) _raft.AskForSnapshot(current.Replica.Partition.Group);
         Volatile.Write(ref _looking, 0);
+    }
+
+    /// <summary>
+    /// Views that several readers share are left to the garbage collector, which an idle process never runs. The pause between collections grows
+    /// while they do not help, as during a long backup.
+    /// </summary>
+    void CloseReplacedFiles(long now)
+    {
+        if (_rows.TryCloseReplacedFiles()) _collectionPause = ShortestCollectionPause;
+        else if (_collectedAt is not { } last || _time.GetElapsedTime(last) >= _collectionPause)
+        {
+            (_collectedAt, _collectionPause) = (now, _collectionPause * 2 < LongestWait ? _collectionPause * 2 : LongestWait);
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        }
     }
 
     Waste Updated(PartitionReplica replica, long now) => !_wasteful.TryGetValue(replica.Partition.Group, out var seen)

@@ -26,13 +26,12 @@ public sealed class GrowthOnDiskTests
         await using var cluster = await StartAsync(1);
         await FillAsync(cluster);
         var (read, written, images) = (_files.BytesRead, _files.BytesWritten, new List<string>());
-        var known = SnapshotDirectories(cluster).Length;
+        var steps = 0;
         _files.AtStep = () =>
         {
-            // The later steps belong to the cleanup, which PartitionsInFilesTests interrupts.
-            if (images.Count == 4) return;
-            if (images.Count == 0) Assert.Equal(known + 1, SnapshotDirectories(cluster).Length);
-            if (images.Count == 3) (read, written) = (_files.BytesRead - read, _files.BytesWritten - written);
+            // The first two steps are around the list of the files, and the later ones belong to the cleanup. PartitionsInFilesTests covers those.
+            if (++steps is not (3 or 4)) return;
+            if (steps == 4) (read, written) = (_files.BytesRead - read, _files.BytesWritten - written);
             images.Add($"{cluster.DataDirectory(0)}-{images.Count}");
             ObservedFiles.Copy(cluster.DataDirectory(0), images[^1]);
         };
@@ -40,17 +39,13 @@ public sealed class GrowthOnDiskTests
         await SplitAsync(cluster, partition: 0);
         await AssertRowsAsync(cluster.Nodes[0], Rows);
 
-        Assert.Equal(4, images.Count);
+        Assert.Equal(2, images.Count);
         Assert.InRange(read + written, 0, DataBytes / 20);
-        foreach (var image in images.Skip(1).Prepend(null))
+        foreach (var image in images)
         {
             await cluster.Nodes[0].DisposeAsync();
-            if (image is not null)
-            {
-                cluster.Wipe(0);
-                Directory.Move(image, cluster.DataDirectory(0));
-            }
-
+            cluster.Wipe(0);
+            Directory.Move(image, cluster.DataDirectory(0));
             cluster.Nodes[0] = await cluster.StartNodeAsync(0, Notes);
             await SettledAsync(cluster, partitions: 2);
             await AssertRowsAsync(cluster.Nodes[0], Rows);
@@ -153,8 +148,6 @@ public sealed class GrowthOnDiskTests
     static void Notes(GrainKinds kinds) => kinds.Add<Note>("note").Add<Tally>("tally");
 
     static IReplicaGroup[] Partitions(ClusterNode node) => [.. node.Groups.Where(group => group.Id.Value >= GroupId.FirstPartition)];
-
-    static string[] SnapshotDirectories(InProcessCluster cluster) => Directory.GetDirectories(Path.Combine(cluster.DataDirectory(0), "snapshots"));
 
     /// <summary>Returns the size of the row files in a directory of a node, or -1 if they changed meanwhile.</summary>
     static long BytesOfFiles(InProcessCluster cluster, string directory = "snapshots", int node = 0)

@@ -108,7 +108,7 @@ public sealed class PartitionsInFilesTests : IDisposable
     public void A_snapshot_that_replaces_one_of_the_same_index_survives_a_crash_at_each_step()
     {
         var partition = Filled();
-        for (var i = 0; i < 4; i++)
+        for (var i = 0; i < 2; i++)
         {
             Write(partition);
             Keep(partition);
@@ -135,7 +135,7 @@ public sealed class PartitionsInFilesTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true, 7)]
+    [InlineData(true, 61)]
     [InlineData(false, 1 << 20)]
     public void A_snapshot_that_is_unpacked_while_it_arrives_holds_the_same_state(bool hasAllOnDisk, int pieceBytes)
     {

@@ -24,7 +24,6 @@ interface IRowStoreFactory : IDisposable
     IRowStore NewStore(GroupId group);
 
     /// <summary>Deletes the files that stores have replaced and that are no longer being read. It may block.</summary>
-    void CloseReplacedFiles()
-    {
-    }
+    /// <returns>False if views still hold some of them.</returns>
+    bool TryCloseReplacedFiles() => true;
 }

@@ -33,7 +33,7 @@ sealed class EagerRowEngine : IRowEngine
     {
         public IRowStore NewStore(GroupId group) => disk.NewStore(group);
 
-        public void CloseReplacedFiles() => disk.CloseReplacedFiles();
+        public bool TryCloseReplacedFiles() => disk.TryCloseReplacedFiles();
 
         public void Dispose() => disk.Dispose();
     }

@@ -5,7 +5,7 @@ interface IRowFork
 {
     /// <summary>Creates a directory as <see cref="IRowFiles.Save"/> does. The cost depends on the rows in memory and on the patch.</summary>
     /// <returns>False if the store has written later rows to the files. Nothing was created.</returns>
-    /// <exception cref="Raft.Storage.DiskFullException">The disk is full. The call can be repeated.</exception>
+    /// <exception cref="Raft.Storage.DiskFullException">The disk is full. The call can be retried.</exception>
     bool TrySave(string directory, RowPatch patch);
 }
 
