@@ -1,7 +1,7 @@
 namespace ActorCluster.DiskStore;
 
 /// <summary>
-/// Estimates the uncompressed size of a store's live rows. RocksDB does not know it, because it learns what a change replaces only when it compacts. The
+/// Estimates the uncompressed size of a store's live rows. RocksDB learns what a change replaces only when it compacts. The
 /// size of a replaced row costs a read, so after the first few changes only a sample is read. A rewrite of the files makes the estimate exact again.
 /// </summary>
 sealed class LiveBytes
