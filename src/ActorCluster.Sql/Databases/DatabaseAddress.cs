@@ -38,6 +38,7 @@ sealed class DatabaseAddress(string description, Func<Database> create)
         settings.ApplicationName ??= "actorcluster-mirror";
         var connection = settings.ConnectionString;
         return new(
-            $"postgresql://{settings.Host}:{settings.Port}/{settings.Database}", () => new PostgresDatabase(new(connection), new PostgresLock(connection)));
+            $"postgresql://{settings.Host}:{settings.Port}/{settings.Database}",
+            () => new PostgresDatabase(new(connection), new PostgresLock(connection)));
     }
 }

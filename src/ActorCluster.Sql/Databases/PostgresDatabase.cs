@@ -52,7 +52,7 @@ sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLo
     public override async Task<int> CountColumnsAsync(string name, CancellationToken ct) =>
         await QueryAsync($"SELECT relnatts::int FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct) is [[int count]] ? count : 0;
 
-    /// <summary>New queries of a view wait behind a statement that waits to replace it, so an attempt is short, and skipped if it is hopeless.</summary>
+    /// <summary>New queries of a view wait behind a statement that waits to replace it, so an attempt is short or skipped.</summary>
     public override async Task<string?> TryReplaceViewAsync(string name, string query, CancellationToken ct)
     {
         if (await BlockersOfAsync(name, includesHidden: false, ct) is { } blockers) return blockers;

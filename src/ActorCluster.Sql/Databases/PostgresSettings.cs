@@ -32,7 +32,7 @@ static partial class PostgresSettings
     /// <summary>Returns null if the URL is invalid.</summary>
     public static NpgsqlConnectionStringBuilder? OfUrl(string text) => Validated(() => FromUrl(new Uri(text)));
 
-    /// <summary>Returns null if the text is invalid in both forms. Npgsql alone would read all of libpq's keywords as the first one's value.</summary>
+    /// <summary>Returns null if the text is invalid in both forms. Npgsql alone would read all of libpq's keywords as one value.</summary>
     public static NpgsqlConnectionStringBuilder? OfPairs(string text) => Validated(() => new(text)) ?? Validated(() => FromKeywords(text));
 
     static NpgsqlConnectionStringBuilder? Validated(Func<NpgsqlConnectionStringBuilder> parse)
@@ -42,7 +42,8 @@ static partial class PostgresSettings
             var settings = parse();
 
             // After a wrong separator, the password is a part of another value, which our log or the server's error would show.
-            var hasStrayPassword = settings.Any(pair => !pair.Key.Contains("Password", StringComparison.Ordinal) && Password().IsMatch($"{pair.Value}"));
+            var hasStrayPassword =
+                settings.Any(pair => !pair.Key.Contains("Password", StringComparison.Ordinal) && Password().IsMatch($"{pair.Value}"));
             return !hasStrayPassword && settings.Host?.Split(',').All(host => Host().IsMatch(host.Trim())) == true ? settings : null;
         }
         catch (Exception e) when (e is ArgumentException or FormatException or KeyNotFoundException or OverflowException or InvalidCastException)

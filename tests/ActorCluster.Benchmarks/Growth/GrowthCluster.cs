@@ -74,6 +74,20 @@ sealed class GrowthCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Removes a stopped node, which the cluster rejects until that node has been silent for a moment.</summary>
+    public Task RemoveAsync(ServerProcess node, CancellationToken ct) => UntilAsync(async () =>
+    {
+        try
+        {
+            await Client.Admin.RemoveAsync(node.Name, "its disk is wiped", ct);
+            return true;
+        }
+        catch (NotExecutedException)
+        {
+            return false;
+        }
+    }, ct);
+
     /// <summary>Waits until no partition is being split or moved.</summary>
     public Task SettleAsync(CancellationToken ct) => UntilAsync(
         async () => (await PartitionsAsync(ct)).All(partition => partition is { UnderWay: "", LeaderName: not "" }), ct);

@@ -75,7 +75,7 @@ sealed class StoredCluster(GrowthRun run, CancellationToken ct) : IAsyncDisposab
     {
         var data = await _cluster.StoredBytesAsync(Last, ct);
         await Last.StopAsync(ct);
-        await _cluster.Client.Admin.RemoveAsync(Last.Name, "its disk is wiped", ct);
+        await _cluster.RemoveAsync(Last, ct);
         Directory.Delete(_cluster.DirectoryOf(Last), recursive: true);
         var probe = await Probe.DuringAsync(_cluster, () => _cluster.StartAndCatchUpAsync(Last, ct), ct);
         await _cluster.SettleAsync(ct);
