@@ -44,7 +44,7 @@ sealed class Compaction(RaftConfig config, RaftLog log, RoleState roleState, Mem
     /// <summary>Discards the entries that are kept for absent members, which then receive a snapshot.</summary>
     public void ReleaseKept() => log.Compact(_keptTo);
 
-    /// <summary>Returns the index up to which the log can be compacted while keeping what a member lacks, if that is cheaper than a snapshot.</summary>
+    /// <summary>Returns the index up to which to compact, which keeps what a member lacks if that is cheaper than a snapshot.</summary>
     ulong FloorForAbsent(SnapshotMeta taken)
     {
         var first = needed.First;
