@@ -55,7 +55,7 @@ public class PostgresViewTests(TestServers servers)
             await database.ExpectAsync("SELECT points FROM member", "3");
         }
 
-        // The next follower finds the missing column by itself, and reports it once it has waited for longer than the allowed lag.
+        // The next follower detects the missing column, and reports it once it has waited for longer than the allowed lag.
         await using var next = new Follower(database.Options(_archive.Folder, options => options.MaxLag = TimeSpan.FromSeconds(1)));
         await next.UntilAsync(status => status.Problem?.Contains("monthly-report", StringComparison.Ordinal) == true);
         await transaction.CommitAsync(Soon);

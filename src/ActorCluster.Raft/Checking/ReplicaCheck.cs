@@ -33,7 +33,7 @@ sealed partial class ReplicaCheck(
     /// <summary>The end of the log at startup. Repeating the checks up to it would make every start read the whole state.</summary>
     readonly ulong _recoveredIndex = core.LastIndex;
 
-    /// <summary>The hashes that this replica has collected as a leader, for the checks that some member has not answered, oldest first.</summary>
+    /// <summary>The hashes that this replica has collected as a leader, for the checks that some member has not responded to, oldest first.</summary>
     readonly List<ReplicaComparison> _comparisons = [];
 
     /// <summary>This replica's hash, until it has been compared with the agreed one.</summary>

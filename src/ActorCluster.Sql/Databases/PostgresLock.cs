@@ -23,7 +23,7 @@ sealed class PostgresLock(string connectionString) : IAsyncDisposable
     /// <returns>False if another follower has the lock.</returns>
     public async Task<bool> TryTakeAsync(NpgsqlConnection writer, string schema, CancellationToken ct)
     {
-        // A pooler invents the process ID that it tells its clients.
+        // A pooler invents the process ID that it reports to its clients.
         var isPooled = (int)(await RunAsync(writer, "SELECT pg_backend_pid()", [], ct))! != writer.ProcessID;
         if (isPooled) await _own.OpenAsync(ct);
 
