@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client;
-using ActorCluster.Protocol;
 using ActorCluster.Web.Workflows;
 using ActorCluster.Workflows.Wire;
 using static System.FormattableString;
