@@ -141,6 +141,7 @@ public sealed class DiskRows : IDisposable
             .SetCompression(Compression.Lz4)
             .SetWriteBufferSize((ulong)Math.Clamp(cacheBytes / 8, MiB, 16 * MiB))
             .SetMaxOpenFiles(256)
+            .SetManifestPreallocationSize(16 * 1024) // The default would reserve 4 MiB for each of up to a thousand databases.
             .SkipStatsUpdateOnOpen(true)
             .SetStatsDumpPeriodSec(0)
             .SetInfoLogLevel(InfoLogLevel.Error)
