@@ -102,13 +102,31 @@ public sealed class PurgeTests : WorkflowTest
         Assert.ThrowsAsync<ArgumentException>(() => Test.PurgeWorkflowsAsync("main", new() { Status = status }));
 
     [Fact]
-    public async Task A_purge_continues_over_pages_and_leaves_nothing_of_instances_without_signals()
+    public async Task A_purge_continues_over_pages_and_keeps_the_IDs_no_longer_than_the_retention()
     {
         const int count = GrainQuery.DefaultPageSize + 10;
         for (var i = 0; i < count; i++) await EndAsync($"order-{i}");
 
         Assert.Equal(count, await Test.PurgeWorkflowsAsync("main", new()));
 
+        Assert.Empty(await IdsAsync());
+        Test.Advance(7.1 * Day);
+        Assert.Equal(0, await StoredAsync("main"));
+    }
+
+    [Theory]
+    [InlineData(30, 6.9, 7.1)]
+    [InlineData(2, 1.9, 2.1)]
+    public async Task A_purged_ID_rejects_signals_for_a_wait_that_it_never_reached(int signalRetentionDays, double rejectedDays, double goneDays)
+    {
+        Options.SignalRetention = signalRetentionDays * Day;
+        await ResultOfAsync(async (flow, input) => input == "large" ? (await flow.WaitForSignal<Approved>()).By : "approved without asking");
+
+        Assert.Equal(1, await Test.PurgeWorkflowsAsync("main", new()));
+
+        Test.Advance(rejectedDays * Day);
+        await AssertRefusedAsync("it was purged", () => Run.SignalAsync(new Approved("late")));
+        Test.Advance((goneDays - rejectedDays) * Day);
         Assert.Equal(0, await StoredAsync("main"));
     }
 
@@ -130,7 +148,7 @@ public sealed class PurgeTests : WorkflowTest
         // Release 0.6.0 leaves the same state after a retention, so it can continue from here.
         var left = await StateAsync();
         Assert.Equal(new InstanceState { RunId = left.RunId, Generation = left.Generation, HasExpired = true }, left);
-        Test.Advance(29 * Day);
+        Test.Advance((end == WorkflowStatus.Completed ? 29 : 6) * Day);
         await AssertRefusedAsync("start it again before you signal it", () => Run.SignalAsync(new Denied()));
         await Run.StartAsync("other");
         Assert.Equal("finished", await Run.GetResultAsync());
@@ -212,7 +230,7 @@ public sealed class PurgeTests : WorkflowTest
         Assert.Equal((1, 0), (await Test.PurgeWorkflowsAsync("main", new()), await Test.PurgeWorkflowsAsync("child", new())));
 
         Test.Advance(2 * Day);
-        Assert.Equal((0, 1), (await StoredAsync("main"), await Test.PurgeWorkflowsAsync("child", new())));
+        Assert.Equal((0, 1), ((await IdsAsync()).Count, await Test.PurgeWorkflowsAsync("child", new())));
         Assert.Empty(Test.DeadLetters);
     }
 

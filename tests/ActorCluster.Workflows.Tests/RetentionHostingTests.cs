@@ -35,7 +35,7 @@ public sealed class RetentionHostingTests
 
         Assert.Equal(inputs.Length, await grains.PurgeWorkflowsAsync("main", new(), ct: Soon));
 
-        Assert.Equal(["1", "2", "ballast"], await grains.ListGrains("workflow-main").Select(grain => grain.Identity).ToListAsync(Soon));
+        Assert.Equal(["ballast"], await grains.ListWorkflows("main").Select(found => found.Id).ToListAsync(Soon));
         await UntilAsync(() => grains.ListWorkflows("child").CountAsync().AsTask(), count => count == 0);
         await host.StopAsync(Soon);
     }

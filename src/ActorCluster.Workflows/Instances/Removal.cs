@@ -1,5 +1,3 @@
-using ActorCluster.Grains;
-
 namespace ActorCluster.Workflows;
 
 /// <summary>Deletes an instance that has ended, when its retention expires or it is purged, and later its ID. Only turns use it.</summary>
@@ -10,23 +8,25 @@ sealed class Removal(WorkflowGrain grain)
 
     InstanceState State => grain.State;
 
-    /// <summary>A purge comes earlier than a sender can expect, so it also protects the ID of an instance that has not reached its wait.</summary>
-    bool MayGetSignals => State.UsesSignals || State.LastSignal > 0 || State.Status != Status.Completed
-        || grain.Versions.Any(code => SignalTypes.AwaitedBy(code.Type.Class).Count > 0);
+    TimeSpan SignalRetention => grain.Host.Options.SignalRetention;
 
     /// <summary>Only the reminder's own turn has no reminder, so a caller cannot use this request to end the retention early.</summary>
     public void Expire()
     {
         if (!State.HasEnded || grain.HasReminder) throw new GrainRefusedException(NotExpired);
         if (grain.Journal.IsStoppingChildren) grain.ScheduleExpiry();
-        else Remove(keepsId: State.UsesSignals);
+        else if (State.UsesSignals) KeepOnlyId(SignalRetention);
+        else grain.DeleteState();
     }
 
     public PurgeResult Purge(PurgeWorkflow purge)
     {
         var isSelected = State.HasEnded && State.RunId == purge.RunId && State.EndPosition == purge.EndPosition;
         if (!isSelected || grain.Journal.IsStoppingChildren) return new PurgeResult();
-        Remove(keepsId: MayGetSignals);
+
+        // An instance may have ended before it reached its wait. Its signals were rejected until its retention expired, and senders rely on that.
+        var remaining = grain.UntilReminder ?? TimeSpan.Zero;
+        KeepOnlyId(State.UsesSignals || remaining > SignalRetention ? SignalRetention : remaining);
         return new PurgeResult { IsPurged = true };
     }
 
@@ -37,18 +37,13 @@ sealed class Removal(WorkflowGrain grain)
         grain.DeleteState();
     }
 
-    void Remove(bool keepsId)
+    /// <summary>Leaves a record that rejects signals for a time, so that a late one cannot reach the next instance with this ID.</summary>
+    void KeepOnlyId(TimeSpan time)
     {
-        if (!keepsId)
-        {
-            grain.DeleteState();
-            return;
-        }
-
         grain.Lifecycle.Reset();
         grain.Journal.ClearPending();
         State.HasExpired = true;
-        grain.ScheduleForgetting();
+        grain.ScheduleForgetting(time);
         grain.DeactivateOnIdle();
     }
 }

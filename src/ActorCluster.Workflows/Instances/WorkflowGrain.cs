@@ -114,6 +114,9 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
 
     public bool HasReminder => Reminders.Count > 0;
 
+    /// <summary>Gets the time until the reminder is due, or null if there is none or it is overdue.</summary>
+    public TimeSpan? UntilReminder => Reminders is [var reminder, ..] && reminder.Due > Now ? reminder.Due - Now : null;
+
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
     /// <summary>Gets the versions that this node has, in ascending order.</summary>
@@ -186,7 +189,7 @@ class WorkflowGrain : ReplicatedGrain<InstanceState>
         });
     }
 
-    public void ScheduleForgetting() => Remind(ReminderName, Host.Options.SignalRetention, new ForgetWorkflow());
+    public void ScheduleForgetting(TimeSpan? after = null) => Remind(ReminderName, after ?? Host.Options.SignalRetention, new ForgetWorkflow());
 
     public new void DeleteState() => base.DeleteState();
 
