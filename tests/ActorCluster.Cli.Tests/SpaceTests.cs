@@ -161,12 +161,12 @@ public sealed class SpaceTests
         for (var i = 0; i < 8; i++) await client.Hoard(new string('h', i + 1)).Collect("item", Noise(i, 50_000));
         for (var i = 0; i < 32; i++) await client.Hoard($"h{i}").Put(Noise(100 + i, 50_000));
 
-        var report = await UntilAsync(
-            () => client.Admin.SpaceAsync(),
-            now => now.Disk.LimitBytes > 0 && (place == StatePlace.Memory || now.Uses.Any(use => use is { Purpose: "state", DiskBytes: > 0 })));
-        Assert.InRange(BytesOf("state", "hoard"), 1_400_000, 2_400_000);
-        Assert.InRange(BytesOf("collections", "hoard"), 300_000, 600_000);
-        Assert.InRange(BytesOf("keys", ""), 90_000, 120_000);
+        // While a snapshot writes rows to files, they take space in both places.
+        (string Purpose, string Kind, long Least, long Most)[] sizes =
+            [("state", "hoard", 1_400_000, 2_400_000), ("collections", "hoard", 300_000, 600_000), ("keys", "", 90_000, 120_000)];
+        var report = await UntilAsync(() => client.Admin.SpaceAsync(), now => now.Disk.LimitBytes > 0
+            && (place == StatePlace.Memory || now.Uses.Any(use => use is { Purpose: "state", DiskBytes: > 0 }))
+            && sizes.All(size => BytesIn(now, size.Purpose, size.Kind) is var bytes && bytes >= size.Least && bytes <= size.Most));
         Assert.All(["idempotency records", "sessions", "log"], purpose => Assert.True(BytesOf(purpose, "") > 0, purpose));
         if (place == StatePlace.Memory) // In files, a few small rows share a block with others.
             Assert.All([("state", "invoice"), ("indexes", "invoice"), ("reminders", ""), ("workflows", "workflow-shipment")], use =>
@@ -178,7 +178,9 @@ public sealed class SpaceTests
         isDiskShort = true;
         await UntilAsync(() => actorctl.RunAsync("status"), status => status.Output.Contains("enlarge its volume", StringComparison.Ordinal));
 
-        long BytesOf(string purpose, string kind) =>
+        long BytesOf(string purpose, string kind) => BytesIn(report, purpose, kind);
+
+        static long BytesIn(SpaceReport report, string purpose, string kind) =>
             report.Uses.Where(use => use.Purpose == purpose && use.Kind == kind).Sum(use => use.MemoryBytes + use.DiskBytes);
     }
 

@@ -146,7 +146,8 @@ sealed class InstanceRequests(WorkflowGrain grain)
     void Buffer(SignalWorkflow signal, string key)
     {
         if (State.HasEnded) throw grain.Conflict($"has ended as {State.Status}, so it cannot receive a signal");
-        if (State.IsOnlyRemembered) throw grain.NotFound("has ended, and its retention has expired or it was purged; start it again before you signal it");
+        if (State.IsOnlyRemembered)
+            throw grain.NotFound("has ended, and its retention has expired or it was purged; start it again before you signal it");
         grain.Inbox.Add(new SignalWorkflow(signal) { TimeMs = grain.NowMs, Key = key });
         if (State.Status == Status.NotStarted) grain.ScheduleForgetting();
         else grain.Wake();
