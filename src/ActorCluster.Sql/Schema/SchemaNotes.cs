@@ -8,6 +8,10 @@ sealed class SchemaNotes(Database database, ViewQueries queries)
 {
     public const string OtherVersions = "the members of states with another version than the application's are NULL; run 'actorctl grain migrate'";
 
+    const string Undeclared = "these columns have only stored values, because the class does not declare them";
+    const string ByCode = "these columns have stored values or NULL, although the class has code that can give them other values";
+    const string Correctable = "the option --typed-views (TypedViews) would correct these columns";
+
     /// <summary>A deployment must not make the mirror read whole tables.</summary>
     const int SampledRows = 10_000;
 
@@ -16,9 +20,9 @@ sealed class SchemaNotes(Database database, ViewQueries queries)
     {
         foreach (var view in kind.Views)
         {
-            var undeclared = view.Columns.Where(column => column.Source.Column == view.JsonColumn
-                && view.Schema is { IsOpen: false } && view.Schema.Find(column.Source, view.NotedFields) is null);
-            Replace(kind, view, "these columns have only stored values, because the class does not declare them", undeclared.Select(c => c.Name));
+            var columns = view.Columns.Where(column => column.Source.Column == view.JsonColumn)
+                .ToLookup(column => view.Schema?.Find(column.Source, view.NotedFields)?.DependsOnCode, column => column.Name);
+            Replace(kind, view, (Undeclared, view.Schema is { IsOpen: false } ? columns[null] : []), (ByCode, columns[true]));
         }
 
         if (!kind.MayHaveOtherVersions) return;
@@ -44,23 +48,28 @@ sealed class SchemaNotes(Database database, ViewQueries queries)
                 wrong.AddRange(members.Where((_, i) => found[i] is not DBNull).SelectMany(columns => columns, (_, column) => column.Name));
             }
 
-            Replace(kind, view, "the option --typed-views (TypedViews) would correct these columns", wrong);
+            Replace(kind, view, (Correctable, wrong));
         }
     }
 
-    static void Replace(MirroredKind kind, View view, string text, IEnumerable<string> columns)
+    static void Replace(MirroredKind kind, View view, params (string Text, IEnumerable<string> Columns)[] notes)
     {
         var prefix = $"in {view.Name}, ";
         kind.Notes.RemoveWhere(note => note.StartsWith(prefix, StringComparison.Ordinal));
-        if (string.Join(", ", columns) is { Length: > 0 } names) kind.Note($"{prefix}{text}: {names}");
+        foreach (var (text, columns) in notes)
+        {
+            if (string.Join(", ", columns) is { Length: > 0 } names) kind.Note($"{prefix}{text}: {names}");
+        }
     }
 
     string DiffersIn(View view, ViewSchema schema, IGrouping<ValueSource, ViewColumn> columns)
     {
-        var stored = queries.StoredJsonOf(columns.Key);
-        var isMissing = $"({stored} IS NULL) <> ({queries.JsonOf(view, schema, schema.Find(columns.Key, view.NotedFields)!)} IS NULL)";
-        return database.Types.HasRichTypes && columns.Any(column => column.Type == ColumnType.Time)
-            ? $"{isMissing} OR substr({database.TextOf(stored)}, 1, 10) IN ('0001-01-01', '9999-12-31')"
+        var (stored, member) = (queries.StoredJsonOf(columns.Key), schema.Find(columns.Key, view.NotedFields)!);
+        var isMissing = $"({stored} IS NULL) <> ({queries.JsonOf(view, schema, member)} IS NULL)";
+        if (database.Types.HasRichTypes && columns.Any(column => column.Type == ColumnType.Time))
+            return $"{isMissing} OR substr({database.TextOf(stored)}, 1, 10) IN ('0001-01-01', '9999-12-31')";
+        return member is { Type: SchemaType.Guid } or { Type: SchemaType.Text, EnumMembers.Count: > 0 }
+            ? $"{isMissing} OR {queries.TextIn(stored, member)} <> {database.TextOf(stored)}"
             : isMissing;
     }
 }

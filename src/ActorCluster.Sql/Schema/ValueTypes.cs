@@ -38,7 +38,7 @@ static partial class ValueTypes
     /// <summary>Returns the types that the values of a declared type can have, or none if it is unknown.</summary>
     public static ColumnType Of(SchemaType type) => type switch
     {
-        SchemaType.Text or SchemaType.Reference => ColumnType.Text,
+        SchemaType.Text or SchemaType.Guid or SchemaType.Reference => ColumnType.Text,
         SchemaType.Boolean => ColumnType.Boolean,
         SchemaType.Integer => ColumnType.Number,
         SchemaType.Number => ColumnType.Number | ColumnType.Exact,

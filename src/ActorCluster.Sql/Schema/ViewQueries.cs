@@ -39,10 +39,21 @@ sealed class ViewQueries(Database database, bool isTyped)
         var json = member is null ? StoredJsonOf(found.Source) : JsonOf(view, view.Schema!, member);
         return found.Type switch
         {
-            ColumnType.Name => EnumNameOf(database.TextOf(json), member?.EnumMembers ?? []),
+            // A value without a name, such as a combination of flags, stays as it is stored.
+            ColumnType.Name => EnumIn(json, member?.EnumMembers ?? [], known => known.Name, otherwise: database.TextOf(json)),
+            ColumnType.Text => TextIn(json, member!),
             ColumnType.Identity => IdentityIn(database.TextOf(json), member?.ReferencedKey ?? SchemaKey.Text),
             _ => database.ExpressionOf(found.Type, json, isTyped),
         };
+    }
+
+    /// <summary>Returns an expression for a member's text in the spelling that the grain would write, whichever an earlier type has stored.</summary>
+    public string TextIn(string json, MemberSchema member)
+    {
+        var text = database.ExpressionOf(ColumnType.Text, json, isTyped);
+        return member.Type == SchemaType.Guid ? $"CAST(lower({text}) AS text)"
+            : member.Type == SchemaType.Text ? EnumIn(json, member.EnumMembers, known => known.Text, otherwise: text)
+            : text;
     }
 
     /// <summary>Returns an expression for the JSON at a location, which is NULL if a row has none there.</summary>
@@ -95,12 +106,23 @@ sealed class ViewQueries(Database database, bool isTyped)
         return ViewSchema.IsGuid(key) ? Hyphenated(identity) : $"CAST({identity} AS text)";
     }
 
-    /// <summary>A value without a name, such as a combination of flags, stays as it is stored.</summary>
-    string EnumNameOf(string stored, IList<EnumSchema> members)
+    /// <summary>A converter that writes texts also reads numbers and names, and prefers an exact match to one in another case.</summary>
+    string EnumIn(string json, IList<EnumSchema> members, Func<EnumSchema, string> shown, string otherwise)
     {
-        var cases = members.SelectMany(
-            member => new[] { member.Number, member.Text }.Where(text => text.Length > 0 && text != member.Name),
-            (member, text) => $" WHEN {database.LiteralOf(StorableText.Of(text))} THEN {database.LiteralOf(member.Name)}");
-        return members.Count == 0 ? stored : $"CAST(CASE {stored}{string.Concat(cases)} ELSE {stored} END AS text)";
+        if (members.Count == 0) return otherwise;
+        var (stored, texts) = (database.TextOf(json), members.Where(member => member.Text.Length > 0).ToList());
+        var spellings = texts.Select(member => (Text: member.Text, Member: member))
+            .Concat(texts.Select(member => (Text: member.Name, Member: member)))
+            .Concat(members.Select(member => (Text: member.Number, Member: member)))
+            .DistinctBy(spelling => spelling.Text).ToList();
+        var inAnyCase = texts.Count == 0 ? otherwise : Match(text => $"lower({text})", otherwise);
+        return $"CAST({Match(text => text, inAnyCase)} AS text)";
+
+        string Match(Func<string, string> fold, string others) => spellings.Aggregate(
+            new StringBuilder($"CASE {fold(stored)}"),
+            (sql, spelling) => sql.Append(" WHEN ").Append(fold(Literal(spelling.Text))).Append(" THEN ").Append(Literal(shown(spelling.Member))),
+            sql => $"{sql} ELSE {others} END");
+
+        string Literal(string text) => database.LiteralOf(StorableText.Of(text));
     }
 }

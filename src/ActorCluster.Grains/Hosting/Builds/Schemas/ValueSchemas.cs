@@ -14,7 +14,8 @@ sealed class ValueSchemas(CodecCatalog catalog)
 
     static readonly Dictionary<Type, SchemaType> Scalars = new (SchemaType Type, Type[] Members)[]
     {
-        (SchemaType.Text, [typeof(string), typeof(char), typeof(Guid), typeof(Uri), typeof(Version), typeof(byte[])]),
+        (SchemaType.Text, [typeof(string), typeof(char), typeof(Uri), typeof(Version), typeof(byte[])]),
+        (SchemaType.Guid, [typeof(Guid)]),
         (SchemaType.Boolean, [typeof(bool)]),
         (SchemaType.Integer, [typeof(sbyte), typeof(byte), typeof(short), typeof(ushort), typeof(int), typeof(uint), typeof(long)]),
         (SchemaType.Number, [typeof(ulong), typeof(Int128), typeof(UInt128), typeof(Half), typeof(float), typeof(double), typeof(decimal)]),
@@ -77,10 +78,13 @@ sealed class ValueSchemas(CodecCatalog catalog)
         (schema.Name, schema.Field) = (member.Name, member.FieldName ?? "");
         schema.Names.Add(new[] { member.FieldName, member.Name, exposed }.OfType<string>().Distinct());
         schema.FormerNames.Add(member.Aliases.Append(member.FallbackName).OfType<string>());
-        if (member.Initial is { } initial && KeepsInitial(contract, member))
+        var keepsInitial = KeepsInitial(contract, member);
+        schema.DependsOnCode = member.HasCustomSetter || !(keepsInitial || member.IsRequired || member.MayBeLock);
+        if (keepsInitial && member.Initial is { } initial)
         {
             var json = Canonical(Write(member.Codec, initial, member.Template), member.Codec);
             if (json.Length <= MaxInitialLength) schema.InitialJson = json;
+            else schema.DependsOnCode = true;
         }
 
         return schema;
