@@ -1,14 +1,11 @@
 using System.Diagnostics;
-using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
 using ActorCluster.Client.Backups;
-using ActorCluster.Protocol.Backup;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Protocol.Keyspace;
-using Google.Protobuf;
+using Shop.Holders;
 using Xunit.Abstractions;
+using static ActorCluster.Rehearsals.Tests.WrittenBackup;
 
 namespace ActorCluster.Rehearsals.Tests;
 
@@ -18,16 +15,16 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
     const long Mebibyte = 1024 * 1024;
     const string TallyState = """{"Count":12345}""";
 
-    readonly DirectoryInfo _backup = Directory.CreateTempSubdirectory("actorcluster-rehearsal-");
+    readonly WrittenBackup _backup = new();
 
-    string Rehearse => $"--ActorCluster:Rehearse={_backup.FullName}";
+    string Rehearse => $"--ActorCluster:Rehearse={_backup.Folder}";
 
-    public void Dispose() => _backup.Delete(recursive: true);
+    public void Dispose() => _backup.Dispose();
 
     [Fact]
     public async Task A_problem_fails_the_command_unless_its_kind_is_skipped()
     {
-        WriteBackup([Grain("gone", "a\nb", TallyState), Grain("tally", "new", TallyState), Grain("tally", "old", """{"Count":"Confidential"}""")]);
+        _backup.Write([Grain("gone", "a\nb", TallyState), Grain("tally", "new", TallyState), Grain("tally", "old", """{"Count":"Confidential"}""")]);
 
         var failed = await RunAsync(Rehearse);
         var skipped = await RunAsync(Rehearse, "--ActorCluster:RehearseSkip", "gone,tally");
@@ -42,9 +39,23 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
     }
 
     [Fact]
+    public async Task Data_that_cannot_be_checked_has_its_own_exit_code()
+    {
+        await using var cluster = new SourceCluster();
+        await cluster.StartAsync(services => services.AddGrain<ListHolderGrain>("tally"));
+        await cluster.Grains.GetGrain<IHolder>("a", "tally").Touch();
+        await cluster.TakeManualAsync();
+
+        var run = await RunAsync($"--ActorCluster:Rehearse={cluster.Manual}");
+
+        Assert.Contains("tally: 1 not checked. No field or property declares the collection 'lines'", run.Output, StringComparison.Ordinal);
+        Assert.Equal(3, run.Code);
+    }
+
+    [Fact]
     public async Task A_rollback_fails_for_a_state_of_a_later_version()
     {
-        WriteBackup([new GrainState(Grain("tally", "a", TallyState)) { StateVersion = 3 }]);
+        _backup.Write([new GrainState(Grain("tally", "a", TallyState)) { StateVersion = 3 }]);
 
         Assert.Contains("The state has version 3, but this build has version 0", (await RunAsync(Rehearse)).Output, StringComparison.Ordinal);
     }
@@ -54,7 +65,7 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
     {
         using var seed = new TcpListener(IPAddress.Loopback, port: 0);
         seed.Start();
-        WriteBackup([Grain("tally", "a", TallyState)]);
+        _backup.Write([Grain("tally", "a", TallyState)]);
 
         var run = await RunAsync(Rehearse, "--ActorCluster:Storage=false", $"--ActorCluster:Seeds={seed.LocalEndpoint}");
 
@@ -80,14 +91,14 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
     {
         var count = Sweep.Setting("REHEARSED_GRAINS", 5_000);
         var state = $$"""{"Count":12345,"Note":"{{new string('x', 200)}}"}""";
-        WriteBackup(Enumerable.Range(0, count).Select(i => Grain("tally", $"customer-{i:D9}", i % 10 == 0 ? state : TallyState)));
+        _backup.Write(Enumerable.Range(0, count).Select(i => Grain("tally", $"customer-{i:D9}", i % 10 == 0 ? state : TallyState)));
         await using var cluster = new SourceCluster();
         await cluster.StartAsync(_ => { });
-        await cluster.Client.Backups.RestoreAsync(new BackupFolder(_backup.FullName));
+        await cluster.Client.Backups.RestoreAsync(new BackupFolder(_backup.Folder));
         await cluster.AwaitPointAsync();
         await cluster.StopAsync();
 
-        foreach (var backup in new[] { _backup.FullName, cluster.Continuous })
+        foreach (var backup in new[] { _backup.Folder, cluster.Continuous })
         {
             var began = Stopwatch.GetTimestamp();
             var run = await RunAsync($"--ActorCluster:Rehearse={backup}");
@@ -98,9 +109,6 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
             Assert.InRange(run.Peak, 1, 256_000_000);
         }
     }
-
-    static GrainState Grain(string kind, string identity, string state) =>
-        new() { Kind = kind, Identity = identity, State = ByteString.CopyFromUtf8(state), Version = 1, Epoch = new() { Generation = 1, Term = 1 } };
 
     /// <summary>Runs the application with the heap limit that .NET chooses in a container of 256 MiB.</summary>
     static async Task<(int Code, string Output, string Errors, long Peak)> RunAsync(params string[] arguments)
@@ -139,25 +147,5 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
         {
             return 0; // The process has exited.
         }
-    }
-
-    /// <summary>Writes a manual backup of one partition, whose grains must be in the order of their keys.</summary>
-    void WriteBackup(IEnumerable<GrainState> grains)
-    {
-        var part = new BackupPart { File = "partition-00000.gz", LastHash = ulong.MaxValue };
-        var pieces = grains.Chunk(1000).Select(chunk => new PartitionSnapshot
-        {
-            Parts = { new PartState { Part = "grains", State = new GrainStates { Grains = { chunk } }.ToByteString() } },
-        });
-        using var sum = SHA256.Create();
-        using (var file = new GZipStream(File.Create(Path.Combine(_backup.FullName, part.File)), CompressionLevel.Fastest))
-        using (var summed = new CryptoStream(file, sum, CryptoStreamMode.Write))
-        {
-            foreach (var piece in pieces.Append(new PartitionSnapshot { End = true })) piece.WriteDelimitedTo(summed);
-        }
-
-        part.Sha256 = Convert.ToHexStringLower(sum.Hash!);
-        var manifest = new BackupManifest { Format = 1, ClusterId = "generated", TakenMs = 1_700_000_000_000, Parts = { part } };
-        File.WriteAllText(Path.Combine(_backup.FullName, BackupClient.ManifestName), manifest.ToString());
     }
 }

@@ -38,6 +38,7 @@ sealed class KindCheck
     public void CheckState(GrainState state)
     {
         var (identity, known) = (state.Identity, Grain.Options.StateVersion);
+        CheckIdentity(identity);
         var stored = new StoredGrain(state.State, Epoch.None, Version: 1) { StateVersion = state.StateVersion };
         if (Grain.Model is NoState && !stored.State.IsEmpty) Add(RehearsalOutcome.LosesValue, identity, "The class no longer has a state");
         else if (stored.StateVersion > known) Fail(identity, $"The state has version {stored.StateVersion}, but this build has version {known}");
@@ -65,6 +66,9 @@ sealed class KindCheck
             var read = collection.Values.Decode(value);
             if (collection.Name[0] == CollectionOfTurn.ReservedPrefix && read.Value is RaisedEvent raised) read = Grain.ReadEvent(raised);
             foreach (var loss in Causes.LossesOf(read)) Add(RehearsalOutcome.LosesValue, identity, $"{loss} in the collection '{collection.Name}'");
+            if (collection.Values is not JsonCodec json || json.TryWrite(read) is not { } rewritten) return;
+            foreach (var (outcome, cause) in Conversions.Of(json.Serializer.Catalog, json.ValueType, value, rewritten))
+                Add(outcome, identity, $"{cause} in the collection '{collection.Name}'");
         }
         catch (Exception e) when (!MemoryShortage.Caused(e))
         {
@@ -91,6 +95,14 @@ sealed class KindCheck
         }
     }
 
+    void CheckIdentity(string identity)
+    {
+        if (GrainKeys.IdentityOfKey(Grain, identity) is not { } reached)
+            Add(RehearsalOutcome.Unchecked, identity, "The identity is not a key of the class, so only calls with a string reach the grain");
+        else if (reached != identity)
+            Add(RehearsalOutcome.LosesValue, identity, "The identity is another spelling of its key, so calls with that key reach a new grain");
+    }
+
     void ReadState(string identity, StoredGrain stored)
     {
         string? problem = null;
@@ -102,7 +114,13 @@ sealed class KindCheck
             foreach (var loss in Causes.LossesOf(new Decoded(copy.Value, copy.Unknown))) Add(RehearsalOutcome.LosesValue, identity, loss);
             if (migrated.IsEmpty) return;
             problem = "The state cannot be stored again";
-            Grain.Model.Store(copy.Value!);
+            var rewritten = Grain.Model.Store(copy.Value!);
+            if (Grain.Model.JsonType is { } type)
+            {
+                var catalog = GrainJsonAttribute.SerializerOf(Grain.GetType(), Purpose.State).Catalog;
+                foreach (var (outcome, cause) in Conversions.Of(catalog, type, migrated, rewritten)) Add(outcome, identity, cause);
+            }
+
             problem = "The state cannot be indexed";
             _indexes?.ValuesOf(copy.Value!);
         }

@@ -13,7 +13,7 @@ namespace ActorCluster.Rehearsals;
 /// </summary>
 sealed class RehearsalCommand : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
 {
-    const int Passed = 0, FoundProblems = 1, CannotRun = 2;
+    const int Passed = 0, FoundProblems = 1, CannotRun = 2, IsIncomplete = 3;
     const string Backup = "Rehearse", Sample = "RehearseSample", Skip = "RehearseSkip";
 
     const string Usage = $"expected --ActorCluster:{Backup}=BACKUP, and optionally --ActorCluster:{Sample}=0.01 and --ActorCluster:{Skip}=KIND,KIND";
@@ -48,7 +48,7 @@ sealed class RehearsalCommand : IObserver<DiagnosticListener>, IObserver<KeyValu
             // Disposing flushes the application's log, so the report comes last.
             using (host) report = await Rehearsal.RunAsync(host.Services, backup, options);
             await Console.Out.WriteLineAsync(report.ToString());
-            return report.Problems.Count == 0 ? Passed : FoundProblems;
+            return report.Problems.Count > 0 ? FoundProblems : report.Unchecked.Count > 0 ? IsIncomplete : Passed;
         }
         catch (Exception e)
         {

@@ -16,7 +16,7 @@ public enum RehearsalOutcome
     /// <summary>The code would no longer see a stored value.</summary>
     LosesValue,
 
-    /// <summary>The outcome is unknown, because the rehearsal does not know how the code reads the data.</summary>
+    /// <summary>The outcome is unknown, because the rehearsal does not know how the code uses the data.</summary>
     Unchecked,
 }
 

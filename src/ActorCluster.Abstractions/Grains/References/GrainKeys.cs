@@ -62,20 +62,24 @@ public static class GrainKeys
         GetPrimaryKeyLong((IGrainOrReference)grain, out keyExtension);
 
     /// <summary>Returns the identity that a grain's key has, if its own identity is another spelling of that key, and otherwise null.</summary>
-    internal static string? IntendedIdentity(object grain, string identity)
+    internal static string? IntendedIdentity(object grain, string identity) =>
+        IdentityOfKey(grain, identity) is { } intended && intended != identity ? intended : null;
+
+    /// <summary>Reads an identity as a key of a grain's class, and returns the identity of that key. Returns null if it is not such a key.</summary>
+    internal static string? IdentityOfKey(object grain, string identity)
     {
         string? extension = null;
         var key = grain is IGrainWithGuidCompoundKey or IGrainWithIntegerCompoundKey ? Split(identity, out extension) : identity;
-        var intended = grain switch
+        return grain switch
         {
             // A grain that also has a string key can be meant by any spelling.
-            IGrainWithStringKey => null,
+            IGrainWithStringKey => identity,
             IGrainWithGuidKey or IGrainWithGuidCompoundKey when Guid.TryParse(key, out var guid) => ToIdentity(guid, extension),
             IGrainWithIntegerKey or IGrainWithIntegerCompoundKey when long.TryParse(key, CultureInfo.InvariantCulture, out var number) =>
                 ToIdentity(number, extension),
-            _ => null,
+            IGrainWithGuidKey or IGrainWithGuidCompoundKey or IGrainWithIntegerKey or IGrainWithIntegerCompoundKey => null,
+            _ => identity,
         };
-        return intended == identity ? null : intended;
     }
 
     static string Join(string key, string? extension) => string.IsNullOrEmpty(extension) ? key : $"{key}+{extension}";
