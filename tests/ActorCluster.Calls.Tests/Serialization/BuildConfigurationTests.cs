@@ -63,6 +63,24 @@ public sealed class BuildConfigurationTests
         Assert.Equal("x", type.GetProperty("Name")!.GetValue(value));
     }
 
+    [Theory]
+    [InlineData("var s = _secret; return s;")]
+    [InlineData("System.Diagnostics.Debug.Assert(_secret != null); return _secret;")]
+    public void A_debug_build_reads_what_it_has_stored_behind_a_property_without_a_setter(string getter)
+    {
+        var type = ClassOf(Compile(OptimizationLevel.Debug, $"[JsonIgnore] public string Secret {{ get {{ {getter} }} }}"), 0);
+        Assert.Equal("""{"Size":3}""", JsonOf(States.Read(type, """{"Size":3,"_secret":"x"}"""u8.ToArray())!));
+    }
+
+    [Theory]
+    [InlineData(OptimizationLevel.Debug)]
+    [InlineData(OptimizationLevel.Release)]
+    public void Data_behind_a_new_ignored_getter_is_still_rejected(OptimizationLevel level)
+    {
+        var type = ClassOf(Compile(level, "[JsonIgnore] public string Secret { get { return _secret; } }"), 0);
+        Assert.Throws<System.Text.Json.JsonException>(() => States.Read(type, """{"_secret":"x"}"""u8.ToArray()));
+    }
+
     [Fact]
     public void Data_behind_a_new_ignored_property_that_no_build_would_store_is_still_rejected()
     {

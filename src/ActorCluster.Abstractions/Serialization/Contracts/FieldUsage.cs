@@ -32,11 +32,18 @@ sealed class FieldUsage
         }
 
         var isDebug = DebugCode.IsUnoptimized(accessor);
-        var instructions = isDebug ? DebugCode.WithoutAssertions(Instructions.Of(accessor)) : Instructions.Of(accessor);
+        var compiled = Instructions.Of(accessor);
+        var instructions = isDebug ? DebugCode.WithoutAssertions(compiled) : compiled;
+        HasDebugCode = instructions.Count < compiled.Count;
         foreach (var (index, instruction) in instructions.Index())
         {
             var code = instruction.Code;
-            if (isDebug && DebugCode.MovesLocal(code)) continue;
+            if (isDebug && DebugCode.MovesLocal(code))
+            {
+                HasDebugCode |= !Plumbing.Contains(code);
+                continue;
+            }
+
             if (code == OpCodes.Ldarg_0) _usesOfThis++;
             var member = code.OperandType == OperandType.InlineType ? null : instruction.Member;
             var field = member is FieldInfo ? fields.FirstOrDefault(member.HasSameMetadataDefinitionAs) : null;
@@ -57,6 +64,9 @@ sealed class FieldUsage
 
     /// <summary>Gets the fields whose address is taken, as in <c>SetProperty(ref _name, value)</c>.</summary>
     public HashSet<FieldInfo> Referenced { get; } = [];
+
+    /// <summary>Gets whether the accessor has an assertion or a variable of its own, which a Release build would lack.</summary>
+    public bool HasDebugCode { get; }
 
     /// <summary>Gets whether the accessor calls <c>AsReadOnly</c>.</summary>
     public bool IsReadOnlyView { get; }
