@@ -102,6 +102,28 @@ public sealed class KeptChangeTests : WorkflowTest
     }
 
     [Fact]
+    public async Task The_pause_names_the_missing_change_instead_of_the_exception_that_it_causes()
+    {
+        Options.ReplaysAfterEveryOperation = false;
+        await StartAsync(async (flow, _) =>
+        {
+            var waiting = new Queue<int>();
+            await flow.Step("fill", _ => Fill());
+            var first = waiting.Dequeue();
+            await flow.Delay(Day);
+            return $"{first}";
+
+            Task Fill()
+            {
+                waiting.Enqueue(1);
+                return Task.CompletedTask;
+            }
+        });
+
+        await AssertStopsAsync(WorkflowStatus.Paused, "has changed 'waiting'");
+    }
+
+    [Fact]
     public async Task A_member_that_both_the_code_and_a_running_step_change_pauses()
     {
         await StartAsync(async (flow, _) =>

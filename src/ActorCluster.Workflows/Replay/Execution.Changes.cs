@@ -40,13 +40,17 @@ sealed partial class Execution
             operation.Complete?.Invoke(outcome);
         });
         var stale = Shared.Replaced.FindKept(operation, changed).ConvertAll(variable => variable.Name);
-        EndRun();
         if (IsStrict && Doubt is { } doubt) StopForChange(operation, doubt.Variables, doubt.Reason);
 
         // The execution that has run the step has its unrecorded changes, so only the next one must pause.
-        if (obstacle is null || (operation.HasRunHere && !isRecorded)) return;
-        if (isRecorded) stale.AddRange(outcome.Changed.Except(operation.Variables.Select(variable => variable.Name)));
-        if (stale.Count > 0) StopForChange(operation, ChangeWatch.Quote(stale), obstacle);
+        if (obstacle is not null && (isRecorded || !operation.HasRunHere))
+        {
+            if (isRecorded) stale.AddRange(outcome.Changed.Except(operation.Variables.Select(variable => variable.Name)));
+            if (stale.Count > 0) StopForChange(operation, ChangeWatch.Quote(stale), obstacle);
+        }
+
+        // The first fault is reported, and a missing change can be the cause of those that this finds.
+        EndRun();
 
         bool IsChanged(Variable variable) => outcome.Changed.Contains(variable.Name) && (IsStrict ? !variable.IsExcluded : variable.IsNamed);
     }
