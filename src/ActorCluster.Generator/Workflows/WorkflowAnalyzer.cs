@@ -10,7 +10,8 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(
         WorkflowRules.Nondeterministic, WorkflowRules.SharedWithStep, WorkflowRules.UnreachableClause, WorkflowRules.LostInRace,
-        WorkflowRules.Discarded, WorkflowRules.UnreadWait, WorkflowRules.NondeterministicInProject, WorkflowRules.RecordedClient);
+        WorkflowRules.Discarded, WorkflowRules.UnreadWait, WorkflowRules.NondeterministicInProject, WorkflowRules.RecordedClient,
+        WorkflowRules.ChangeInEvent);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -59,6 +60,7 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             if (HashOrder.Check(operation) is { } order) yield return order;
             if (DiscardedOperations.Check(operation, code) is { } discarded) yield return discarded;
             if (UnreadWaits.Check(operation) is { } unread) yield return unread;
+            if (StepEvents.Check(operation, steps.Select(step => step.Code), code) is { } handler) yield return handler;
         }
     }
 }

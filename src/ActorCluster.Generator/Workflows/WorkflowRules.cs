@@ -34,6 +34,10 @@ static class WorkflowRules
             + "after it has expired. Inject the client, create it inside the step, or keep it in a [NonSerialized] field. "
             + "If later code needs a change, return it from the step.");
 
+    public static readonly DiagnosticDescriptor ChangeInEvent = MisuseRules.Warning(
+        "ACTOR079", "A step can run an event handler of its workflow",
+        "A step uses '{0}', and if it raises this event, a replay lacks the change to '{1}'. Subscribe inside the step, and return the value.");
+
     public static Diagnostic At(this DiagnosticDescriptor rule, IOperation operation, params object[] arguments) =>
         Diagnostic.Create(rule, operation.Syntax.GetLocation(), arguments);
 }

@@ -305,6 +305,20 @@ public sealed class WorkflowAnalyzerTests
     public async Task A_local_client_is_reported_if_a_step_captures_it(string body, bool isReported) =>
         Assert.Equal(isReported ? ["ACTOR078"] : [], (await MisuseBuild.RunAsync(WorkflowWith(body, Sdk))).ConvertAll(found => found.Id));
 
+    [Theory]
+    [InlineData("feed.Seen += n => total += n; await flow.Step(name, _ => feed.Pump());", true)]
+    [InlineData("feed.Seen += n => items.Add(n); await flow.Step(name, _ => feed.Pump());", true)]
+    [InlineData("void Add(int n) => total += n; feed.Seen += Add; await flow.Step(name, _ => feed.Pump());", true)]
+    [InlineData("feed.Seen += n => total += n; feed.Raise(); await flow.Step(name, _ => cards.Charge(1));", false)]
+    [InlineData("feed.Seen += n => { var twice = n; twice += n; cards.Blocked.Add(name); }; await flow.Step(name, _ => feed.Pump());", false)]
+    [InlineData("total = await flow.Step(name, async _ => { var sum = 0; feed.Seen += n => sum += n; await feed.Pump(); return sum; });", false)]
+    public async Task A_handler_that_changes_a_variable_is_reported_if_a_step_can_raise_its_event(string body, bool isReported)
+    {
+        const string Feed = "class Feed { public event Action<int> Seen; public void Raise() => Seen(1); public Task Pump() => null; }";
+        var found = await MisuseBuild.RunAsync(WorkflowWith($"var feed = new Feed(); {body}", Feed));
+        Assert.Equal(isReported ? ["ACTOR079"] : [], found.ConvertAll(each => each.Id));
+    }
+
     static string WorkflowWith(string body, string members = "") => $$"""
         using System.Collections.Concurrent;
         using System.Collections.Frozen;
