@@ -26,6 +26,9 @@ enum Repetition
 
     /// <summary>The cluster has made a delivery fail, and its retry makes new calls, because the handler may have undone the first ones.</summary>
     NewRun,
+
+    /// <summary>Another turn has set a reminder again while its tick was interrupted, so the new tick makes new calls.</summary>
+    ReplacedTick,
 }
 
 /// <summary>How a run of a handler differs from its earlier runs.</summary>

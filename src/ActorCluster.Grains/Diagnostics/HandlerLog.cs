@@ -179,6 +179,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         Repetition.Unprotected => "a request without a record, such as that of a lock, a lease or a stream, may have taken effect twice",
         Repetition.DividedBatch => "the grain calls of a batch that failed or deleted its state take effect again for each event. Use Send",
         Repetition.NewRun => "it may have undone its grain calls after a failure of the cluster, so its retry makes all of them again",
+        Repetition.ReplacedTick => "its reminder has replaced one whose tick may have been interrupted after the same grain calls. Use Send",
         _ => null,
     };
 

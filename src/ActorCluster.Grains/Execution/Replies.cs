@@ -93,6 +93,13 @@ readonly struct Replies(CallDispatcher calls)
             var runs = isDivided ? new RunComparison(Replays: 0, Repetition.DividedBatch, Conflict: null) : nested.CompareRuns();
             if (!isDivided && failure is not null && call.Request.Origin.IsDelivery() && nested.IsRepeatedAfter(failure))
                 runs = new RunComparison(runs?.Replays ?? 0, Repetition.NewRun, Conflict: null);
+            if (call.Request.Call?.Tick is { } tick && nested.HasUnrepeatableEffect())
+            {
+                var grain = call.Turn.Grain;
+                if (failure is null && tick.FollowsInterrupted) runs = new RunComparison(runs?.Replays ?? 0, Repetition.ReplacedTick, Conflict: null);
+                if (failure is not null && NestedCalls.IsSetback(failure)) grain.InterruptedUntilMs = Math.Max(grain.InterruptedUntilMs, tick.DueMs);
+            }
+
             if (runs is not null) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);
         }
 

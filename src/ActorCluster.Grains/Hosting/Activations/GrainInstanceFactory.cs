@@ -106,6 +106,7 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
             if (node.Options.CompleteCopyCheck == true) grain.SearchLimit = SearchLimit.Complete;
             grain.Scope = _effects;
             grain.LiveBudget = execution.LiveStates;
+            grain.InterruptedUntilMs = (ulong)node.Time.GetUtcNow().ToUnixTimeMilliseconds();
             topics.Connect(grain, activation);
             // The identity is not rejected, because an application may use this spelling everywhere, and may have stored grains under it.
             if (GrainKeys.IntendedIdentity(grain, identity) is { } intended) node.FaultLog.MisspelledKey(kind, identity, intended);

@@ -71,7 +71,7 @@ sealed class ReminderSet
         var at = IndexOf(tick.Name);
         if (at < 0) return this;
         if (tick.NextDueMs == 0) return Without(at);
-        return new(All.SetItem(at, new ReminderState(All[at]) { DueMs = tick.NextDueMs, Attempts = null }), Bytes);
+        return new(All.SetItem(at, new ReminderState(All[at]) { DueMs = tick.NextDueMs, Attempts = null, FollowsInterrupted = false }), Bytes);
     }
 
     /// <summary>Returns the set with the failed attempts of a tick that is due.</summary>
@@ -95,6 +95,7 @@ sealed class ReminderSet
             Schedule = change.Schedule,
             TraceParent = change.TraceParent,
             Serial = change.Serial,
+            FollowsInterrupted = change.FollowsInterrupted,
         };
         return at < 0
             ? new(All.Insert(~at, reminder), Bytes + Cost(reminder))

@@ -124,6 +124,9 @@ public abstract partial class ReplicatedGrain : IAddressable, IGrainOrReference
     internal LiveState? KeepLive(ByteString state) =>
         state.Length >= GrainLimits.LargeStateBytes && LiveBudget?.TryKeep(Live ??= new LiveState(), state.Length) == true ? Live : null;
 
+    /// <summary>A tick that was due by this time may have made calls without committing, in an earlier activation or in this one.</summary>
+    internal ulong InterruptedUntilMs { get; set; }
+
     internal void Activate(string kind, string identity, Epoch epoch)
     {
         Kind = kind;

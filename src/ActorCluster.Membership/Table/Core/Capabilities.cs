@@ -141,6 +141,9 @@ public static class Capabilities
     /// <summary>The level from which an operator can store the migrated state of a grain without a turn.</summary>
     public const uint StoredMigrations = 10;
 
+    /// <summary>The level from which a reminder records that it has replaced one whose tick may have been interrupted.</summary>
+    public const uint InterruptedTicks = 10;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

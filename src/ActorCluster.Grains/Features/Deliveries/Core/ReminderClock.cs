@@ -291,7 +291,8 @@ sealed class ReminderClock(DeliveryLimits limits)
     {
         var (schedule, dueMs) = (due.Reminder.Schedule, due.Id.DueMs);
         var after = schedule is { Missed: MissedTicks.All } ? dueMs : Math.Max(dueMs, nowMs);
-        return new ReminderTick { Name = due.Id.Name, DueMs = dueMs, NextDueMs = Schedules.Next(schedule, dueMs, after) };
+        var nextMs = Schedules.Next(schedule, dueMs, after);
+        return new ReminderTick { Name = due.Id.Name, DueMs = dueMs, NextDueMs = nextMs, FollowsInterrupted = due.Reminder.FollowsInterrupted };
     }
 
     sealed class Active(DueReminder due)

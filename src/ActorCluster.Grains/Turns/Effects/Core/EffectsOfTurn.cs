@@ -15,6 +15,7 @@ namespace ActorCluster.Grains.Turns;
 /// <param name="before">The reminders that the turn begins from.</param>
 sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
 {
+    readonly ReminderSet _before = before;
     ReminderSet _reminders = before;
 
     public TurnEffects Recorded { get; private set; } = new();
@@ -122,9 +123,14 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
             MessageType = type,
             Message = bytes,
             Schedule = schedule,
-            TraceParent = GrainTracing.Sent
+            TraceParent = GrainTracing.Sent,
+            FollowsInterrupted = ReplacesInterrupted(name),
         });
     }
+
+    /// <summary>The calls of such a tick have taken effect, and those of the new reminder get other IDs, so they cannot be compared.</summary>
+    bool ReplacesInterrupted(string name) => Recorded.Tick?.Name != name && _before.Find(name) is { } replaced
+        && (replaced.FollowsInterrupted || replaced.DueMs <= grain.InterruptedUntilMs) && grain.Scope.Level() >= Capabilities.InterruptedTicks;
 
     void Change(ReminderChange change)
     {
