@@ -49,7 +49,7 @@ public sealed record RaftOptions
 
     /// <summary>
     /// The number of entries since the last snapshot after which a group takes a new one. If it is not set, it is 10,000, and a group also waits
-    /// until those entries have about a third of the last snapshot's size.
+    /// until those entries have about an eighth of the last snapshot's size.
     /// </summary>
     public int SnapshotEntries { get => _snapshotEntries ?? 10_000; init => _snapshotEntries = value; }
 

@@ -11,10 +11,10 @@ sealed class SnapshotGrowth(RaftOptions options, SnapshotMeta? newest, GroupId g
 
     /// <summary>
     /// The size of the entries, in thousandths of the snapshot's size, from which a new snapshot is worth its cost. A lower share writes more: at
-    /// a third, snapshots take three times the bytes of the log. A higher one makes a start replay for much longer than it reads the snapshot. The
-    /// share differs between replicas, so that they do not take their snapshots together.
+    /// an eighth, snapshots take eight times the payloads of the log. A higher one lengthens a start by half, because replaying a small write
+    /// costs more than reading its bytes. The share differs between replicas, so that they do not take their snapshots together.
     /// </summary>
-    readonly long _logShare = 340 + (long)(StableHash.Of($"{self.Value} {group.Value}") % 25);
+    readonly long _logShare = 125 + (long)(StableHash.Of($"{self.Value} {group.Value}") % 10);
 
     long _bytes;
     bool _isOverdue;

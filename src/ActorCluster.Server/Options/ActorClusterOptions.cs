@@ -254,7 +254,7 @@ public sealed class ActorClusterOptions
 
     /// <summary>
     /// Gets or sets the number of applied entries after which a group takes a snapshot and releases its log. Unless it is set, a group also waits
-    /// until its log has about a third of the last snapshot's size.
+    /// until its log has about an eighth of the last snapshot's size.
     /// </summary>
     public int SnapshotEntries
     {

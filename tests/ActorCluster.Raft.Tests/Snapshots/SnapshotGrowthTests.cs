@@ -30,10 +30,10 @@ public sealed class SnapshotGrowthTests
     [InlineData(60)]
     [InlineData(200)]
     [InlineData(2_000)]
-    public void Snapshots_of_100_MB_take_less_than_three_times_the_bytes_of_a_log_that_stays_below_two_fifths_of_them(int entryBytes)
+    public void Snapshots_of_100_MB_take_less_than_eight_times_the_bytes_of_a_log_that_stays_below_a_seventh_of_them(int entryBytes)
     {
         for (var node = 1; node <= 5; node++)
-            Assert.InRange((long)EntriesUntilDue(Large(new RaftOptions(), node), entryBytes) * entryBytes, LargeBytes / 3, LargeBytes * 2 / 5);
+            Assert.InRange((long)EntriesUntilDue(Large(new RaftOptions(), node), entryBytes) * entryBytes, LargeBytes / 8, LargeBytes / 7);
     }
 
     [Fact]
