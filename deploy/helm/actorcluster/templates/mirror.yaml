@@ -52,7 +52,9 @@ spec:
             {{- include "actorcluster.items" $mirror.args | indent 12 }}
           env:
             - { name: ACTORCTL_MIRROR_TO, valueFrom: { secretKeyRef: { name: {{ quote $mirror.databaseSecretName }}, key: url } } }
-            {{- include "actorcluster.items" $mirror.env | indent 12 }}
+            {{- with $mirror.env }}
+            {{- include "actorcluster.items" . | indent 12 }}
+            {{- end }}
           envFrom:
             {{- with $mirror.credentialsSecretName | default $backup.credentialsSecretName }}
             - { secretRef: { name: {{ quote . }} } }
