@@ -569,7 +569,7 @@ public sealed class ActorClusterOptions
         set => Grains = Grains with { MaxBacklogBytes = value * MiB };
     }
 
-    /// <summary>Gets or sets the maximum duration of a graceful shutdown.</summary>
+    /// <summary>Gets or sets the time for each of the two phases of a graceful restart. <see cref="LongestStop"/> is the total.</summary>
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Gets or sets how the node responds to SIGTERM.</summary>

@@ -338,7 +338,8 @@ public static class ActorClusterSettings
             "MiB of delayed messages for one kind in one partition, beyond which turns that send more fail",
             o => o.BacklogMegabytes, (o, v) => o.BacklogMegabytes = v),
         Duration(
-            "ShutdownTimeout", "--shutdown-timeout", Between("100ms", "10m"), "maximum duration of a graceful shutdown",
+            "ShutdownTimeout", "--shutdown-timeout", Between("100ms", "10m"),
+            "time for each of the two phases of a graceful restart, which takes up to twice this plus StopDelay",
             o => o.ShutdownTimeout, (o, v) => o.ShutdownTimeout = v),
         Choice(
             "OnStop",
