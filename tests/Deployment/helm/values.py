@@ -37,6 +37,9 @@ ACCEPTED = {
     f"{NODES},{VOLUME.format('applicationNodes.')},tls.secretName=tls,applicationNodes.tlsSecretName=own": 'secretName: "own"',
     f"{MIRROR},backup.url=s3://bucket/shop,mirror.credentialsSecretName=reader,mirror.args={{--kind=order}}": '- "--kind=order"',
     f"{MIRROR},backup.claimName=backups,{VOLUME.format('mirror.')}": "mountPath: /backups, readOnly: true",
+}
+# The chart of the last release lacks these values.
+ADDED = {
     f"{MIRROR},backup.url=s3://bucket,mirror.podLabels.identity=reports": '"identity":"reports"',
     f"{MIRROR},backup.url=s3://bucket,mirror.env[0].name=AWS_REGION,mirror.env[0].value=eu-west-1": '"name":"AWS_REGION"',
 }
@@ -93,7 +96,7 @@ TEMPLATE = ["helm", "template", "actorcluster", CHART, "--kube-version=1.35.0", 
 
 def check_values():
     version = re.search(r"<Version>(.*)</Version>", Path("Directory.Build.props").read_text())[1]
-    for values, expected in ACCEPTED.items():
+    for values, expected in (ACCEPTED | ADDED).items():
         run("helm", "lint", "--strict", CHART, "--kube-version=1.35.0", "--set", values)
         rendered = run(*TEMPLATE, values)
         assert expected.replace("{version}", version) in rendered, f"{values} does not render {expected}"
@@ -101,7 +104,7 @@ def check_values():
         run("kubectl", "create", "--dry-run=server", "--validate=strict", "-f", "-", stdin=rendered)
     for values, message in REJECTED.items():
         rejected(message, *TEMPLATE, values)
-    passed(f"{len(ACCEPTED)} sets of values pass helm lint and the API server, and {len(REJECTED)} are rejected")
+    passed(f"{len(ACCEPTED | ADDED)} sets of values pass helm lint and the API server, and {len(REJECTED)} are rejected")
 
 
 def check_manifest():
