@@ -17,6 +17,30 @@ public interface IRecentPages : IGrain
 
 /*class OrderGrain*/
 
+public interface IHasher : IGrain
+{
+    Task<byte[]> Hash(byte[] data);
+}
+
+/*class HasherGrain*/
+
+public interface ICurrency : IGrain;
+
+public sealed class CurrencyState
+{
+    public decimal Rate { get; set; }
+}
+
+public sealed class Rates
+{
+    public Task<decimal> FetchAsync(string currency, CancellationToken ct) => Task.FromResult(1m);
+}
+
+public sealed class CurrencyGrain(Rates rates) : Grain<CurrencyState>, ICurrency
+{
+    /*StartTimer*/
+}
+
 /*IIncomingGrainFilter*/
 
 /*class CounterGrain*/
@@ -53,8 +77,15 @@ static class Callers
         /*ActorClusterClient.ConnectAsync*/
     }
 
+    static async Task CallAsync(IGrainCaller grains)
+    {
+        /*var count*/
+        /*RequestContext.Set*/
+    }
+
     static void Configure(HostApplicationBuilder builder)
     {
         /*TimeToLive*/
+        /*ActivationTimeout*/
     }
 }
