@@ -14,7 +14,34 @@ static class Caller
     static async Task WithdrawAsync(IGrainCaller grains, CancellationToken ct)
     {
         /*catch (OverdrawnException*/
+        /*ErrorCode.Overloaded*/
     }
+}
+
+/*interface IReport*/
+
+public sealed class OrderState
+{
+    public bool IsClosed { get; set; }
+
+    public int Count { get; set; }
+}
+
+public interface IOrder : IGrain
+{
+    Task Pay(decimal amount, CancellationToken ct);
+
+    [Reentrant]
+    Task AddVisitors();
+}
+
+public sealed class OrderGrain : Grain<OrderState>, IOrder
+{
+    /*Task Pay*/
+
+    /*Task AddVisitors*/
+
+    static Task<int> FetchAsync() => Task.FromResult(1);
 }
 
 public sealed class CardState

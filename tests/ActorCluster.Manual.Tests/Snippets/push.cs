@@ -22,12 +22,22 @@ public sealed class SalesState
 /*record OrderPlaced*/
 /*class CustomerSalesGrain*/
 
+public sealed record BrokerRecord(ulong Offset, string Customer, OrderPlaced Order);
+
+public interface IBroker
+{
+    string CreatedAt { get; }
+
+    IAsyncEnumerable<BrokerRecord[]> ReadAsync(ulong from, CancellationToken ct);
+}
+
 static class Clients
 {
-    static async Task RunAsync(IGrainCaller grains, IViewer viewer, CancellationToken ct)
+    static async Task RunAsync(IGrainCaller grains, IViewer viewer, IBroker broker, CancellationToken ct)
     {
         /*var room*/
         /*grains.SubscribeAsync*/
         /*var orders*/
+        /*var source*/
     }
 }

@@ -21,6 +21,21 @@ public sealed class WarehouseState
 
 /*class WarehouseGrain*/
 
+public interface IArchive : IGrain
+{
+    Task Add(string warehouse, long received);
+}
+
+public interface IDepot : IGrain
+{
+    Task Close();
+}
+
+public sealed class DepotGrain : Grain<WarehouseState>, IDepot
+{
+    /*DeleteState*/
+}
+
 public interface ICatalog : IGrain
 {
     Task MovePrices();
