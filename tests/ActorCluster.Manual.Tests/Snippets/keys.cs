@@ -8,6 +8,8 @@ static class Callers
     static async Task KeysAsync(ActorClusterClient client, byte[] bytes, byte[] oldBytes, byte[] newBytes, CancellationToken ct)
     {
         /*var kv = client.Kv*/
+        /*kv.ExtendAsync*/
+        /*kv.ScanAsync*/
     }
 
     static async Task LockAsync(KeyOperations kv, CancellationToken ct)

@@ -6,7 +6,9 @@ static class Reports
 {
     static async Task PrintAsync(IGrainCaller grains, DateTimeOffset now)
     {
-        /*ListGrains*/
+        /*WithPrefix*/
         /*var overdue*/
+        /*ToPageAsync*/
+        /*ChangedSince*/
     }
 }

@@ -23,6 +23,7 @@ static class Startup
 {
     static void Configure(WebApplicationBuilder builder)
     {
-        /*AddSignalR*/
+        /*AddActorCluster();*/
+        /*options.HubName*/
     }
 }

@@ -10,6 +10,9 @@ static class Shops
     static async Task ItemsAsync(ActorClusterClient client)
     {
         /*client.Tables.CreateAsync*/
+        /*KeyRange.Above*/
+        /*attribute_not_exists*/
+        /*orders.Once*/
     }
 
     sealed record Account(string Name, long Cents);

@@ -1,0 +1,30 @@
+// The context of the snippets in docs/guides/versioning.md. Each comment stands for the snippet that contains its text.
+using ActorCluster;
+
+// These are two versions of one interface. ContractFileTests and GeneratorTests compile them separately.
+#if false
+/*class CartGrain*/
+/*interface IBasket*/
+#endif
+
+/*interface IAccount*/
+
+/*record OrderV0*/
+
+public interface IOrder : IGrain
+{
+    Task Ship();
+}
+
+public sealed class OrderGrain : Grain<OrderState>, IOrder
+{
+    public Task Ship() => Task.CompletedTask;
+}
+
+static class Startup
+{
+    static void Configure(IServiceCollection services)
+    {
+        /*MigrateFrom*/
+    }
+}
