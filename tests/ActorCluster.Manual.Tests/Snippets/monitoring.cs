@@ -1,0 +1,11 @@
+// The context of the snippets in docs/guides/monitoring.md. Each comment stands for the snippet that contains its text.
+/*class OverdueOrders*/
+
+static class Startup
+{
+    static void Configure(IServiceCollection services)
+    {
+        /*AddSingleton<INodeWarning>*/
+        /*AddOpenTelemetry*/
+    }
+}
