@@ -1,6 +1,6 @@
 namespace Market.Checks;
 
-/// <summary>Checks at-most-once and repeatable methods, and nested calls: docs/guides/grains.md#what-may-happen-twice.</summary>
+/// <summary>Checks at-most-once and repeatable methods, and nested calls: docs/guides/running-again.md.</summary>
 sealed class ExternalEffects : Check
 {
     public override async Task RunAsync(string id, CancellationToken ct)

@@ -4,7 +4,7 @@ using Market.Workflows;
 namespace Market.Checks;
 
 /// <summary>
-/// Checks that a new run has the newest version and its patches: docs/guides/workflows.md#change-a-workflow.
+/// Checks that a new run has the newest version and its patches: docs/guides/change-a-workflow.md.
 /// Older runs need a deployment, which Market.UnitTests simulates.
 /// </summary>
 sealed class WorkflowVersions : Check

@@ -3,7 +3,7 @@ using Market.Workflows;
 
 namespace Market.Checks;
 
-/// <summary>Checks steps, calls, signals, failures and compensation: docs/guides/workflows.md.</summary>
+/// <summary>Checks steps, calls, signals, failures and compensation: docs/guides/workflows.md, docs/guides/workflow-retries.md.</summary>
 sealed class Workflows : Check
 {
     public override int Runs => 6;
