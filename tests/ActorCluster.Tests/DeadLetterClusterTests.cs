@@ -63,6 +63,7 @@ public sealed class DeadLetterClusterTests : IAsyncLifetime
         while (next.Length > 0);
         Assert.Equal(letters.Where(letter => letter.Kind == "mailer").Select(letter => letter.Id), paged.Select(letter => letter.Id));
         Assert.All(paged, letter => Assert.True(letter is { Message.Length: 0, MessageBytes: > 0, Failure.Exception: null }));
+        Assert.All(paged.Concat(letters), letter => Assert.Empty(letter.Context));
 
         var message = letters.Single(letter => letter is { SenderIdentity: "0", Reminder: "" });
         Assert.Equal(("sender", "mailer", "to 0", "\"mail of 0\""), (message.SenderKind, message.Kind, message.Identity, message.MessageJson));
@@ -263,14 +264,17 @@ public sealed class DeadLetterClusterTests : IAsyncLifetime
         {
             On<Empty>(_ =>
             {
+                RequestContext.Set("tenant", "acme");
                 Send("mailer", $"to {Identity}", new StringValue { Value = $"mail of {Identity}" });
                 Remind("follow-up", TimeSpan.Zero, new StringValue { Value = "follow-up" });
             });
             On<BoolValue>(_ => Send("next-version", "x", new Empty()));
-            On<StringValue>(_ =>
+            On<StringValue>(text =>
             {
                 mail();
-                State.Value++;
+
+                // A message needs its sender's context, also after an operator's retry. A reminder has none.
+                State.Value += text.Value == "follow-up" || RequestContext.Get("tenant") == "acme" ? 1 : 100;
             });
             OnRead<CounterGet>(_ => State);
         }

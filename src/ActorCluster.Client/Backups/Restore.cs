@@ -50,6 +50,9 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
     /// <summary>Gets whether the target cluster has the capability level to store the ID of a message's turn.</summary>
     public bool KeepsTurnIds { get; init; }
 
+    /// <summary>Gets whether all replicas of the target cluster pass a dead letter's request context to its retry.</summary>
+    public bool KeepsLetterContexts { get; init; }
+
     /// <summary>Records a piece's processed messages, leases and transactions. Call it for every piece before the first is written.</summary>
     /// <param name="partition">The piece's partition.</param>
     /// <param name="piece">The piece.</param>
@@ -170,7 +173,8 @@ sealed class Restore(BackupManifest manifest, Func<string, uint> rootOf)
         grains.KeepsChanges = KeepsChanges;
         if (grains.Locks.Count > 0) MarkCommitted(grains.Locks);
         // Failures in the other cluster do not count here: the time limits start again.
-        foreach (var reminder in grains.Grains.SelectMany(grain => grain.Reminders)) reminder.Attempts = null;
+        foreach (var reminder in grains.Grains.SelectMany(grain => grain.Reminders)) (reminder.Attempts, reminder.FollowsInterrupted) = (null, false);
+        foreach (var letter in grains.DeadLetters.Where(_ => !KeepsLetterContexts)) letter.Context = ByteString.Empty;
         foreach (var channel in grains.Channels)
         {
             foreach (var pending in channel.Pending.ToArray())

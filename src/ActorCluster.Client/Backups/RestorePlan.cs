@@ -13,7 +13,13 @@ sealed class RestorePlan(
     AdminClient admin)
     : IAsyncDisposable
 {
-    readonly Restore _restore = new(point.Manifest, rootOf) { KeepsChanges = target.KeepsChanges, KeepsTurnIds = target.KeepsTurnIds };
+    readonly Restore _restore = new(point.Manifest, rootOf)
+    {
+        KeepsChanges = target.KeepsChanges,
+        KeepsTurnIds = target.KeepsTurnIds,
+        KeepsLetterContexts = target.KeepsLetterContexts,
+    };
+
     readonly HashSet<ulong> _tables = [];
     ArchivePin? _pin;
 

@@ -15,6 +15,9 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
     /// <summary>The capability level from which a restore can replace all data or hold deliveries, and a message keeps its turn's ID.</summary>
     const uint ExactLevel = 8;
 
+    /// <summary>The capability level from which the retry of a dead letter has the request context of its message.</summary>
+    const uint ContextLevel = 10;
+
     /// <summary>Increment this whenever a backup is divided into other steps, so that such a tool does not resume an older tool's restore.</summary>
     const ulong StepsVersion = 2;
 
@@ -33,6 +36,8 @@ sealed record RestoreTarget(Protocol.Admin.Members Members, RestoreState? State,
     public bool KeepsChanges => FirstStep is not null;
 
     public bool KeepsTurnIds => Members.Capability >= ExactLevel;
+
+    public bool KeepsLetterContexts => Members.Capability >= ContextLevel;
 
     /// <summary>Gets whether the restore continues an interrupted one of the same backup.</summary>
     public bool Resumes => State is { IsFinished: false } && State.Latest.Run == FirstStep?.Run;

@@ -144,6 +144,9 @@ public static class Capabilities
     /// <summary>The level from which a reminder records that it has replaced one whose tick may have been interrupted.</summary>
     public const uint InterruptedTicks = 10;
 
+    /// <summary>The level from which a dead letter keeps the request context of its message.</summary>
+    public const uint LetterContexts = 10;
+
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
         Math.Max(before, members.Where(m => m.State != MemberState.Removed).Select(m => m.Node.Capability).DefaultIfEmpty().Min());

@@ -8,7 +8,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Grains.Features.DeadLetters;
 
-/// <summary>Prepares dead letters for operators.</summary>
+/// <summary>Prepares dead letters for operators. They get no request context, which can have a caller's credentials.</summary>
 static class DeadLetterViews
 {
     /// <summary>Returns a page of letters without their arguments and exceptions.</summary>
@@ -32,7 +32,7 @@ static class DeadLetterViews
                 break;
             }
 
-            (letter.MessageBytes, letter.Message) = ((uint)letter.Message.Length, ByteString.Empty);
+            (letter.MessageBytes, letter.Message, letter.Context) = ((uint)letter.Message.Length, ByteString.Empty, ByteString.Empty);
             if (letter.Failure is { } failure) failure.Exception = null;
             page.Letters.Add(letter);
             bytes += letter.CalculateSize();
@@ -42,8 +42,12 @@ static class DeadLetterViews
     }
 
     /// <summary>Returns a letter with its arguments as JSON, if they are JSON or a protobuf message that this node knows.</summary>
-    public static DeadLetter DetailsOf(DeadLetter letter, GrainKinds kinds) =>
-        new(letter) { MessageBytes = (uint)letter.Message.Length, MessageJson = JsonOf(letter.MessageType, letter.Message, kinds) };
+    public static DeadLetter DetailsOf(DeadLetter letter, GrainKinds kinds) => new(letter)
+    {
+        MessageBytes = (uint)letter.Message.Length,
+        MessageJson = JsonOf(letter.MessageType, letter.Message, kinds),
+        Context = ByteString.Empty,
+    };
 
     /// <summary>Returns a message's arguments as JSON, or an empty string if this node cannot read them.</summary>
     public static string JsonOf(string type, ByteString bytes, GrainKinds kinds)

@@ -358,6 +358,8 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     {
         var (pending, retry) = (line.First, line.Retry!);
         var dead = new FailedMessage { Sequence = pending.Sequence, Attempts = retry.Attempts, Failure = retry.Last };
+        dead.KeepsContext = DeadLetters.KeepsContext && !pending.Message.Context.IsEmpty;
+
         // A sender that compensates for a failed message must not do so again after an operator's retry.
         var isNotified = !pending.Message.WasRetried && pending.Message.MessageType != Undelivered.Descriptor.FullName;
         if (isNotified && handlesUndelivered(pending.Sender.Kind)) dead.Notice = NoticeOf(pending, retry.Last.Message);

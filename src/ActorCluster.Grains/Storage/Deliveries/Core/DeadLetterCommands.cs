@@ -32,6 +32,7 @@ static class DeadLetterCommands
             TraceParent = letter.TraceParent,
             WasRetried = true,
             IdempotencyKey = letter.IdempotencyKey,
+            Context = letter.Context,
         }, floor);
         return true;
     }

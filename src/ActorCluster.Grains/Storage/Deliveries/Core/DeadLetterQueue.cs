@@ -45,6 +45,7 @@ sealed class DeadLetterQueue
         TraceParent = pending.Message.TraceParent,
         WasRetried = pending.Message.WasRetried,
         IdempotencyKey = pending.Message.IdempotencyKey,
+        Context = pending.Message.Context,
     };
 
     public static DeadLetter LetterOf(GrainRef grain, ReminderState reminder, DeliveryAttempts tried, Failure last) => new(LetterOf(tried, last))

@@ -17,6 +17,9 @@ readonly record struct DeadLetterCapacity(bool IsSupported, long FreeBytes)
 
     /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.FirstAttempt"/>.</summary>
     public bool KeepsFirstAttempt { get; init; }
+
+    /// <summary>Gets whether the capability level allows <see cref="DeadLetter.Context"/>.</summary>
+    public bool KeepsContext { get; init; }
 }
 
 /// <summary>Tracks the failed attempts of one message or reminder tick, and decides when it becomes a dead letter.</summary>

@@ -42,6 +42,7 @@ static class OutboxProgress
                 }
 
                 var letter = DeadLetterQueue.LetterOf(message, dead.Attempts, dead.Failure);
+                if (!dead.KeepsContext) letter.Context = Google.Protobuf.ByteString.Empty; // An older replica would not store it.
                 if (queue.TryAdd(letter, progress.MaxDeadLetterBytes, context.TimeMs))
                 {
                     letters.Add((letter, dead.Notice is not null));
