@@ -17,7 +17,10 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
     const int CleanupPause = 2;
 
     /// <summary>The groups with a split step in progress.</summary>
-    readonly HashSet<GroupId> _busy = [];
+    readonly HashSet<GroupId> _splitting = [];
+
+    /// <summary>The groups whose cleanup is in progress. It can take a minute, so a split step, for which requests wait, must not follow it.</summary>
+    readonly HashSet<GroupId> _tidying = [];
 
     /// <summary>Returns whether a replica can be opened now.</summary>
     /// <param name="partition">The partition.</param>
@@ -42,14 +45,14 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
         if (state.Map is not { } map) return;
         foreach (var group in led)
         {
-            if (map.ByGroup(group) is not { } partition || state.Replica(group) is not { } replica || _busy.Contains(group)) continue;
+            if (map.ByGroup(group) is not { } partition || state.Replica(group) is not { } replica || _splitting.Contains(group)) continue;
             if (NextStep(map, partition, replica) is not null)
             {
                 Func<Task> propose = () => ProposeAsync(map, partition, replica);
 
                 // The map already sends the requests for the upper half to the new group, which cannot start before the split.
                 var isSplit = SplitSteps.IsDue(partition, replica.Place);
-                Run(context, group, isSplit ? state.Handovers.RunAsync(partition.Id, time, propose, isUrgent: true) : propose());
+                Run(context, _splitting, group, isSplit ? state.Handovers.RunAsync(partition.Id, time, propose, isUrgent: true) : propose());
             }
 
             // The parent's leader has the state first, so it starts the new group's election instead of waiting for a timeout.
@@ -64,10 +67,11 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
     {
         foreach (var replica in state.Replicas)
         {
-            if (replica is not { HasLeftovers: true, Carried: null, HasEnded: false } || _busy.Contains(replica.Partition.Group)) continue;
+            var group = replica.Partition.Group;
+            if (replica is not { HasLeftovers: true, Carried: null, HasEnded: false } || _tidying.Contains(group)) continue;
 
             // Calls wait for the first election and the first commit of a new group, which batches would delay.
-            if (state.Map?.ByGroup(replica.Partition.Group)?.CarriedBy is null) Run(context, replica.Partition.Group, TidyAsync(replica));
+            if (state.Map?.ByGroup(group)?.CarriedBy is null) Run(context, _tidying, group, TidyAsync(replica));
         }
     }
 
@@ -90,16 +94,18 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
 
     (bool HasMore, TimeSpan Duration) TidyBatch(PartitionStateMachine machine)
     {
+        // Another split has begun meanwhile. The cleanup starts again after it.
+        if (machine.Carried is not null) return (false, TimeSpan.Zero);
         var began = time.GetTimestamp();
         return (machine.Tidy(CleanupBatchSize), time.GetElapsedTime(began));
     }
 
-    void Run(IContext context, GroupId group, Task work)
+    static void Run(IContext context, HashSet<GroupId> busy, GroupId group, Task work)
     {
-        _busy.Add(group);
+        busy.Add(group);
         context.ReenterAfter(work, async ended =>
         {
-            _busy.Remove(group);
+            busy.Remove(group);
             await ended;
         });
     }
