@@ -56,6 +56,22 @@ public sealed class GrowthOnDiskTests
     }
 
     [Fact]
+    public async Task The_rows_in_memory_are_written_before_requests_wait_for_a_split()
+    {
+        await using var cluster = await StartAsync(2, options => options.RequestTimeout = WaitTimeout);
+        await FillAsync(cluster);
+        for (var n = 0; n < Rows; n++) await PutAsync(cluster.Nodes[0], n, BytesOf(n).ToByteArray());
+        await UntilAsync(() => cluster.Nodes.Select(node => Partitions(node).Single().Status.AppliedIndex).Distinct().Count() == 1);
+        int? partitionsAtFirstSnapshot = null;
+        _files.AtStep = () => partitionsAtFirstSnapshot ??= cluster.Nodes[0].Membership.Current.Partitions!.Partitions.Count;
+
+        await SplitAsync(cluster, partition: 0);
+
+        Assert.Equal(1, partitionsAtFirstSnapshot);
+        await AssertRowsAsync(cluster.Nodes[1], Rows);
+    }
+
+    [Fact]
     public async Task A_split_releases_the_databases_of_the_parent_without_a_restart()
     {
         await using var cluster = await StartAsync(1);
