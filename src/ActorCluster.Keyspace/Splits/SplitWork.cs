@@ -19,7 +19,7 @@ sealed class SplitWork(KeyspaceState state, ReplicaStore replicas, KeyspaceOptio
     /// <summary>The groups with a split step in progress.</summary>
     readonly HashSet<GroupId> _splitting = [];
 
-    /// <summary>The groups whose cleanup is in progress. It can take a minute, so a split step, for which requests wait, must not follow it.</summary>
+    /// <summary>The groups whose cleanup is in progress. It can take a minute, so it must not delay a split, for which requests wait.</summary>
     readonly HashSet<GroupId> _tidying = [];
 
     /// <summary>Returns whether a replica can be opened now.</summary>

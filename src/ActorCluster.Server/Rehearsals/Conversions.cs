@@ -69,7 +69,7 @@ sealed class Conversions
         }
     }
 
-    /// <summary>Code may change a value on purpose, as a new formula does, so only its author can tell whether that is a loss.</summary>
+    /// <summary>Code may change a value on purpose, as a new formula does, so only its author knows whether that is a loss.</summary>
     void Add(Place place, string loss) => _found.Add(place.HasCode
         ? (RehearsalOutcome.Unchecked, $"The code gives {place.Member} another value than the stored one")
         : (RehearsalOutcome.LosesValue, $"{place.Member} {loss}"));
