@@ -5,7 +5,6 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
-using ActorCluster.Raft.Actors;
 
 namespace ActorCluster;
 
