@@ -26,7 +26,7 @@ sealed class SplitFlush(KeyspaceState state, NodeLinks links, Action<GroupId> as
 
     public void Serve() => links.Handlers.Answer(LinkMessage.ContentOneofCase.FlushGroup, async (_, request) =>
     {
-        await FlushAsync(new GroupId(request.FlushGroup)).ConfigureAwait(false);
+        await FlushAsync(new GroupId(request.FlushGroup.Group)).ConfigureAwait(false);
         return new LinkMessage { FlushGroup = request.FlushGroup };
     });
 
@@ -34,8 +34,9 @@ sealed class SplitFlush(KeyspaceState state, NodeLinks links, Action<GroupId> as
     {
         var members = state.Members;
         if (members.Capability < Capabilities.SharedFiles || state.Map?.ById(split.Partition) is not { } partition) return;
+        var flush = new FlushGroup { Group = partition.Group.Value };
         var requests = partition.Replicas.Select(members.Find).Where(member => member is not null)
-            .Select(member => links.AskAsync(member!.Address, new LinkMessage { FlushGroup = partition.Group.Value }, longestWait, ct).AsTask());
+            .Select(member => links.AskAsync(member!.Address, new LinkMessage { FlushGroup = flush }, longestWait, ct).AsTask());
 
         // The new group needs only a majority to start, so a replica that is down delays nothing.
         await Task.WhenEach(requests).Take((partition.Replicas.Count / 2) + 1).CountAsync(CancellationToken.None).ConfigureAwait(false);

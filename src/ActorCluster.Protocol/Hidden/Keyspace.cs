@@ -12,6 +12,7 @@ namespace ActorCluster.Protocol.Keyspace;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class Erasure;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ExecutedOrder;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ExpireSessions;
+[EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class FlushGroup;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GetRoutes;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ImportState;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class KvItem;
