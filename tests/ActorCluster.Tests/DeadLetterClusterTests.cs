@@ -274,7 +274,8 @@ public sealed class DeadLetterClusterTests : IAsyncLifetime
                 mail();
 
                 // A message needs its sender's context, also after an operator's retry. A reminder has none.
-                State.Value += text.Value == "follow-up" || RequestContext.Get("tenant") == "acme" ? 1 : 100;
+                var isMail = text.Value.StartsWith("mail of", StringComparison.Ordinal);
+                State.Value += isMail && RequestContext.Get("tenant") != "acme" ? 100 : 1;
             });
             OnRead<CounterGet>(_ => State);
         }
