@@ -6,7 +6,6 @@ using ActorCluster.Membership;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Calls;
 using ActorCluster.Tables.Expressions;
-using ActorCluster.Tables.Tests;
 using ActorCluster.Tables.Values;
 using Microsoft.Extensions.Logging.Abstractions;
 

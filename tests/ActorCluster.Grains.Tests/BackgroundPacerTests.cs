@@ -1,5 +1,4 @@
 using ActorCluster.Grains.Features.Deliveries;
-using ActorCluster.Raft.Tests.Snapshots;
 
 namespace ActorCluster.Grains.Tests;
 

@@ -1,5 +1,5 @@
 using System.Net.Http.Json;
-using ActorCluster.Packages.Tests;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Hosting.Tests;
 

@@ -10,7 +10,7 @@ public partial class CommandLineTests
     [Fact]
     public void Every_documented_actorctl_command_exists()
     {
-        var commands = (from document in Repository.Documents
+        var commands = (from document in SourceTree.Documents
                         from text in Typed(document)
                         from Match line in Command().Matches(text)
                         select (document, Arguments: Plain(line.Groups["arguments"].Value))).ToList();
@@ -26,7 +26,7 @@ public partial class CommandLineTests
     {
         var known = new NodeCommand().Root.Options.Select(option => option.Name).ToHashSet(StringComparer.Ordinal);
         Assert.Empty(
-            from document in Repository.Documents
+            from document in SourceTree.Documents
             from text in Typed(document)
             from Match line in Node().Matches(text.Replace("\\\n", "", StringComparison.Ordinal))
             from Match option in Option().Matches(line.Value)
@@ -36,7 +36,7 @@ public partial class CommandLineTests
 
     /// <summary>Returns the shell commands in the manual.</summary>
     static IEnumerable<string> Typed(string document) =>
-        Fence().Matches(Repository.Read(document)).Where(fence => fence.Groups["language"].Value is "sh" or "").Select(
+        Fence().Matches(SourceTree.Read(document)).Where(fence => fence.Groups["language"].Value is "sh" or "").Select(
             fence => fence.Groups["text"].Value);
 
     /// <summary>Removes the parts of a command line that the shell interprets.</summary>

@@ -8,8 +8,8 @@ public partial class LinkTests
     [Fact]
     public void Every_link_has_a_target()
     {
-        Assert.Contains("README.md", Repository.Documents);
-        Assert.Empty(Repository.Documents.SelectMany(Broken));
+        Assert.Contains("README.md", SourceTree.Documents);
+        Assert.Empty(SourceTree.Documents.SelectMany(Broken));
     }
 
     /// <summary>Every page that the code, its messages or the deployment files cite must exist.</summary>
@@ -19,24 +19,24 @@ public partial class LinkTests
         string[] folders = ["src", "tests", "examples", "deploy", "protos"];
         string[] sources = [".cs", ".csproj", ".proto", ".json", ".yaml", ".service", ".py", ".mjs", ".go"];
         var named = from folder in folders
-                    from file in Repository.Files(Path.Combine(Repository.Root, folder), "*")
+                    from file in SourceTree.Files(Path.Combine(SourceTree.Root, folder), "*")
                     where sources.Contains(Path.GetExtension(file))
                     from Match page in Page().Matches(File.ReadAllText(file))
-                    where !File.Exists(Path.Combine(Repository.Root, page.Value))
-                    select $"{Path.GetRelativePath(Repository.Root, file)}: {page.Value}";
+                    where !File.Exists(Path.Combine(SourceTree.Root, page.Value))
+                    select $"{Path.GetRelativePath(SourceTree.Root, file)}: {page.Value}";
         Assert.Empty(named);
     }
 
     static IEnumerable<string> Broken(string document)
     {
         var folder = Path.GetDirectoryName(document)!;
-        foreach (Match link in Link().Matches(WithoutCode(Repository.Read(document))))
+        foreach (Match link in Link().Matches(WithoutCode(SourceTree.Read(document))))
         {
             var (path, heading) = (link.Groups["path"].Value, link.Groups["heading"].Value);
             var target = path.Length == 0
                 ? document
-                : Path.GetRelativePath(Repository.Root, Path.GetFullPath(Path.Combine(Repository.Root, folder, path)));
-            var full = Path.Combine(Repository.Root, target);
+                : Path.GetRelativePath(SourceTree.Root, Path.GetFullPath(Path.Combine(SourceTree.Root, folder, path)));
+            var full = Path.Combine(SourceTree.Root, target);
             if (!File.Exists(full) && !Directory.Exists(full)) yield return $"{document}: there is no {path}";
             else if (heading.Length > 0 && !Headings(target).Contains(heading)) yield return $"{document}: {target} has no heading #{heading}";
         }
@@ -45,7 +45,7 @@ public partial class LinkTests
     /// <summary>Computes heading anchors as GitHub does.</summary>
     static HashSet<string> Headings(string document) =>
         [
-            .. Heading().Matches(WithoutCode(Repository.Read(document))).Select(
+            .. Heading().Matches(WithoutCode(SourceTree.Read(document))).Select(
                 heading => Left().Replace(heading.Groups["text"].Value.ToLowerInvariant(), "").Replace(' ', '-')),
         ];
 

@@ -38,10 +38,10 @@ public class ReferenceTests
 
     static async Task CompareAsync(string path, string text)
     {
-        if (Environment.GetEnvironmentVariable("REWRITE") == "1") await File.WriteAllTextAsync(Path.Combine(Repository.Root, path), text);
+        if (Environment.GetEnvironmentVariable("REWRITE") == "1") await File.WriteAllTextAsync(Path.Combine(SourceTree.Root, path), text);
         else
             Assert.True(
-                Repository.Read(path) == text,
+                SourceTree.Read(path) == text,
                 $"{path} is out of date. REWRITE=1 dotnet test tests/ActorCluster.Manual.Tests regenerates it.");
     }
 }

@@ -32,14 +32,14 @@ public partial class SnippetTests
 
     /// <summary>Gets the guides that have a context. Message.cs is a part of every context.</summary>
     public static TheoryData<string> Pages => new(
-        Directory.GetFiles(Path.Combine(Repository.Root, "tests/ActorCluster.Manual.Tests/Snippets"))
+        Directory.GetFiles(Path.Combine(SourceTree.Root, "tests/ActorCluster.Manual.Tests/Snippets"))
             .Select(file => Path.GetFileNameWithoutExtension(file)).Where(page => page != "Message"));
 
     [Theory]
     [MemberData(nameof(Pages))]
     public async Task Every_snippet_compiles(string page)
     {
-        var snippets = Snippet().Matches(Repository.Read($"docs/guides/{page}.md")).Select(snippet => snippet.Groups["text"].Value).ToList();
+        var snippets = Snippet().Matches(SourceTree.Read($"docs/guides/{page}.md")).Select(snippet => snippet.Groups["text"].Value).ToList();
         var left = snippets.ToList();
         var directives = snippets.SelectMany(snippet => UsingDirective().Matches(snippet)).Select(match => match.Value);
         var source = string.Concat(directives.Distinct(StringComparer.Ordinal)) + Place().Replace(Around(page), place =>
@@ -62,7 +62,7 @@ public partial class SnippetTests
             problem.Severity == DiagnosticSeverity.Error || !problem.Id.StartsWith("CS", StringComparison.Ordinal));
     }
 
-    static string Around(string name) => Repository.Read($"tests/ActorCluster.Manual.Tests/Snippets/{name}.cs");
+    static string Around(string name) => SourceTree.Read($"tests/ActorCluster.Manual.Tests/Snippets/{name}.cs");
 
     [GeneratedRegex(@"^```csharp\n(?<text>.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Snippet();

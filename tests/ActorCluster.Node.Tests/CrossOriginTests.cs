@@ -1,4 +1,5 @@
 using ActorCluster.Protocol.V1;
+using ActorCluster.Testing.Http;
 using Grpc.Core;
 using Service = ActorCluster.Protocol.V1;
 

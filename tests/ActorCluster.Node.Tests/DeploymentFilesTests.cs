@@ -6,13 +6,11 @@ namespace ActorCluster.Node.Tests;
 /// <summary>Verifies that the files in deploy/ and examples/Shop refer only to settings and metrics that exist.</summary>
 public partial class DeploymentFilesTests
 {
-    internal static readonly string Root = FindRoot();
-
     [Fact]
     public void Every_variable_is_a_setting()
     {
         var files = new[] { "deploy", "examples/Shop" }.SelectMany(folder =>
-            Directory.GetFiles(Path.Combine(Root, folder), "*", SearchOption.AllDirectories))
+            Directory.GetFiles(Path.Combine(SourceTree.Root, folder), "*", SearchOption.AllDirectories))
             .Where(file => Path.GetFileName(file) is "Dockerfile" || Path.GetExtension(file) is ".yaml" or ".tpl" or ".service");
         var variables = files.SelectMany(file => Variable().Matches(File.ReadAllText(file))).Select(match => match.Value).ToHashSet(
             StringComparer.Ordinal);
@@ -24,20 +22,13 @@ public partial class DeploymentFilesTests
     [Fact]
     public void The_Grafana_dashboard_uses_only_metrics_that_exist()
     {
-        var instruments = Directory.GetFiles(Path.Combine(Root, "src"), "*.cs", SearchOption.AllDirectories)
+        var instruments = Directory.GetFiles(Path.Combine(SourceTree.Root, "src"), "*.cs", SearchOption.AllDirectories)
             .SelectMany(file => Instrument().Matches(File.ReadAllText(file))).ToList();
         var served = instruments.SelectMany(Series).ToHashSet(StringComparer.Ordinal);
-        using var board = JsonDocument.Parse(File.ReadAllText(Path.Combine(Root, "deploy", "grafana", "actorcluster.json")));
+        using var board = JsonDocument.Parse(File.ReadAllText(Path.Combine(SourceTree.Root, "deploy", "grafana", "actorcluster.json")));
         var shown = Metric().Matches(board.RootElement.GetRawText()).Select(match => match.Value).ToHashSet(StringComparer.Ordinal);
         Assert.NotEmpty(shown);
         Assert.Empty(shown.Except(served));
-    }
-
-    static string FindRoot()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "ActorCluster.sln"))) directory = directory.Parent;
-        return directory?.FullName ?? throw new DirectoryNotFoundException("the tests do not run inside the repository");
     }
 
     static bool IsTime(Match instrument) => instrument.Value.Contains("\"s\"", StringComparison.Ordinal);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.V1;
+using ActorCluster.Testing.Http;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Health.V1;

@@ -4,7 +4,6 @@ using ActorCluster.Hosting;
 using ActorCluster.Node.Startup;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft.Storage;
-using ActorCluster.Raft.Tests.Snapshots;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;

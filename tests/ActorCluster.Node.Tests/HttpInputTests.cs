@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Protocol.V1;
+using ActorCluster.Testing.Http;
 using Grpc.Core;
 using Service = ActorCluster.Protocol.V1;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorCluster.Access;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol.Access;
+using ActorCluster.Testing.Http;
 using ActorCluster.Web;
 using ActorCluster.Web.Access;
 using ActorCluster.Web.Admin;

@@ -104,7 +104,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application)
 
         var documented =
             Regex.Matches(
-                File.ReadAllText(Path.Combine(DeploymentFilesTests.Root, "docs", "reference", "http-api.md")),
+                File.ReadAllText(Path.Combine(SourceTree.Root, "docs", "reference", "http-api.md")),
                 "`(GET|PUT|POST|PATCH|DELETE) (/[^`? ]*)")
             .Select(m => (Method: m.Groups[1].Value, Path: m.Groups[2].Value.TrimEnd('/')));
         Assert.All(documented, route => Assert.Contains(route.Method, described.GetValueOrDefault(route.Path, [])));

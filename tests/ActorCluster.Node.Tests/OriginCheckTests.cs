@@ -1,5 +1,6 @@
 using ActorCluster.Access;
 using ActorCluster.Links.Http;
+using ActorCluster.Testing.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;

@@ -1,3 +1,5 @@
+using ActorCluster.Testing.Http;
+
 namespace ActorCluster.Node.Tests;
 
 /// <summary>Sends the headers that a reverse proxy sends. <c>.ci/proxy</c> runs these cases behind a real nginx.</summary>

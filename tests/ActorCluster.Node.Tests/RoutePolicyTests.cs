@@ -1,3 +1,4 @@
+using ActorCluster.Testing.Http;
 using Microsoft.AspNetCore.Builder;
 
 namespace ActorCluster.Node.Tests;

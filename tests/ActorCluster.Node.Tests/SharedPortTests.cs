@@ -1,4 +1,5 @@
 using System.Net;
+using ActorCluster.Testing.Http;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -9,7 +9,6 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Raft.Actors;
 using ActorCluster.Raft.Storage;
-using ActorCluster.Raft.Tests.Snapshots;
 using Google.Protobuf;
 
 namespace ActorCluster.Node.Tests;

@@ -1,5 +1,4 @@
-using ActorCluster.Manual.Tests;
-using ActorCluster.Manual.Tests.Reference;
+using ActorCluster.Testing.Pages;
 
 namespace ActorCluster.Orleans.Tests;
 
@@ -13,14 +12,14 @@ public sealed class GuideTests
     [Fact]
     public void The_guide_lists_the_differences()
     {
-        var page = Repository.Read(Page);
+        var page = SourceTree.Read(Page);
         Assert.Contains(Marker, page, StringComparison.Ordinal);
         var start = page.IndexOf(Marker, StringComparison.Ordinal) + Marker.Length;
         var end = page.IndexOf("\n\n", start, StringComparison.Ordinal) + 1;
         var rows = Difference.All.Select(row => new[] { row.Title, row.InOrleans, row.InActorCluster, row.Explanation });
         var text = page[..start] + Markdown.Table(["Scenario", "Orleans", "ActorCluster", "Explanation"], rows) + page[end..];
 
-        if (Environment.GetEnvironmentVariable("REWRITE") == "1") File.WriteAllText(Path.Combine(Repository.Root, Page), text);
+        if (Environment.GetEnvironmentVariable("REWRITE") == "1") File.WriteAllText(Path.Combine(SourceTree.Root, Page), text);
         else Assert.True(page == text, $"{Page} is out of date. {Command} regenerates it.");
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Packages.Tests;
 

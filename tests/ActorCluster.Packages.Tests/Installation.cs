@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Packages.Tests;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Compression;
 using System.Net.Http.Json;
 using System.Text.Json;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Packages.Tests;
 

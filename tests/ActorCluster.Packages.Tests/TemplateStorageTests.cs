@@ -1,3 +1,5 @@
+using ActorCluster.Testing.Commands;
+
 namespace ActorCluster.Packages.Tests;
 
 /// <summary>Runs the template's application on one data directory, with and without RocksDB's native library.</summary>

@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
 using System.Xml.Linq;
-using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Packages.Tests;
 

@@ -1,3 +1,5 @@
+using ActorCluster.Testing.Commands;
+
 namespace ActorCluster.Packages.Tests;
 
 [Collection(InstallationCollection.Name)]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Processes.Tests;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using ActorCluster.Testing.Transactions;
 using Xunit.Abstractions;
 

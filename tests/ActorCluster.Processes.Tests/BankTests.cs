@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests;

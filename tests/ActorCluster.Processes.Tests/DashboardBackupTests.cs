@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Backup;
-using ActorCluster.Tables.Tests;
 
 namespace ActorCluster.Processes.Tests;
 

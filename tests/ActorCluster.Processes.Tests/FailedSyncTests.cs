@@ -1,5 +1,5 @@
 using ActorCluster.Processes.Tests.Fixture;
-using ActorCluster.Raft.Tests.Storage;
+using ActorCluster.Testing.Disks;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests;

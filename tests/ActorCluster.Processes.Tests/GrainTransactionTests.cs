@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Backups;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol.Admin;
+using ActorCluster.Testing.Commands;
 using ActorCluster.Testing.Transactions;
 using Xunit.Abstractions;
 

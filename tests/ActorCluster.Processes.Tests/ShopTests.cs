@@ -4,6 +4,7 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Protocol;
 using ActorCluster.Simulation.Grains;
+using ActorCluster.Testing.Commands;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -1,4 +1,4 @@
-using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Processes.Tests;
 

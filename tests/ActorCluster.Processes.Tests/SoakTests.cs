@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using ActorCluster.Testing.Soak;
 using Xunit.Abstractions;
 

@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Testing.Alarms;
+using ActorCluster.Testing.Commands;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests;

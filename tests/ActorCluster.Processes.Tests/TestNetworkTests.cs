@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Processes.Tests;
 

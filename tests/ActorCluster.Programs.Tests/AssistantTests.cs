@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 
 namespace Programs;
 

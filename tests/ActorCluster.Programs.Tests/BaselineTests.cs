@@ -1,5 +1,3 @@
-using ActorCluster.Processes.Tests.Fixture;
-
 namespace Programs;
 
 /// <summary>Compares references.tsv with what the programs allocate on release 0.4.0.</summary>

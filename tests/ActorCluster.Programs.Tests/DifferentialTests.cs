@@ -1,5 +1,3 @@
-using ActorCluster.Processes.Tests.Fixture;
-
 namespace Programs;
 
 /// <summary>Runs all programs on the last releases and on this build, and compares their results.</summary>

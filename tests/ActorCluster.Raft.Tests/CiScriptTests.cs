@@ -92,7 +92,7 @@ public sealed class CiScriptTests : IDisposable
         Assert.Equal(exitCode, run.ExitCode);
     }
 
-    static string Read(string path) => File.ReadAllText(Path.Combine(FaultTableTests.Root, path));
+    static string Read(string path) => File.ReadAllText(Path.Combine(SourceTree.Root, path));
 
     /// <param name="dotnetTest">The shell commands that replace <c>dotnet test</c>. All other <c>dotnet</c> commands succeed.</param>
     /// <param name="command">The name of the script, and its arguments.</param>

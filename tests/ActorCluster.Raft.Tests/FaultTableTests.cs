@@ -5,8 +5,6 @@ namespace ActorCluster.Raft.Tests;
 /// <summary>Validates tests/FAULTS.md, which names the tests that cover each failure scenario.</summary>
 public sealed partial class FaultTableTests
 {
-    internal static readonly string Root = FindRoot();
-
     [Fact]
     public void Every_row_is_unique_states_its_scenario_and_names_a_test()
     {
@@ -32,7 +30,7 @@ public sealed partial class FaultTableTests
     {
         List<(string Section, string Id, string Scenario, string Expected, string Tests)> rows = [];
         var section = "";
-        foreach (var line in File.ReadLines(Path.Combine(Root, "tests", "FAULTS.md")))
+        foreach (var line in File.ReadLines(Path.Combine(SourceTree.Root, "tests", "FAULTS.md")))
         {
             if (line.StartsWith("## ", StringComparison.Ordinal)) section = line[3..];
             if (!line.StartsWith("| ", StringComparison.Ordinal) || line.StartsWith("| ID |", StringComparison.Ordinal)) continue;
@@ -56,7 +54,7 @@ public sealed partial class FaultTableTests
     {
         var tests = new HashSet<string>(StringComparer.Ordinal);
         var ignored = new[] { "bin", "obj" }.Select(f => $"{Path.DirectorySeparatorChar}{f}{Path.DirectorySeparatorChar}").ToArray();
-        foreach (var file in Directory.EnumerateFiles(Path.Combine(Root, "tests"), "*", SearchOption.AllDirectories))
+        foreach (var file in Directory.EnumerateFiles(Path.Combine(SourceTree.Root, "tests"), "*", SearchOption.AllDirectories))
         {
             if (ignored.Any(f => file.Contains(f, StringComparison.Ordinal))) continue;
             if (file.EndsWith(".txt", StringComparison.Ordinal)) tests.Add(Path.GetFileName(file));
@@ -78,14 +76,4 @@ public sealed partial class FaultTableTests
     [GeneratedRegex(@"\[InlineData\(InjectedFault\.(?<name>\w+)|\bpublic (?:static |async )*(?:void|Task) (?<name>\w+)\(|\bclass (?<name>\w+Tests)\b"
         + @"|InjectedFault\.(?<name>\w+)")]
     private static partial Regex Declared();
-
-    static string FindRoot()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "ActorCluster.sln"))) return folder.FullName;
-        }
-
-        throw new DirectoryNotFoundException($"ActorCluster.sln is not above {AppContext.BaseDirectory}");
-    }
 }

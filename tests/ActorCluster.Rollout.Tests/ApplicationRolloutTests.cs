@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Rollout.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using Application;
 using Xunit.Abstractions;
 

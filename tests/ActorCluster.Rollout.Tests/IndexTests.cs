@@ -3,6 +3,7 @@ using ActorCluster.Client.Backups;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Rollout.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using IndexedApplication;
 using Xunit.Abstractions;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Rollout.Tests.Fixture;
 using ActorCluster.Testing.Checkouts;
+using ActorCluster.Testing.Commands;
 using Application;
 using Xunit.Abstractions;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Rollout.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Rollout.Tests;

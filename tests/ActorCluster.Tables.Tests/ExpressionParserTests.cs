@@ -3,7 +3,6 @@ using ActorCluster.Tables.Expressions;
 using ActorCluster.Tables.Expressions.Parsing;
 using ActorCluster.Tables.Keys;
 using ActorCluster.Tables.Values;
-using ActorCluster.Tests;
 using Google.Protobuf;
 
 namespace ActorCluster.Tables.Tests;

@@ -4,7 +4,6 @@ using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Expressions.Parsing;
 using ActorCluster.Tables.Values;
 using ActorCluster.TableStore;
-using ActorCluster.Tests;
 using Google.Protobuf;
 
 namespace ActorCluster.Tables.Tests;

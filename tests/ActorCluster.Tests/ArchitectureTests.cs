@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -9,8 +8,6 @@ namespace ActorCluster.Tests;
 /// </summary>
 public partial class ArchitectureTests
 {
-    internal static readonly string Root = FindRoot();
-
     /// <summary>
     /// The direct references that each project may have, as in docs/internals/architecture.md. Transitive dependencies follow from these.
     /// </summary>
@@ -57,12 +54,12 @@ public partial class ArchitectureTests
     [Fact]
     public void Project_references_have_one_direction()
     {
-        var projects = Directory.GetDirectories(Path.Combine(Root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"));
+        var projects = Directory.GetDirectories(Path.Combine(SourceTree.Root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"));
         Assert.Empty(projects.Select(Path.GetFileNameWithoutExtension).Except(Arrows.Keys, StringComparer.Ordinal));
         var wrong = new List<string>();
         foreach (var (project, allowed) in Arrows)
         {
-            var file = XDocument.Load(Path.Combine(Root, "src", project, project + ".csproj"));
+            var file = XDocument.Load(Path.Combine(SourceTree.Root, "src", project, project + ".csproj"));
             // A reference that only orders the build is not a dependency.
             var references = file.Descendants("ProjectReference").Where(r => r.Attribute("ReferenceOutputAssembly")?.Value != "false").Select(
                 r => Path.GetFileNameWithoutExtension(r.Attribute("Include")!.Value));
@@ -94,7 +91,7 @@ public partial class ArchitectureTests
     [Fact]
     public void Workflows_use_only_the_public_API_and_the_serializer_and_the_engine_does_not_mention_them()
     {
-        var projects = Directory.GetDirectories(Path.Combine(Root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"));
+        var projects = Directory.GetDirectories(Path.Combine(SourceTree.Root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"));
         var opened = projects.Where(project => XDocument.Load(project).Descendants("InternalsVisibleTo")
             .Any(friend => friend.Attribute("Include")?.Value == "ActorCluster.Workflows"));
 
@@ -160,8 +157,8 @@ public partial class ArchitectureTests
     {
         List<SourceLine> lines =
         [
-            .. from path in Directory.EnumerateFiles(Path.Combine(Root, folder), "*.cs", SearchOption.AllDirectories)
-               let file = Path.GetRelativePath(Root, path).Replace('\\', '/')
+            .. from path in Directory.EnumerateFiles(Path.Combine(SourceTree.Root, folder), "*.cs", SearchOption.AllDirectories)
+               let file = Path.GetRelativePath(SourceTree.Root, path).Replace('\\', '/')
                where !file.Contains("/obj/", StringComparison.Ordinal) && !file.Contains("/bin/", StringComparison.Ordinal)
                from line in File.ReadLines(path).Index()
                select new SourceLine(file, line.Index + 1, line.Item),
@@ -182,14 +179,6 @@ public partial class ArchitectureTests
 
     [GeneratedRegex(@"\b(GrainHost\.Shared|GrainHosting)\b")]
     private static partial Regex Locator();
-
-    static string FindRoot([CallerFilePath] string here = "")
-    {
-        for (var dir = new DirectoryInfo(AppContext.BaseDirectory); dir is not null; dir = dir.Parent)
-            if (File.Exists(Path.Combine(dir.FullName, "ActorCluster.sln")))
-                return dir.FullName;
-        throw new InvalidOperationException($"ActorCluster.sln not found above {AppContext.BaseDirectory} (built from {here})");
-    }
 
     sealed record SourceLine(string File, int Number, string Text)
     {

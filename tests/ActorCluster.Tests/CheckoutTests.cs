@@ -6,7 +6,7 @@ public class CheckoutTests
     static readonly string[] Generated = [".git", "bin", "obj", "node_modules", "TestResults"];
 
     [Fact]
-    public void No_two_names_differ_only_in_case() => Assert.Empty(CollisionsIn(new DirectoryInfo(ArchitectureTests.Root)));
+    public void No_two_names_differ_only_in_case() => Assert.Empty(CollisionsIn(new DirectoryInfo(SourceTree.Root)));
 
     static IEnumerable<string> CollisionsIn(DirectoryInfo folder)
     {

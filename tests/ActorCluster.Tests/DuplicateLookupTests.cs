@@ -12,7 +12,7 @@ public sealed class DuplicateLookupTests
     {
         string[] projects = ["ActorCluster.Grains", "ActorCluster.Keyspace"];
         var users = projects
-            .Select(project => Path.Combine(ArchitectureTests.Root, "src", project))
+            .Select(project => Path.Combine(SourceTree.Root, "src", project))
             .SelectMany(folder => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories))
             .Where(path => Regex.IsMatch(File.ReadAllText(path), lookup, RegexOptions.None, WaitTimeout));
 

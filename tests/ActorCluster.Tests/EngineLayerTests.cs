@@ -59,7 +59,7 @@ public sealed class EngineLayerTests
 
     static List<SyntaxTree> Parse()
     {
-        var project = Path.Combine(ArchitectureTests.Root, "src", Assembly);
+        var project = Path.Combine(SourceTree.Root, "src", Assembly);
         return
         [
             .. from path in Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories)

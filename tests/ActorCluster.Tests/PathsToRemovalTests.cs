@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 
 namespace ActorCluster.Tests;
@@ -100,10 +99,10 @@ public partial class PathsToRemovalTests
                 "ActorCluster.Server", "ActorCluster.Node"];
         foreach (var project in projects)
         {
-            foreach (var path in Directory.EnumerateFiles(Path.Combine(Root, "src", project), "*.cs", SearchOption.AllDirectories).Order(
+            foreach (var path in Directory.EnumerateFiles(Path.Combine(SourceTree.Root, "src", project), "*.cs", SearchOption.AllDirectories).Order(
                 StringComparer.Ordinal))
             {
-                var file = Path.GetRelativePath(Path.Combine(Root, "src"), path).Replace('\\', '/');
+                var file = Path.GetRelativePath(Path.Combine(SourceTree.Root, "src"), path).Replace('\\', '/');
                 if (file.Contains("/obj/", StringComparison.Ordinal) || file.Contains("/bin/", StringComparison.Ordinal)) continue;
                 var number = 0;
                 foreach (var line in File.ReadLines(path))
@@ -127,13 +126,4 @@ public partial class PathsToRemovalTests
 
     [GeneratedRegex(@"^\s*(public|internal|private|static|async|void)\b.*\b(MarkDeparted|Block|Fail)\((string|Exception)")]
     private static partial Regex Declares();
-
-    static readonly string Root = FindRoot();
-
-    static string FindRoot([CallerFilePath] string here = "")
-    {
-        for (var dir = new DirectoryInfo(AppContext.BaseDirectory); dir is not null; dir = dir.Parent)
-            if (File.Exists(Path.Combine(dir.FullName, "ActorCluster.sln"))) return dir.FullName;
-        throw new InvalidOperationException($"ActorCluster.sln not found above {AppContext.BaseDirectory} (built from {here})");
-    }
 }

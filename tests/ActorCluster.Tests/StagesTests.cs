@@ -1,5 +1,4 @@
 using ActorCluster.Membership.Actors;
-using ActorCluster.Raft.Tests.Snapshots;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Tests;

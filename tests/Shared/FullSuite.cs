@@ -1,7 +1,7 @@
 namespace ActorCluster.Testing;
 
 /// <summary>The form of the test suite that <c>.ci/run</c> and <c>.ci/long</c> run, after they have installed its tools.</summary>
-static class FullSuite
+public static class FullSuite
 {
     public const string Variable = "FULL_SUITE";
 

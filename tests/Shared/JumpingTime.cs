@@ -1,7 +1,7 @@
 namespace ActorCluster.Testing;
 
 /// <summary>The system clock, which a test can advance. Timers that become due fire immediately.</summary>
-sealed class JumpingTime : TimeProvider
+public sealed class JumpingTime : TimeProvider
 {
     readonly Lock _gate = new();
     readonly HashSet<Timer> _timers = [];

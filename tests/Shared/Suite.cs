@@ -1,7 +1,7 @@
 namespace ActorCluster.Testing;
 
 /// <summary>The trait that takes a slow test, class or assembly out of the shorter runs, as in <c>[Trait(Suite.Name, Suite.Full)]</c>.</summary>
-static class Suite
+public static class Suite
 {
     public const string Name = nameof(Suite);
 

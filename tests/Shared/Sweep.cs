@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ActorCluster.Testing;
 
 /// <summary>Determines how many seeds a randomized test runs.</summary>
-static class Sweep
+public static class Sweep
 {
     /// <summary>Returns the number in <c>TEST_SEEDS</c>, which <c>.ci/long</c> sets, or else the test's own number.</summary>
     /// <param name="usual">The number in <c>.ci/run</c>.</param>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace ActorCluster.Testing;
 
 /// <summary>Forwards the connections that it accepts on loopback to one address, unless it is cut.</summary>
-sealed class TcpRelay : IDisposable
+public sealed class TcpRelay : IDisposable
 {
     readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     volatile CancellationTokenSource _cut = new();

@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 namespace ActorCluster.Testing;
 
 /// <summary>Bounds and performs the waits of tests. Every test project imports these members with a static using.</summary>
-static class Wait
+public static class Wait
 {
     /// <summary>The timeout of every wait. Only a failing test reaches it, even on a busy machine.</summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorCluster.Node.Tests;
+using ActorCluster.Testing.Http;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Cli.Tests.Workflows;

@@ -1,4 +1,3 @@
-using ActorCluster.Tests;
 using Xunit.Abstractions;
 
 namespace ActorCluster.DynamoDb.Tests.Fuzz;

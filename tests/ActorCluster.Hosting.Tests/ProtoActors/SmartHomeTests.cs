@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using ActorCluster.Client;
-using ActorCluster.Packages.Tests;
-using ActorCluster.Processes.Tests.Fixture;
+using ActorCluster.Testing.Commands;
 using Proto.Cluster;
 using Proto.Cluster.PubSub;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using ActorCluster.Cli;
+using ActorCluster.Testing.Pages;
 using Spectre.Console;
 
 namespace ActorCluster.Manual.Tests.Reference;

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ActorCluster.Protocol;
+using ActorCluster.Testing.Pages;
 using ActorCluster.Web;
 using ActorCluster.Web.Grpc;
 
@@ -17,7 +18,7 @@ static partial class ErrorsPage
 
     static IEnumerable<string[]> Codes()
     {
-        var declared = Declared().Matches(Repository.Read("protos/actorcluster/outcome.proto")).ToDictionary(
+        var declared = Declared().Matches(SourceTree.Read("protos/actorcluster/outcome.proto")).ToDictionary(
             code => code.Groups["name"].Value.Replace("_", "", StringComparison.Ordinal),
             StringComparer.OrdinalIgnoreCase);
         foreach (var code in Enum.GetValues<ErrorCode>().Where(code => code != ErrorCode.None))

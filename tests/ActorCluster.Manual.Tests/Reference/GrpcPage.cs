@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorCluster.Testing.Pages;
 
 namespace ActorCluster.Manual.Tests.Reference;
 
@@ -14,7 +15,7 @@ static partial class GrpcPage
         + Markdown.Table(["service", "methods"], Rows());
 
     static IEnumerable<string[]> Rows() =>
-        from Match service in Service().Matches(Repository.Read(Contract) + Repository.Read(StreamContract))
+        from Match service in Service().Matches(SourceTree.Read(Contract) + SourceTree.Read(StreamContract))
         let methods = Method().Matches(service.Groups["methods"].Value).Select(Name)
         select new[] { Markdown.Code(service.Groups["name"].Value), string.Join(", ", methods) };
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Testing.Pages;
 
 namespace ActorCluster.Manual.Tests.Reference;
 

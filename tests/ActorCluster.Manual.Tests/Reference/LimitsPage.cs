@@ -11,6 +11,7 @@ using ActorCluster.Tables;
 using ActorCluster.Tables.Keys;
 using ActorCluster.Tables.Values;
 using ActorCluster.TableStore;
+using ActorCluster.Testing.Pages;
 using ActorCluster.Web;
 
 namespace ActorCluster.Manual.Tests.Reference;

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorCluster.Testing.Pages;
 
 namespace ActorCluster.Manual.Tests.Reference;
 
@@ -12,7 +13,7 @@ static partial class MetricsPage
         + Markdown.Table(["instrument", "kind", "description and `labels`"], Instruments().OrderBy(row => row[0], StringComparer.Ordinal));
 
     static IEnumerable<string[]> Instruments() =>
-        from file in Repository.Files(Path.Combine(Repository.Root, "src"), "*.cs")
+        from file in SourceTree.Files(Path.Combine(SourceTree.Root, "src"), "*.cs")
         from Match made in Instrument().Matches(File.ReadAllText(file))
         let texts = made.Groups["text"].Captures.Select(text => text.Value).ToList()
         select new[] { Markdown.Code(texts[0]), made.Groups["kind"].Value.ToLowerInvariant() + (texts.Contains("s") ? ", seconds" : ""), texts[^1] };

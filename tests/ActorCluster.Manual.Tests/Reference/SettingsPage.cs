@@ -1,4 +1,5 @@
 using ActorCluster.Node.Startup;
+using ActorCluster.Testing.Pages;
 
 namespace ActorCluster.Manual.Tests.Reference;
 

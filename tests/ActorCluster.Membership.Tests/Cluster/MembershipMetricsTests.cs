@@ -63,16 +63,9 @@ public class MembershipMetricsTests
     [Fact]
     public async Task EveryEvent_IsDocumented()
     {
-        var documented = await File.ReadAllTextAsync(Path.Combine(Root(), "docs", "internals", "membership.md"));
+        var documented = await File.ReadAllTextAsync(Path.Combine(SourceTree.Root, "docs", "internals", "membership.md"));
         var events = typeof(MembershipEvent).Assembly.GetTypes().Where(t => t.IsSubclassOf(typeof(MembershipEvent))).Select(t => t.Name).ToArray();
         Assert.True(events.Length > 15);
         Assert.All(events, name => Assert.Contains($"`{name}`", documented, StringComparison.Ordinal));
-    }
-
-    static string Root()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(directory.FullName, "ActorCluster.sln"))) directory = directory.Parent!;
-        return directory.FullName;
     }
 }

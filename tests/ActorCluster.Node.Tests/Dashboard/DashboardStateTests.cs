@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Tests.Snapshots;
 using ActorCluster.Web.Dashboard;
 
 namespace ActorCluster.Node.Tests.Dashboard;

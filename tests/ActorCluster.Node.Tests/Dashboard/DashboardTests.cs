@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using ActorCluster.Raft.Tests.Snapshots;
 using ActorCluster.Web.Dashboard;
 using Microsoft.Extensions.Logging.Abstractions;
 

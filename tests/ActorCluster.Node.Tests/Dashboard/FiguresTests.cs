@@ -2,7 +2,6 @@ using ActorCluster.Admin;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Membership;
-using ActorCluster.Raft.Tests.Snapshots;
 using ActorCluster.Web.Dashboard;
 using ActorCluster.Web.Dashboard.Figures;
 

@@ -8,7 +8,7 @@ using ActorCluster.Keyspace.Statistics;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Figures;
 using ActorCluster.Protocol.Grains;
-using ActorCluster.Raft.Tests.Snapshots;
+using ActorCluster.Testing.Http;
 using ActorCluster.Web.Dashboard.Statistics;
 using Google.Protobuf;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorCluster.Protocol;
+using ActorCluster.Testing.Http;
 
 namespace ActorCluster.Node.Tests.Older;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Hosting;
 using ActorCluster.Protocol;
+using ActorCluster.Testing.Http;
 using static ActorCluster.Node.Tests.Older.OlderKeysTests;
 
 namespace ActorCluster.Node.Tests.Older;

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
-using ActorCluster.Raft.Tests.Snapshots;
 using ActorCluster.Web;
 using ActorCluster.Web.OpenId;
 using Microsoft.AspNetCore.WebUtilities;

@@ -2,7 +2,7 @@ using System.Text.Json;
 using ActorCluster.Access;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
-using ActorCluster.Raft.Tests.Snapshots;
+using ActorCluster.Testing.Http;
 using ActorCluster.Web;
 using ActorCluster.Web.OpenId;
 using Microsoft.AspNetCore.WebUtilities;

@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Testing.Checkouts;
+using ActorCluster.Testing.Commands;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests.Fixture;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 

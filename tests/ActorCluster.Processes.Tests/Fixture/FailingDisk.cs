@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using ActorCluster.Raft.Tests.Storage;
+using ActorCluster.Testing.Disks;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 

@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Raft;
 using ActorCluster.Simulation.Histories;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 

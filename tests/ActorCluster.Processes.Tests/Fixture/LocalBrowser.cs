@@ -1,3 +1,4 @@
+using ActorCluster.Testing.Commands;
 using Microsoft.Playwright;
 
 namespace ActorCluster.Processes.Tests.Fixture;

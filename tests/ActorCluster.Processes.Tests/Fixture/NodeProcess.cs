@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Processes.Tests.Fixture;
 

@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Protocol.Access;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Remoting.Tests.Tls;
+using ActorCluster.Testing.Commands;
 using Proto.Remote.GrpcNet;
 
 namespace ActorCluster.Processes.Tests.Fixture;

@@ -1,6 +1,7 @@
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Simulation.Disk;
+using ActorCluster.Testing.Disks;
 using static ActorCluster.Raft.Tests.Storage.StorageTestData;
 
 namespace ActorCluster.Raft.Tests.Storage;

@@ -1,4 +1,5 @@
 using ActorCluster.Raft.Storage;
+using ActorCluster.Testing.Disks;
 using static ActorCluster.Raft.Tests.Storage.StorageTestData;
 
 namespace ActorCluster.Raft.Tests.Storage;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorCluster.Raft.Storage;
-using ActorCluster.Raft.Tests.Snapshots;
 using ActorCluster.Simulation.Disk;
 using static ActorCluster.Raft.Tests.Storage.StorageTestData;
 

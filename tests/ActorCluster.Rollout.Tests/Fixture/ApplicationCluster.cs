@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Testing.Commands;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Rollout.Tests.Fixture;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Rollout.Tests.Fixture;
 

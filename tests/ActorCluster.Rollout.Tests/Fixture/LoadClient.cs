@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using ActorCluster.Testing.Commands;
 using Application;
 
 namespace ActorCluster.Rollout.Tests.Fixture;

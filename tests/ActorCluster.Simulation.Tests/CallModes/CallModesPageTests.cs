@@ -1,6 +1,5 @@
 using ActorCluster.Grains.Model;
-using ActorCluster.Manual.Tests;
-using ActorCluster.Manual.Tests.Reference;
+using ActorCluster.Testing.Pages;
 
 namespace ActorCluster.Simulation.Tests.CallModes;
 
@@ -57,8 +56,8 @@ public sealed class CallModesPageTests
     public void The_page_matches_the_rules()
     {
         var text = Write().ReplaceLineEndings("\n");
-        if (Environment.GetEnvironmentVariable("REWRITE") == "1") File.WriteAllText(Path.Combine(Repository.Root, Page), text);
-        else Assert.True(Repository.Read(Page) == text, $"{Page} is out of date. {Command} regenerates it.");
+        if (Environment.GetEnvironmentVariable("REWRITE") == "1") File.WriteAllText(Path.Combine(SourceTree.Root, Page), text);
+        else Assert.True(SourceTree.Read(Page) == text, $"{Page} is out of date. {Command} regenerates it.");
     }
 
     string Write() => $"""

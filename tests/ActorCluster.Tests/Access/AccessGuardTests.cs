@@ -2,7 +2,6 @@ using System.Net;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
-using ActorCluster.Raft.Tests.Snapshots;
 using Google.Protobuf;
 
 namespace ActorCluster.Tests.Access;

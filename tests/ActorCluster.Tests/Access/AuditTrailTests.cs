@@ -3,7 +3,6 @@ using ActorCluster.Access;
 using ActorCluster.Links.Access;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
-using ActorCluster.Raft.Tests.Snapshots;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 

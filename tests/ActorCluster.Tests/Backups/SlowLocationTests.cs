@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Client.Backups;
 using ActorCluster.Membership;
-using ActorCluster.Processes.Tests.Fixture;
 using ActorCluster.Testing.Backups;
 using Xunit.Abstractions;
 

@@ -10,7 +10,7 @@ public class ContractFileTests
 {
     const string Grain = "[Grain(\"g\")] class G : Grain<S>; ";
 
-    static readonly string Guide = File.ReadAllText(Path.Combine(ArchitectureTests.Root, "docs", "guides", "versioning.md"));
+    static readonly string Guide = File.ReadAllText(Path.Combine(SourceTree.Root, "docs", "guides", "versioning.md"));
     static readonly string Source = Block("csharp"), Recorded = Block("text");
 
     [Fact]
@@ -116,7 +116,7 @@ public class ContractFileTests
         Assert.Equal(ContractBuild.Record(source), Read(ContractFile.Name));
 
         static string Read(string name) =>
-            File.ReadAllText(Path.Combine(ArchitectureTests.Root, "src", "ActorCluster.Templates", "content", "ClusterApp.1", name));
+            File.ReadAllText(Path.Combine(SourceTree.Root, "src", "ActorCluster.Templates", "content", "ClusterApp.1", name));
     }
 
     [Theory]

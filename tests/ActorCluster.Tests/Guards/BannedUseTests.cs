@@ -84,13 +84,13 @@ public sealed class BannedUseTests
 
     static IEnumerable<string> Projects() =>
         from folder in (string[])["src", "examples"]
-        from project in Directory.GetDirectories(Path.Combine(ArchitectureTests.Root, folder))
+        from project in Directory.GetDirectories(Path.Combine(SourceTree.Root, folder))
         select project;
 
     static SyntaxTree[] SourcesOf(string project) =>
     [
         .. from path in Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories)
-           let file = Path.GetRelativePath(ArchitectureTests.Root, path).Replace('\\', '/')
+           let file = Path.GetRelativePath(SourceTree.Root, path).Replace('\\', '/')
            where !file.Contains("/obj/", StringComparison.Ordinal) && !file.Contains("/bin/", StringComparison.Ordinal)
            select CSharpSyntaxTree.ParseText(File.ReadAllText(path), path: file),
     ];

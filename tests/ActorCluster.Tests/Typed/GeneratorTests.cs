@@ -140,7 +140,7 @@ public class GeneratorTests
     [Fact]
     public void The_manual_s_application_compiles()
     {
-        var manual = File.ReadAllText(Path.Combine(ArchitectureTests.Root, "docs", "guides", "hosting.md"));
+        var manual = File.ReadAllText(Path.Combine(SourceTree.Root, "docs", "guides", "hosting.md"));
         var snippets = manual.Split("```csharp\n").Skip(1).Select(s => s[..s.IndexOf("```", StringComparison.Ordinal)]).ToList();
         string[] implicitUsings = ["System", "System.Collections.Generic", "System.Threading.Tasks",
             "Microsoft.AspNetCore.Builder", "Microsoft.Extensions.DependencyInjection"];
@@ -158,7 +158,7 @@ public class GeneratorTests
     [Fact]
     public void The_versioning_page_s_interface_compiles_and_keeps_the_old_names()
     {
-        var snippet = File.ReadAllText(Path.Combine(ArchitectureTests.Root, "docs", "guides", "versioning.md"))
+        var snippet = File.ReadAllText(Path.Combine(SourceTree.Root, "docs", "guides", "versioning.md"))
             .Split("```csharp\n").Single(text => text.Contains("interface IBasket", StringComparison.Ordinal)).Split("```")[0];
         var compilation = Compile(Descriptor(streams: false)).RemoveAllSyntaxTrees()
             .AddSyntaxTrees(CSharpSyntaxTree.ParseText("using System.Threading.Tasks;\n" + snippet));

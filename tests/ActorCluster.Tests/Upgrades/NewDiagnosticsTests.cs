@@ -12,7 +12,7 @@ public sealed class NewDiagnosticsTests
     [Fact]
     public void Every_new_diagnostic_is_a_warning_that_the_package_adds_to_WarningsNotAsErrors()
     {
-        var targets = Directory.GetDirectories(Path.Combine(ArchitectureTests.Root, "src"))
+        var targets = Directory.GetDirectories(Path.Combine(SourceTree.Root, "src"))
             .Select(project => Path.Combine(project, "build")).Where(Directory.Exists)
             .SelectMany(Directory.GetFiles).SelectMany(file => XDocument.Load(file).Descendants()).ToList();
         var ofBuild = targets.Where(task => task.Name == "Warning" || task.Name == "Error")

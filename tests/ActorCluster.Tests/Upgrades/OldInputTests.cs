@@ -1,6 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Grains;
-using ActorCluster.Node.Tests;
+using ActorCluster.Testing.Http;
 using ActorCluster.Tests.Hosting;
 using ActorCluster.Workflows;
 using Microsoft.Extensions.Configuration;

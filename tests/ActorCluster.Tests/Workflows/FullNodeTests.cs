@@ -1,5 +1,5 @@
-using ActorCluster.Node.Tests;
 using ActorCluster.Protocol.Access;
+using ActorCluster.Testing.Http;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Tests.Workflows;

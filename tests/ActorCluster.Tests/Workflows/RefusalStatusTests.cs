@@ -1,7 +1,7 @@
 using ActorCluster.Grains;
-using ActorCluster.Node.Tests;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Access;
+using ActorCluster.Testing.Http;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Tests.Workflows;

@@ -1,7 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Grains;
-using ActorCluster.Node.Tests;
 using ActorCluster.Protocol.Access;
+using ActorCluster.Testing.Http;
 using ActorCluster.Workflows;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

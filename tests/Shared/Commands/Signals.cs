@@ -1,10 +1,10 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Processes.Tests.Fixture;
+namespace ActorCluster.Testing.Commands;
 
 /// <summary>POSIX signals to one process, by its id.</summary>
-static class Signals
+public static class Signals
 {
     public const int Kill = 9;
     public const int Terminate = 15;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 
-namespace ActorCluster.Processes.Tests.Fixture;
+namespace ActorCluster.Testing.Commands;
 
 /// <summary>Waits for a condition, with a timeout that only a failing test reaches.</summary>
-static class Eventually
+public static class Eventually
 {
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 

@@ -1,10 +1,10 @@
-namespace ActorCluster.Raft.Tests.Storage;
+namespace ActorCluster.Testing.Disks;
 
 /// <summary>
 /// A real file system on an overcommitted disk, like a thin-provisioned volume: a sparse image on a small tmpfs, behind a loop device. When the tmpfs
 /// is full, writes still succeed in the page cache, and the following sync fails.
 /// </summary>
-sealed class ThinDisk : IDisposable
+public sealed class ThinDisk : IDisposable
 {
     readonly SmallDisk _beneath = SmallDisk.Mount(megabytes: 24);
     readonly string _device = "";
@@ -85,7 +85,7 @@ sealed class ThinDisk : IDisposable
 }
 
 /// <summary>Marks a test that needs a <see cref="ThinDisk"/>. If none is available, the test is skipped with the reason.</summary>
-sealed class ThinDiskFactAttribute : FactAttribute
+public sealed class ThinDiskFactAttribute : FactAttribute
 {
     public ThinDiskFactAttribute() => Skip = ThinDisk.WhyNot;
 }

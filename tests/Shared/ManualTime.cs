@@ -1,7 +1,7 @@
-namespace ActorCluster.Raft.Tests.Snapshots;
+namespace ActorCluster.Testing;
 
 /// <summary>A clock that advances only when the test advances it.</summary>
-sealed class ManualTime : TimeProvider
+public sealed class ManualTime : TimeProvider
 {
     readonly Lock _gate = new();
     readonly List<ManualTimer> _timers = [];

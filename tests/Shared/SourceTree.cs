@@ -1,7 +1,7 @@
-namespace ActorCluster.Manual.Tests;
+namespace ActorCluster.Testing;
 
 /// <summary>The files of the repository that these tests run in.</summary>
-static class Repository
+public static class SourceTree
 {
     static readonly string[] Made = ["bin", "obj", "node_modules", "TestResults"];
 

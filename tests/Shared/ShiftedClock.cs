@@ -1,9 +1,9 @@
-namespace ActorCluster.Tables.Tests;
+namespace ActorCluster.Testing;
 
 /// <summary>
 /// A system clock with an adjustable offset. A partition's time never falls, so a write at a shifted time leaves one partition ahead of the others.
 /// </summary>
-sealed class ShiftedClock : TimeProvider
+public sealed class ShiftedClock : TimeProvider
 {
     long _ticks;
 

@@ -1,10 +1,10 @@
-namespace ActorCluster.Processes.Tests.Fixture;
+namespace ActorCluster.Testing.Commands;
 
 /// <summary>
 /// Keeps tests from changing the machine's IP addresses while a browser window is open, in any test host. Chromium aborts all requests with
 /// ERR_NETWORK_CHANGED when an address is added or removed, even requests to the loopback address.
 /// </summary>
-static class AddressLock
+public static class AddressLock
 {
     static readonly string LockFile = Path.Combine(Path.GetTempPath(), $"actorcluster-addresses-{Environment.UserName}");
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);

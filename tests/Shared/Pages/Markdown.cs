@@ -1,7 +1,7 @@
-namespace ActorCluster.Manual.Tests.Reference;
+namespace ActorCluster.Testing.Pages;
 
 /// <summary>Writes tables.</summary>
-static class Markdown
+public static class Markdown
 {
     public static string Table(IEnumerable<string> heads, IEnumerable<IEnumerable<string>> rows)
     {

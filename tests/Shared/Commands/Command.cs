@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 
-namespace ActorCluster.Packages.Tests;
+namespace ActorCluster.Testing.Commands;
 
 /// <summary>A process that a user would start, with its output.</summary>
-sealed class Command : IDisposable
+public sealed class Command : IDisposable
 {
     /// <summary>The timeout, which is long enough for a build on a busy machine.</summary>
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);

@@ -1,9 +1,9 @@
 using System.Text;
 
-namespace ActorCluster.Node.Tests;
+namespace ActorCluster.Testing.Http;
 
 /// <summary>Sends requests exactly as a test writes them.</summary>
-static class Requests
+public static class Requests
 {
     /// <summary>Sends a request without normalizing its target or validating its headers.</summary>
     /// <param name="http">The client.</param>

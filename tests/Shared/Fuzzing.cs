@@ -1,9 +1,9 @@
 using System.Globalization;
 
-namespace ActorCluster.Tests;
+namespace ActorCluster.Testing;
 
 /// <summary>Controls fuzzing: a few fixed rounds by default, more with <c>FUZZ_SECONDS</c>, and different ones with <c>FUZZ_SEED</c>.</summary>
-static class Fuzzing
+public static class Fuzzing
 {
     public static Random NewRandom() => new(Number("FUZZ_SEED"));
 

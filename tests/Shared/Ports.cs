@@ -9,7 +9,7 @@ namespace ActorCluster.Testing;
 /// choose it: the ports lie above the examples' range and below the ephemeral range, and each is locked against other test hosts until this one
 /// exits.
 /// </summary>
-static class Ports
+public static class Ports
 {
     /// <summary>The examples take 12,000 to 21,999.</summary>
     const int Lowest = 22_000;

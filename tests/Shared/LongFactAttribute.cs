@@ -1,8 +1,8 @@
-namespace ActorCluster.Processes.Tests.Fixture;
+namespace ActorCluster.Testing;
 
 /// <summary>Marks a test that is too slow for regular runs. It runs only when an environment variable is set, as in <c>.ci/long</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-sealed class LongFactAttribute : FactAttribute
+public sealed class LongFactAttribute : FactAttribute
 {
     public LongFactAttribute(string variable)
     {

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Tests.Hosting;
+namespace ActorCluster.Testing;
 
 /// <summary>An application with one node, and the entries that it logs.</summary>
 sealed class TestApplication : IAsyncDisposable, ILoggerProvider, ILogger

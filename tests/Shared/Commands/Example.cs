@@ -1,9 +1,9 @@
 using System.Diagnostics;
 
-namespace ActorCluster.Processes.Tests.Fixture;
+namespace ActorCluster.Testing.Commands;
 
 /// <summary>A program of examples/, as a user runs it.</summary>
-static class Example
+public static class Example
 {
     /// <summary>Returns the path of an example built in the same configuration as this assembly.</summary>
     public static string Dll(string name)

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 
-namespace ActorCluster.Raft.Tests.Storage;
+namespace ActorCluster.Testing.Disks;
 
 /// <summary>A real file system of a few megabytes (tmpfs), available if this machine and user can mount one.</summary>
-sealed class SmallDisk : IDisposable
+public sealed class SmallDisk : IDisposable
 {
     SmallDisk(string path) => Path = path;
 
@@ -57,7 +57,7 @@ sealed class SmallDisk : IDisposable
 
     /// <returns>The command's standard output.</returns>
     /// <exception cref="InvalidOperationException">The command failed. The message contains its error output.</exception>
-    internal static string Run(string command, params string[] arguments)
+    public static string Run(string command, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(command, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var error = process.StandardError.ReadToEndAsync();
@@ -68,7 +68,7 @@ sealed class SmallDisk : IDisposable
 }
 
 /// <summary>Marks a test that needs a <see cref="SmallDisk"/>. If none is available, the test is skipped with the reason.</summary>
-sealed class SmallDiskFactAttribute : FactAttribute
+public sealed class SmallDiskFactAttribute : FactAttribute
 {
     public SmallDiskFactAttribute() => Skip = SmallDisk.WhyNot;
 }
