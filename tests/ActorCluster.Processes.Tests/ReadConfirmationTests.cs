@@ -1,5 +1,5 @@
+using ActorCluster.Compatibility.Tests.Fixture;
 using ActorCluster.Processes.Tests.Fixture;
-using ActorCluster.Rollout.Tests.Fixture;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Processes.Tests;

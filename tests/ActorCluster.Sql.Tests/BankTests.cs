@@ -35,7 +35,7 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
     public async Task The_sum_of_all_balances_is_constant_in_every_query_and_the_mirror_ends_equal_to_an_export()
     {
         var seeds = Ports.TakeAddresses(Rounds > 1 ? 3 : 1);
-        var nodes = seeds.Select((address, i) => Start($"n{i}", "tests/PurseNode", "PurseNode.dll",
+        var nodes = seeds.Select((address, i) => Start($"n{i}", "tests/Programs/PurseNode", "PurseNode.dll",
         [
             "node", "--name", $"n{i}", "--listen", address, "--seeds", string.Join(',', seeds), "--expect", $"{seeds.Length}", "--partitions", "3",
             "--data", Path.Combine(_folder, $"n{i}"), "--backup-to", _archive, "--backup-interval", "500ms", "--request-timeout", "60s",

@@ -13,6 +13,13 @@ public static class SourceTree
 
     public static string Read(string path) => File.ReadAllText(Path.Combine(Root, path)).ReplaceLineEndings("\n");
 
+    /// <summary>Returns the output folder of a project that is built in the same configuration as the running tests.</summary>
+    public static string OutputOf(string project)
+    {
+        var own = new DirectoryInfo(AppContext.BaseDirectory);
+        return Path.Combine(Root, project, "bin", own.Parent!.Name, own.Name);
+    }
+
     /// <summary>Returns the files below a folder, except build output.</summary>
     public static IEnumerable<string> Files(string folder, string pattern) =>
         Directory.EnumerateFiles(folder, pattern).Concat(Directory.EnumerateDirectories(folder)

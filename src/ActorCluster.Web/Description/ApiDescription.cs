@@ -6,7 +6,7 @@ namespace ActorCluster.Web.Description;
 
 /// <summary>
 /// Serves the OpenAPI document of the HTTP API and a Swagger UI page from embedded files, so that the package imposes no OpenAPI library on
-/// applications. <c>REWRITE=1 dotnet test tests/ActorCluster.Manual.Tests</c> generates <c>openapi.json</c> from the route table.
+/// applications. <c>REWRITE=1 dotnet test tests/ActorCluster.Repository.Tests</c> generates <c>openapi.json</c> from the route table.
 /// </summary>
 static class ApiDescription
 {

@@ -1,7 +1,7 @@
 namespace ActorCluster.Processes.Tests.Fixture;
 
-/// <summary>The programs that the build collects next to this assembly (Programs.targets).</summary>
+/// <summary>The programs that the build collects in this project's output (Programs.targets), where the dashboard's tests also find them.</summary>
 static class Programs
 {
-    public static string Dll(string name) => Path.Combine(AppContext.BaseDirectory, "programs", name + ".dll");
+    public static string Dll(string name) => Path.Combine(SourceTree.OutputOf("tests/ActorCluster.Processes.Tests"), "programs", name + ".dll");
 }

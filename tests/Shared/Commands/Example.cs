@@ -6,12 +6,7 @@ namespace ActorCluster.Testing.Commands;
 public static class Example
 {
     /// <summary>Returns the path of an example built in the same configuration as this assembly.</summary>
-    public static string Dll(string name)
-    {
-        var output = new DirectoryInfo(AppContext.BaseDirectory); // …/tests/ActorCluster.Processes.Tests/bin/{configuration}/{framework}/
-        var root = output.Parent!.Parent!.Parent!.Parent!.Parent!.FullName;
-        return Path.Combine(root, "examples", name, "bin", output.Parent.Name, output.Name, name + ".dll");
-    }
+    public static string Dll(string name) => Path.Combine(SourceTree.OutputOf($"examples/{name}"), name + ".dll");
 
     /// <summary>Starts an example in its output directory, next to its settings, and discards its output.</summary>
     public static Process Start(string name, params string[] arguments)

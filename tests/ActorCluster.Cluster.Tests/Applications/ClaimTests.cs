@@ -1,0 +1,62 @@
+using ActorCluster.Grains;
+
+namespace ActorCluster.Cluster.Tests.Applications;
+
+/// <summary>A node of another application must not take the grains of a claimed kind.</summary>
+public sealed class ClaimTests
+{
+    const string Stray = "shop-staging";
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task AStrayNodeIsRejected_AlsoWhileTheOwnerHasNoNode(bool strayClaimsToo)
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var owner = await cluster.AddAsync(options => options.ClaimsKinds = true);
+        await UntilAsync(() => cluster.Catalog.Recorded.Count == 1);
+        await owner.StopAsync();
+
+        var stray = await cluster.BeginAsync(options => (options.Application, options.ClaimsKinds) = (Stray, strayClaimsToo));
+        await UntilAsync(() => Warns(stray, "the application 'shop' has claimed the kind 'bulletin'"));
+        Assert.Equal([SplitCluster.Application], cluster.Catalog.Builds.Select(build => build.Manifest.Name));
+
+        await (await cluster.ConnectAsync()).Admin.RemoveApplicationAsync(SplitCluster.Application);
+        await stray.Joined.WaitAsync(WaitTimeout);
+    }
+
+    [Fact]
+    public async Task AnUnclaimedKindCausesAWarning_AndAClaimEndsTheStrayNode()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        var storage = cluster.Storage.Nodes[0];
+        var stray = await cluster.AddAsync(options => options.Application = Stray, AddTally);
+        await cluster.AddAsync(kinds: AddTally);
+        await UntilAsync(() => Warns(storage, "'tally' (shop, shop-staging)"));
+
+        var owner = await cluster.AddAsync(options => options.ClaimsKinds = true, AddTally);
+        await UntilAsync(() => Warns(stray, "has claimed the kind 'tally'") && !Warns(storage, "'tally'"));
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(number => owner.Grains.Tally($"t{number}").Add()));
+        Assert.Equal(0, stray.Runtime.Activations);
+    }
+
+    [Fact]
+    public async Task ApplicationsShareTheKindOfALibrary()
+    {
+        await using var cluster = await SplitCluster.StartAsync();
+        foreach (var name in (string[])["shop", "billing"])
+            await cluster.AddAsync(options => (options.Application, options.ClaimsKinds) = (name, true), kinds => kinds.Add<SharedLobby>("lobby"));
+
+        Assert.Null(cluster.Storage.Nodes[0].Deployment.ContestedKinds.Look(false));
+    }
+
+    static void AddTally(GrainKinds kinds) => kinds.Add<TallyGrain>("tally");
+
+    static bool Warns(ClusterNode node, string text) => node.Warnings.Any(warning => warning.Contains(text, StringComparison.Ordinal));
+
+    [SharedKind]
+    sealed class SharedLobby : InMemoryGrain, ILobby
+    {
+        public Task<int> Enter() => Task.FromResult(0);
+    }
+}

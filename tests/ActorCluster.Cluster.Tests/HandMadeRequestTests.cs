@@ -1,0 +1,189 @@
+using ActorCluster.Calls;
+using ActorCluster.Keyspace;
+using ActorCluster.Links;
+using ActorCluster.Membership;
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Backup;
+using ActorCluster.Protocol.Keyspace;
+using ActorCluster.Protocol.Links;
+using ActorCluster.Protocol.Tables;
+using ActorCluster.Tables.Keys;
+
+namespace ActorCluster.Cluster.Tests;
+
+/// <summary>
+/// Sends requests that the client library never sends, to a node whose partitions were never split and whose cluster does not support leases yet.
+/// </summary>
+public sealed class HandMadeRequestTests(HandMadeRequestTests.OlderNode node) : IClassFixture<HandMadeRequestTests.OlderNode>
+{
+    static readonly string Lease = LeaseIds.Of("", 1, 1);
+
+    [Fact]
+    public async Task A_request_about_a_key_names_no_partition()
+    {
+        KvRequest[] requests =
+        [
+            new() { Put = new() { Key = "k" } },
+            new() { Get = new() { Key = "k" } },
+            new() { Delete = new() { Key = "k" } },
+            new() { Add = new() { Key = "k" } },
+            new() { Extend = new() { Key = "k" } },
+        ];
+        foreach (var request in requests)
+        {
+            request.Partition = node.Beside("k").Id;
+            Assert.Equal(ErrorCode.InvalidArgument, (await node.AskAsync(new() { KvRequest = request })).KvReply.Failure?.Code);
+        }
+    }
+
+    [Fact]
+    public async Task Nothing_of_tables_is_written_to_another_partition_than_its_own()
+    {
+        var table = new TableDefinition { Id = 7, Version = 1, Key = new() { Partition = { new KeyAttribute { Name = "id" } } } };
+        var (named, write) =
+            (new TableRef { Id = 7, Version = 1 }, new ItemWrite { Put = new() { Names = { "id" }, Values = { new AttributeValue { S = "a" } } } });
+        var route = TableKeys.RouteOf(table, write.Put);
+        Assert.Null(await AskBesideAsync(route, new() { Define = table }));
+
+        Assert.Equal(ErrorCode.WrongPartition, await AskBesideAsync(route, new() { Table = named, Write = new() { Writes = { write } } }));
+        var prepare = new PrepareItems { Tables = { named } };
+        prepare.Writes.Add(new TableWrite { Write = write });
+        Assert.Equal(ErrorCode.WrongPartition, await AskBesideAsync(route, new() { Prepare = prepare }));
+        Assert.Equal(ErrorCode.WrongPartition, await AskBesideAsync(TableKeys.CatalogRoute("t"), new() { ChangeCatalog = new() { Name = "t" } }));
+        Assert.Equal(
+            ErrorCode.WrongPartition,
+            await AskBesideAsync(TableKeys.RouteOf(5), new() { Decide = new() { Transaction = new() { Home = 5 } } }));
+
+        async Task<ErrorCode?> AskBesideAsync(string own, TableRequest request)
+        {
+            request.Partition = node.Beside(own).Id;
+            return (await node.AskAsync(new() { TableRequest = request })).TableReply.Failure?.Code;
+        }
+    }
+
+    [Fact]
+    public async Task An_import_brings_no_key_to_another_partition_than_its_own()
+    {
+        var import = ImportTo(node.Beside("imported"), new() { Items = { new KvItem { Key = "imported" } } });
+        Assert.Null((await node.AskAsync(new() { ImportRequest = import })).ImportReply.Failure);
+        (import.FirstHash, import.LastHash) = (0, ulong.MaxValue);
+        Assert.Equal(ErrorCode.WrongPartition, (await node.AskAsync(new() { ImportRequest = import })).ImportReply.Failure?.Code);
+        Assert.Empty((await node.Kv.ListAsync(new() { Prefix = "imported" }, Soon)).Items);
+    }
+
+    [Fact]
+    public async Task Nothing_about_leases_is_proposed_until_all_members_know_them()
+    {
+        KvRequest[] requests =
+        [
+            new() { Lease = new() { Grant = new() { TtlMs = 60_000 } } },
+            new() { Lease = new() { KeepAlive = Lease } },
+            new() { Lease = new() { Revoke = Lease } },
+            new() { Put = new() { Key = "leased", Lease = Lease } },
+            new() { Scan = new() { Limit = 1, Lease = Lease }, Partition = 0 },
+        ];
+        foreach (var request in requests) IsTooNew((await node.AskAsync(new() { KvRequest = request })).KvReply.Failure);
+        PartitionSnapshot[] pieces =
+        [
+            new() { Leases = { new LeaseState { Id = Lease, TtlMs = 1000, ExpiresMs = 1000 } } },
+            new() { LeasedKeys = { new LeasedKey { Key = "leased", Lease = Lease } } },
+        ];
+        foreach (var piece in pieces)
+            IsTooNew((await node.AskAsync(new() { ImportRequest = ImportTo(node.Map.Find(LeaseIds.Home), piece) })).ImportReply.Failure);
+        IsTooNew((await Assert.ThrowsAsync<KeyCallException>(() => node.Kv.WriteAsync(new("leased", default) { Lease = Lease }, Soon))).Failure);
+
+        await node.Kv.WriteAsync(new("for a time", default) { Ttl = TimeSpan.FromHours(1) }, Soon);
+
+        static void IsTooNew(Failure? failure) => Assert.StartsWith("not all nodes of the cluster know", failure?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_import_does_not_raise_versions_until_all_members_can()
+    {
+        var import = ImportTo(node.Map.Find("counted"), new());
+        import.Highest = new NumberFloor { Version = 1_000_000, Generation = 1 };
+        Assert.Null((await node.AskAsync(new() { ImportRequest = import })).ImportReply.Failure);
+        Assert.InRange(await node.Kv.WriteAsync(new("counted", default), Soon), 1UL, 1000UL);
+
+        import.Highest.Version = ulong.MaxValue;
+        Assert.Equal(ErrorCode.InvalidArgument, (await node.AskAsync(new() { ImportRequest = import })).ImportReply.Failure?.Code);
+    }
+
+    [Fact]
+    public async Task A_principal_that_a_client_names_is_ignored()
+    {
+        foreach (var principal in (ulong[])[5, 6])
+        {
+            var add = new KvRequest { Principal = principal, IdempotencyKey = "once", Add = new() { Key = "named", Amount = 1 } };
+            Assert.Equal(1, (await node.AskAsync(new() { KvRequest = add })).KvReply.Number);
+        }
+    }
+
+    [Fact]
+    public async Task A_node_that_has_not_joined_rejects_every_request_so_that_the_caller_retries_elsewhere()
+    {
+        var addresses = Ports.TakeAddresses(2);
+        var options = new ActorClusterOptions
+        {
+            Name = "alone",
+            Listen = addresses[0],
+            Seeds = [.. addresses],
+            Expect = 2,
+            DataDirectory = ActorClusterOptions.InMemory,
+        };
+        await using var alone = new ClusterNode(options, new ClusterNodeSetup());
+        await alone.StartAsync();
+        await using var links = new NodeLinks(new LinkOptions { ConnectTimeout = WaitTimeout }, TimeProvider.System);
+
+        Failure?[] failures =
+        [
+            (await AskAsync(new() { KvRequest = new() { Get = new() { Key = "k" } } })).KvReply.Failure,
+            (await AskAsync(new() { TableRequest = new() { Route = "r", ChangeCatalog = new() { Name = "t" } } })).TableReply.Failure,
+            (await AskAsync(new() { DeadLetterRequest = new() { Summarize = new() } })).DeadLetterReply.Failure,
+            (await AskAsync(new() { CutRequest = new() })).CutReply.Failure,
+            (await AskAsync(new() { ImportRequest = new() { Piece = new() } })).ImportReply.Failure,
+            await CallGrainAsync(session: null),
+            await CallGrainAsync(new() { IdempotencyKey = "once" }),
+        ];
+
+        Assert.All(failures, failure => Assert.Equal(ErrorCode.NotAMember, failure?.Code));
+
+        async Task<Failure?> CallGrainAsync(SessionRef? session) =>
+            (await AskAsync(new() { GrainRequest = new() { Kind = "cart", Identity = "c", Call = new() { Session = session } } })).GrainReply.Failure;
+
+        async Task<LinkMessage> AskAsync(LinkMessage request) =>
+            (await links.AskAsync(alone.System.Address, request, TimeSpan.FromSeconds(60), Soon)).Message!;
+    }
+
+    ImportRequest ImportTo(PartitionView partition, PartitionSnapshot piece) =>
+        new() { Partition = partition.Id, Piece = piece, FirstHash = partition.FirstHash, LastHash = node.Map.RangeOf(partition).Last };
+
+    public sealed class OlderNode : IAsyncLifetime
+    {
+        readonly NodeLinks _links = new(new LinkOptions { ConnectTimeout = WaitTimeout }, TimeProvider.System);
+        InProcessCluster _cluster = null!;
+
+        public KeyOperations Kv => _cluster.Nodes[0].Kv;
+
+        public PartitionMapView Map => PartitionMapView.Of(_cluster.Nodes[0].Membership.Current.Partitions!);
+
+        public async Task InitializeAsync()
+        {
+            _cluster = await InProcessCluster.StartAsync(1, configure: o =>
+                (o.DataDirectory, o.Membership) = (ActorClusterOptions.InMemory, o.Membership with { Capability = Capabilities.Tables }));
+            await Kv.ListAsync(new(), Soon); // every partition has its leader
+        }
+
+        public async Task DisposeAsync()
+        {
+            await _links.DisposeAsync();
+            await _cluster.DisposeAsync();
+        }
+
+        /// <summary>Returns a partition that does not own the key.</summary>
+        public PartitionView Beside(string key) => Map.Partitions.First(p => p.Id != Map.Find(key).Id);
+
+        public async Task<LinkMessage> AskAsync(LinkMessage question) =>
+            (await _links.AskAsync(_cluster.Nodes[0].System.Address, question, TimeSpan.FromSeconds(60), Soon)).Message!;
+    }
+}

@@ -1,0 +1,56 @@
+using ActorCluster.Client;
+using ActorCluster.Keyspace;
+using ActorCluster.Protocol.Admin;
+
+namespace ActorCluster.Cluster.Tests;
+
+/// <summary>Tests manual placement of a partition's replicas and leader, as with <c>actorctl partitions</c>.</summary>
+public class SteeredPartitionsTests
+{
+    [Fact]
+    public async Task A_replica_moves_to_the_node_that_is_named_and_then_leads_there()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(4, configure: options =>
+            (options.Partitions, options.PlacementInterval, options.LeaderBalanceAfter) =
+                (1, TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(300)));
+        await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]);
+        await client.Kv.PutAsync("key", "value"u8.ToArray(), ct: Soon);
+        var before = Assert.Single((await client.Admin.PartitionsAsync(Soon)).Partitions_).ReplicaNames;
+        var spare = Assert.Single(new[] { "n1", "n2", "n3", "n4" }.Except(before));
+
+        await client.Admin.ChangePartitionAsync(new ChangePartition { MoveTo = spare, MoveFrom = before[0] }, Soon);
+        var moved = await UntilAsync(() => OnlyPartitionAsync(client), p => p.Partition.Holders.Count == 0 && p.ReplicaNames.Contains(spare));
+        Assert.Equal(before.Skip(1).Append(spare).Order(), moved.ReplicaNames.Order());
+
+        await client.Admin.ChangePartitionAsync(new ChangePartition { LeadOn = spare }, Soon);
+        // Every node, including the one that no longer has a replica, reports the new leader and the partition's load.
+        foreach (var node in cluster.Nodes)
+        {
+            await using var asking = await ActorClusterClient.ConnectAsync([node.System.Address]);
+            await UntilAsync(
+                () => OnlyPartitionAsync(asking), p => p is { LeaderName: var leader, Load: not null, Bytes: > 0 } && leader == spare);
+        }
+
+        Assert.Equal("value"u8.ToArray(), (await client.Kv.GetAsync("key", ct: Soon))!.Bytes.ToArray());
+    }
+
+    /// <summary>Each command invalidates the map from which the others were planned.</summary>
+    [Fact]
+    public async Task Concurrent_commands_for_different_partitions_are_all_executed()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(
+            3,
+            configure: o => (o.Partitions, o.PlacementInterval) = (6, TimeSpan.FromHours(1)));
+        await using var client = await ActorClusterClient.ConnectAsync([cluster.Nodes[0].System.Address]);
+        var leader = cluster.Nodes[2];
+
+        var decided = await Task.WhenAll(Enumerable.Range(0, 6).Select(
+            partition => client.Admin.ChangePartitionAsync(new ChangePartition { Partition = (uint)partition, LeadOn = leader.Name }, Soon)));
+
+        await InProcessCluster.KnowsAsync(leader, members => members.Partitions!.Version >= decided.Max(d => d.MapVersion));
+        Assert.All(PartitionMapView.Of(leader.Membership.Current.Partitions!).Partitions, p => Assert.Equal(leader.Uid, p.PreferredLeader));
+    }
+
+    static async Task<PartitionInfo> OnlyPartitionAsync(ActorClusterClient client) =>
+        Assert.Single((await client.Admin.PartitionsAsync(Soon)).Partitions_);
+}

@@ -1,0 +1,44 @@
+using ActorCluster.Client;
+using ActorCluster.Grains;
+using ActorCluster.Workflows;
+
+namespace ActorCluster.Cluster.Tests.Workflows;
+
+/// <summary>Workflows use states, collections, indexes, reminders and messages. .ci/on-disk runs the other feature tests in this mode.</summary>
+public sealed class WorkflowsOnDiskTests
+{
+    const int Instances = 20;
+
+    [Fact]
+    public async Task Instances_in_files_are_listed_terminated_and_purged_after_a_restart()
+    {
+        var engine = new EagerRowEngine();
+        await using var cluster = await InProcessCluster.StartAsync(1, AddKinds, Configure, setup: (_, setup) => setup with { RowEngine = engine });
+        await using var client = await ActorClusterClient.ConnectAsync(cluster.Addresses, new() { RequestTimeout = WaitTimeout });
+        await client.Workflow<Nesting>("top").StartAsync(Instances - 1);
+        await UntilCountAsync(WorkflowStatus.Running);
+        await UntilAsync(() => cluster.Nodes[0].Groups.Any(group => group.Status.SnapshotIndex > GrainsOnDisk.FlushEvery));
+        await cluster.Nodes[0].DisposeAsync();
+        cluster.Nodes[0] = await cluster.StartNodeAsync(0, AddKinds);
+        await UntilCountAsync(WorkflowStatus.Running);
+        var readBefore = engine.RowsRead;
+
+        await client.Workflow<Nesting>("top").TerminateAsync();
+
+        await UntilCountAsync(WorkflowStatus.Terminated);
+        Assert.True(engine.RowsRead > readBefore, "No row was read from a file.");
+        Assert.Equal(Instances, await client.PurgeWorkflowsAsync("nesting", new()));
+        Assert.Empty(await client.ListWorkflows("nesting").ToListAsync());
+
+        Task UntilCountAsync(WorkflowStatus status) =>
+            UntilAsync(() => client.ListWorkflows("nesting", status).CountAsync().AsTask(), count => count == Instances);
+    }
+
+    static void AddKinds(GrainKinds kinds) => kinds.AddWorkflows(() => new Nesting());
+
+    static void Configure(ActorClusterOptions options)
+    {
+        EagerRowEngine.Configure(options);
+        options.Partitions = 1;
+    }
+}

@@ -1,0 +1,85 @@
+using System.Security.Cryptography;
+using ActorCluster.Compatibility.Tests.Fixture;
+using ActorCluster.Protocol.Admin;
+using ActorCluster.Testing.Commands;
+using Xunit.Abstractions;
+
+namespace ActorCluster.Compatibility.Tests;
+
+/// <summary>A release copies the upper half of a split, and this build links the parent's files. Both must derive the same state.</summary>
+[Collection(nameof(ApplicationCluster))]
+public sealed class SplitUpgradeTests(ITestOutputHelper output) : IDisposable
+{
+    const int Keys = 600, KeyBytes = 50_000;
+
+    readonly string _directory = Directory.CreateTempSubdirectory("actorcluster-split-upgrade-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [LongFact("ROLLOUTS")]
+    public async Task A_c7c562a8_cluster_on_disk_upgrades_during_splits()
+    {
+        var release = await Checkout.BuildReleaseAsync("c7c562a8");
+        var compiled = await release.CompileAsync(version: 1, Folder("compiled"));
+        var (released, upgraded) = (release.Install(compiled, Folder("released")), Checkout.Current.Install(compiled, Folder("upgraded")));
+        string[] settings = ["--ActorCluster:GrainsOn=disk", "--ActorCluster:KeysOn=disk", "--ActorCluster:ReplicaCheckInterval=2s"];
+        await using var cluster = new ApplicationCluster(Folder("data"), output, settings) { OperationsPerStep = 100 };
+        await cluster.StartAsync(released);
+        var values = Enumerable.Range(0, Keys).ToDictionary(key => $"ballast/{key}", _ => RandomNumberGenerator.GetBytes(KeyBytes));
+        foreach (var (key, value) in values) await cluster.Client.Kv.WriteAsync(new(key, value));
+        var client = await cluster.StartLoadAsync(released);
+        var partitions = (await cluster.Admin.PartitionsAsync()).Partitions_.Count;
+
+        // The first node returns to the release once, with the files of a split of this build. The last step has the new capability level.
+        (int Node, string Program)[] steps =
+            [(0, released), (0, upgraded), (0, released), (0, upgraded), (1, upgraded), (2, upgraded), (0, upgraded)];
+        foreach (var (node, program) in steps)
+        {
+            await BeginSplitAsync(cluster);
+            await cluster.DeployAsync(node, program);
+            await AssertReplicasAgreeAsync(cluster, ++partitions);
+        }
+
+        var result = await Reconciliation.VerifyAsync(cluster, client, await client.StopLoadAsync());
+        output.WriteLine(result.Summary);
+        Assert.Empty(result.Failures.Select(attempt => attempt.Error));
+        Assert.Empty(result.DeadLetters);
+        var stored = await cluster.Client.Kv.ScanAsync(new() { Prefix = "ballast/" }).ToListAsync();
+        Assert.Equal(values.Keys.Order(), stored.Select(item => item.Key).Order());
+        Assert.All(stored, item => Assert.Equal(values[item.Key], item.Value.ToArray()));
+        Assert.All(
+            Directory.GetDirectories(Folder("data")),
+            node => Assert.NotEmpty(Directory.EnumerateFiles(Path.Combine(node, "rows"), "*.sst", SearchOption.AllDirectories)));
+    }
+
+    /// <summary>Returns as soon as the split of the largest partition is decided. The cluster rejects it during another change.</summary>
+    static Task BeginSplitAsync(ApplicationCluster cluster) => Eventually.HoldsAsync(ApplicationCluster.Timeout, async () =>
+    {
+        try
+        {
+            var largest = (await cluster.Admin.PartitionsAsync()).Partitions_.MaxBy(partition => partition.Bytes)!;
+            await cluster.Admin.ChangePartitionAsync(new ChangePartition { Partition = largest.Partition.Id, SplitAt = 0 });
+            return null;
+        }
+        catch (Client.NotExecutedException e)
+        {
+            return e.Message;
+        }
+    });
+
+    static async Task AssertReplicasAgreeAsync(ApplicationCluster cluster, int partitions)
+    {
+        await Eventually.HoldsAsync(ApplicationCluster.Timeout, async () =>
+        {
+            var map = (await cluster.Admin.PartitionsAsync()).Partitions_;
+            return map.Count == partitions && map.All(partition => partition.UnderWay.Length == 0) ? null : "the split has not ended";
+        });
+
+        // The load changes every partition, so each is checked again within two intervals.
+        await Task.Delay(TimeSpan.FromSeconds(5));
+        foreach (var member in (await cluster.Admin.MembersAsync()).Members_)
+            Assert.All((await cluster.Admin.GroupsAsync(member.Address)).Groups_, group => Assert.Empty(group.Divergence));
+    }
+
+    string Folder(string name) => Path.Combine(_directory, name);
+}

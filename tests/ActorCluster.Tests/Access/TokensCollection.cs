@@ -1,8 +1,0 @@
-namespace ActorCluster.Tests.Access;
-
-/// <summary>Tests that share one cluster with token authentication.</summary>
-[CollectionDefinition(Name)]
-public sealed class TokensCollection : ICollectionFixture<TokensCluster>
-{
-    public const string Name = "nodes that ask for tokens";
-}
