@@ -1,4 +1,4 @@
-# A fixed cluster of three nodes. For TLS, tokens, backups and scaling, use the chart in deploy/helm; .ci/helm checks that the two agree.
+# A fixed cluster of three nodes. For TLS, tokens, backups and scaling, use the chart in deploy/helm; .ci/checks/helm checks that the two agree.
 apiVersion: v1
 kind: Service
 metadata:

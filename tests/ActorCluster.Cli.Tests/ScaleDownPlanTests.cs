@@ -5,7 +5,7 @@ using Member = ActorCluster.Protocol.Admin.Member;
 
 namespace ActorCluster.Cli.Tests;
 
-/// <summary>Tests the decisions of <c>actorctl scale-down</c>. The script .ci/helm runs the command on real nodes.</summary>
+/// <summary>Tests the decisions of <c>actorctl scale-down</c>. The script .ci/checks/helm runs the command on real nodes.</summary>
 public class ScaleDownPlanTests
 {
     static readonly ScaleDownPlan ToThree = new("shop", 3);

@@ -137,7 +137,7 @@ public sealed class DiskErrorTests : IDisposable
     {
         public FailingCallsTheoryAttribute()
         {
-            if (Environment.GetEnvironmentVariable("FAILING_TABLES") is null) Skip = "runs with a preloaded library: .ci/disk-errors";
+            if (Environment.GetEnvironmentVariable("FAILING_TABLES") is null) Skip = "runs with a preloaded library: .ci/checks/disk-errors";
         }
     }
 }

@@ -1,4 +1,4 @@
-// Makes RocksDB's system calls below one directory fail on demand. .ci/disk-errors preloads it into DiskErrorTests.
+// Makes RocksDB's system calls below one directory fail on demand. .ci/checks/disk-errors preloads it into DiskErrorTests.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>

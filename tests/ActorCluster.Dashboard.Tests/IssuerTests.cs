@@ -3,7 +3,7 @@ using ActorCluster.Processes.Tests.Fixture;
 namespace ActorCluster.Dashboard.Tests;
 
 /// <summary>
-/// Tests dashboard sign-in through a real OpenID Connect issuer, which <c>.ci/people</c> starts and which redirects back to port 14081.
+/// Tests dashboard sign-in through a real OpenID Connect issuer, which <c>.ci/checks/sign-in</c> starts and which redirects back to port 14081.
 /// </summary>
 public sealed class IssuerTests(LocalBrowser browser) : IClassFixture<LocalBrowser>
 {

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorCluster.DynamoDb.Tests;
 
-/// <summary>Tests exports to and imports from in-memory buckets. .ci/s3 uses a real server.</summary>
+/// <summary>Tests exports to and imports from in-memory buckets. .ci/checks/s3 uses a real server.</summary>
 public sealed class TransferTests : IAsyncLifetime
 {
     const string Arn = "arn:aws:dynamodb:us-east-1:123456789012:table/";

@@ -2,7 +2,7 @@ using ActorCluster.Testing.Http;
 
 namespace ActorCluster.Node.Tests;
 
-/// <summary>Sends the headers that a reverse proxy sends. <c>.ci/proxy</c> runs these cases behind a real nginx.</summary>
+/// <summary>Sends the headers that a reverse proxy sends. <c>.ci/checks/reverse-proxy</c> runs these cases behind a real nginx.</summary>
 [Collection(nameof(LoopbackNode))]
 public sealed class ProxyHeadersTests(LoopbackNode node)
 {

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Packages.Tests;
 
-/// <summary>Tests the application model of a cluster in a .NET Aspire AppHost. Only .ci/aspire starts one.</summary>
+/// <summary>Tests the application model of a cluster in a .NET Aspire AppHost. Only .ci/checks/aspire starts one.</summary>
 public sealed class AspireTests
 {
     [Fact]

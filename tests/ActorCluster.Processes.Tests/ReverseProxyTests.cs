@@ -5,7 +5,7 @@ using ActorCluster.Protocol.Access;
 
 namespace ActorCluster.Processes.Tests;
 
-/// <summary>The dashboard, the HTTP API and actorctl behind a real nginx. <c>.ci/proxy</c> runs these tests.</summary>
+/// <summary>The dashboard, the HTTP API and actorctl behind a real nginx. <c>.ci/checks/reverse-proxy</c> runs these tests.</summary>
 public sealed class ReverseProxyTests(LocalBrowser browser) : IClassFixture<LocalBrowser>
 {
     /// <summary>The test browser resolves this name to loopback. Unlike localhost, it gets no Sec-Fetch-Site header without TLS.</summary>

@@ -17,7 +17,7 @@ public class ProgramTests
         AssertNone(report.Warnings(program));
 
         var reference = Reference.Find(program);
-        Assert.True(reference is not null, $"{program} is missing from references.tsv. Run REWRITE=1 .ci/budgets.");
+        Assert.True(reference is not null, $"{program} is missing from references.tsv. Run REWRITE=1 .ci/checks/budgets.");
         if (reference.Allows(report)) return;
 
         // The count includes whatever else the shared node did meanwhile, so only a node of its own can prove a program too expensive.

@@ -9,7 +9,7 @@ sealed record Release(string Version, string Commit)
     /// <summary>Compiles the programs against this release, and returns the assembly to run.</summary>
     public async Task<string> CompileAsync()
     {
-        var root = Assert.Single(await ProgramProcess.ReadLinesAsync(new(Sources.PathOf("../../.ci/release"), [Commit])));
+        var root = Assert.Single(await ProgramProcess.ReadLinesAsync(new(Sources.PathOf("../../.ci/support/release"), [Commit])));
         var artifacts = Sources.PathOf($"obj/releases/{Version}");
         var output = Path.Combine(artifacts, "programs");
         await ProgramProcess.ReadLinesAsync(new("dotnet",

@@ -98,14 +98,14 @@ public sealed class CiScriptTests : IDisposable
     /// <param name="command">The name of the script, and its arguments.</param>
     (int ExitCode, string Output) Run(string dotnetTest, string command)
     {
-        var scripts = Directory.CreateDirectory(Path.Combine(_folder, ".ci")).FullName;
+        var scripts = Directory.CreateDirectory(Path.Combine(_folder, ".ci", "support")).FullName;
         Directory.CreateDirectory(Path.Combine(_folder, "tests"));
-        foreach (var path in new[] { ".ci/run", ".ci/long", ".ci/steps", "tests/Parts.props" })
+        foreach (var path in new[] { ".ci/run", ".ci/long", ".ci/support/steps", "tests/Parts.props" })
             File.WriteAllText(Path.Combine(_folder, path), Read(path));
         foreach (var name in new[] { "tools", "release", "precompiled" })
             File.WriteAllText(Path.Combine(scripts, name), "#!/bin/sh\n");
         File.WriteAllText(Path.Combine(scripts, "dotnet"), $"#!/bin/sh\n[ \"$1\" = test ] || exit 0\n{dotnetTest}\n");
-        var start = new ProcessStartInfo("bash", ["-c", $"chmod +x .ci/* && PATH=\"$PWD/.ci:$PATH\" .ci/{command} 2>&1"])
+        var start = new ProcessStartInfo("bash", ["-c", $"chmod -R +x .ci && PATH=\"$PWD/.ci/support:$PATH\" .ci/{command} 2>&1"])
         {
             WorkingDirectory = _folder,
             RedirectStandardOutput = true,

@@ -76,7 +76,7 @@ public class ReleaseTests
     {
         public S3FactAttribute()
         {
-            if (Environment.GetEnvironmentVariable(PortVariable) is null) Skip = $"{PortVariable} names no S3 server; .ci/s3 starts one";
+            if (Environment.GetEnvironmentVariable(PortVariable) is null) Skip = $"{PortVariable} names no S3 server; .ci/checks/s3 starts one";
         }
     }
 }

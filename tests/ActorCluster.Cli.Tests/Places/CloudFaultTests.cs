@@ -147,6 +147,6 @@ public sealed class CloudFaultTests
 
     sealed class CloudTheoryAttribute : TheoryAttribute
     {
-        public CloudTheoryAttribute() => Skip = CloudServer.Running.Any() ? null : "This test needs the server of .ci/s3 or .ci/azure.";
+        public CloudTheoryAttribute() => Skip = CloudServer.Running.Any() ? null : "This test needs the server of .ci/checks/s3 or .ci/checks/azure.";
     }
 }

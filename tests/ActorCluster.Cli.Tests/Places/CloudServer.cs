@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActorCluster.Cli.Tests.Places;
 
-/// <summary>An unused folder in the server that <c>.ci/s3</c> or <c>.ci/azure</c> has started, behind a relay.</summary>
+/// <summary>An unused folder in the server that <c>.ci/checks/s3</c> or <c>.ci/checks/azure</c> has started, behind a relay.</summary>
 abstract class CloudServer(int port) : IAsyncDisposable
 {
     public const string Bucket = "backups";

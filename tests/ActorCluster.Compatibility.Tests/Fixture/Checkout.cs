@@ -16,7 +16,7 @@ sealed record Checkout(string Root, string Configuration)
     public static async Task<Checkout> BuildReleaseAsync(string commit)
     {
         if (Environment.GetEnvironmentVariable("RELEASE_BUILD") is { Length: > 0 } built) return new(built, "Release");
-        var folder = await RunAsync(Path.Combine(Current.Root, ".ci", "release"), commit);
+        var folder = await RunAsync(Path.Combine(Current.Root, ".ci", "support", "release"), commit);
         return new(folder.TrimEnd(), "Release");
     }
 

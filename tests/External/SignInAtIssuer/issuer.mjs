@@ -1,4 +1,4 @@
-// An issuer of OpenID Connect with three people, for .ci/people: node issuer.mjs PORT REDIRECT_URI
+// An issuer of OpenID Connect with three people, for .ci/checks/sign-in: node issuer.mjs PORT REDIRECT_URI
 import { createServer } from 'node:http';
 import { Provider } from 'oidc-provider';
 

@@ -15,7 +15,7 @@ public sealed class AppHostTests : IDisposable
 
     /// <summary>Gets a folder with a nuget.config whose only feed has the tool of this build.</summary>
     static string ToolFolder =>
-        Environment.GetEnvironmentVariable("TOOL_FOLDER") ?? throw new InvalidOperationException("TOOL_FOLDER is not set; run .ci/aspire");
+        Environment.GetEnvironmentVariable("TOOL_FOLDER") ?? throw new InvalidOperationException("TOOL_FOLDER is not set; run .ci/checks/aspire");
 
     CancellationToken Soon => _patience.Token;
 

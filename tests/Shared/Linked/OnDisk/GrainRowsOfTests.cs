@@ -6,7 +6,7 @@ namespace ActorCluster.Testing;
 /// <summary>Creates the grains' row stores for fixtures that have no snapshots on a real disk.</summary>
 static class GrainRowsOfTests
 {
-    /// <summary>A store on disk can outlive its test, so its files stay until .ci/on-disk deletes their folder.</summary>
+    /// <summary>A store on disk can outlive its test, so its files stay until .ci/checks/on-disk deletes their folder.</summary>
     public static IRowStore Create()
     {
         if (!GrainsOnDisk.IsOn) return new MemoryRowStore();
