@@ -31,7 +31,7 @@ jobs:
         if: matrix.part == 'packages'
         with:
           path: ~/.cache/actorcluster/releases
-          key: releases-${{ runner.os }}-${{ hashFiles('.ci/support/release', '.ci/run') }}
+          key: releases-${{ runner.os }}-${{ hashFiles('.ci/support/release', '.ci/support/releases.tsv') }}
       - run: .ci/run ${{ matrix.part }}
 
   # The README's two commands, on the systems that .ci/run does not support.

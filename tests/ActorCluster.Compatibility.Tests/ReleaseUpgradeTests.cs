@@ -20,38 +20,38 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [LongFact("ROLLOUTS")]
-    public async Task A_982f35f_cluster_upgrades_node_by_node_under_load_from_a_982f35f_client_without_a_failed_call()
+    public async Task A_0_2_cluster_upgrades_node_by_node_under_load_from_a_0_2_client_without_a_failed_call()
     {
-        var result = await UpgradeAsync("982f35f", capability: 5, version: 1, operationsPerStep: 150);
+        var result = await UpgradeAsync("0.2.0", capability: 5, version: 1, operationsPerStep: 150);
         Assert.Empty(result.Failures.Select(attempt => attempt.Error));
     }
 
     [LongFact("ROLLOUTS")]
-    public async Task A_ca740df6_cluster_upgrades_node_by_node_under_transactions_callbacks_topics_streams_and_reentrant_calls()
+    public async Task A_0_3_cluster_upgrades_node_by_node_under_transactions_callbacks_topics_streams_and_reentrant_calls()
     {
-        var result = await UpgradeAsync("ca740df6", capability: 6, version: 3, operationsPerStep: 100);
+        var result = await UpgradeAsync("0.3.0", capability: 6, version: 3, operationsPerStep: 100);
         AssertServed(result, BranchMethods);
     }
 
     [LongFact(FullSuite.Variable)]
-    public Task A_c7c562a8_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
-        UpgradeWithCheckoutsAsync("c7c562a8", capability: 9);
+    public Task A_0_6_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
+        UpgradeWithCheckoutsAsync("0.6.0", capability: 9);
 
     [LongFact("ROLLOUTS")]
-    public Task An_a1344b6e_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
-        UpgradeWithCheckoutsAsync("a1344b6e", capability: 8);
+    public Task A_0_5_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
+        UpgradeWithCheckoutsAsync("0.5.0", capability: 8);
 
     [LongFact("ROLLOUTS")]
-    public async Task An_a9154996_cluster_upgrades_node_by_node_also_under_workflows_keyed_topics_and_placed_and_in_memory_grains()
+    public async Task A_0_4_cluster_upgrades_node_by_node_also_under_workflows_keyed_topics_and_placed_and_in_memory_grains()
     {
-        var result = await UpgradeAsync("a9154996", capability: 7, version: 4, operationsPerStep: 100);
+        var result = await UpgradeAsync("0.4.0", capability: 7, version: 4, operationsPerStep: 100);
         AssertServed(result, LoanMethods);
     }
 
     [LongFact("ROLLOUTS")]
-    public async Task An_a9154996_cluster_upgrades_and_migrates_to_application_nodes_and_back_under_load()
+    public async Task A_0_4_cluster_upgrades_and_migrates_to_application_nodes_and_back_under_load()
     {
-        var release = await Checkout.BuildReleaseAsync("a9154996");
+        var release = await Checkout.BuildReleaseAsync("0.4.0");
         var released = release.Install(await release.CompileAsync(version: 4, Folder("compiled-by-release")), Folder("released"));
         var upgraded = await Checkout.Current.BuildAsync(version: 4, _directory);
         await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = 100 };
@@ -84,9 +84,9 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact("ROLLOUTS")]
-    public async Task G12_An_a9154996_cluster_upgrades_under_nested_calls_and_then_repeats_none()
+    public async Task G12_A_0_4_cluster_upgrades_under_nested_calls_and_then_repeats_none()
     {
-        var release = await Checkout.BuildReleaseAsync("a9154996");
+        var release = await Checkout.BuildReleaseAsync("0.4.0");
         var compiled = await release.CompileAsync(version: 5, Folder("compiled"));
         var (released, upgraded) = (release.Install(compiled, Folder("released")), Checkout.Current.Install(compiled, Folder("upgraded")));
         await using var cluster = new ApplicationCluster(Folder("data"), output) { OperationsPerStep = 100 };
@@ -128,17 +128,17 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(methods.Order(), result.Attempts.Select(attempt => attempt.Method).Distinct().Order());
     }
 
-    async Task UpgradeWithCheckoutsAsync(string commit, uint capability)
+    async Task UpgradeWithCheckoutsAsync(string releaseVersion, uint capability)
     {
         var operationsPerStep = Environment.GetEnvironmentVariable("ROLLOUTS") is null ? 100 : 200;
-        var result = await UpgradeAsync(commit, capability, version: 6, operationsPerStep, afterward: KillDuringCheckoutsAsync);
+        var result = await UpgradeAsync(releaseVersion, capability, version: 6, operationsPerStep, afterward: KillDuringCheckoutsAsync);
         AssertServed(result, [.. LoanMethods, "Checkout", "SentCheckout"]);
 
         // Both versions give a reentrant call at least a second. Only an unplanned election, on a busy machine, can interrupt one earlier.
         Assert.InRange(result.Failures.Count(attempt => attempt.FailedAfter < TimeSpan.FromSeconds(1)), 0, 1);
     }
 
-    /// <summary>Kills nodes until an unstable checkout has run again, which a1344b6e would have paid twice.</summary>
+    /// <summary>Kills nodes until an unstable checkout has run again, which 0.5.0 would have paid twice.</summary>
     async Task KillDuringCheckoutsAsync(ApplicationCluster cluster, string assembly)
     {
         const int MostKills = 9;
@@ -158,9 +158,9 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     }
 
     async Task<Reconciliation> UpgradeAsync(
-        string commit, uint capability, int version, int operationsPerStep, Func<ApplicationCluster, string, Task>? afterward = null)
+        string releaseVersion, uint capability, int version, int operationsPerStep, Func<ApplicationCluster, string, Task>? afterward = null)
     {
-        var release = await Checkout.BuildReleaseAsync(commit);
+        var release = await Checkout.BuildReleaseAsync(releaseVersion);
         var compiledByRelease = await release.CompileAsync(version, Folder("compiled-by-release"));
         var released = release.Install(compiledByRelease, Folder("released"));
         var newLibraries = Checkout.Current.Install(compiledByRelease, Folder("new-libraries"));

@@ -17,9 +17,9 @@ public sealed class SplitUpgradeTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [LongFact("ROLLOUTS")]
-    public async Task A_c7c562a8_cluster_on_disk_upgrades_during_splits()
+    public async Task A_0_6_cluster_on_disk_upgrades_during_splits()
     {
-        var release = await Checkout.BuildReleaseAsync("c7c562a8");
+        var release = await Checkout.BuildReleaseAsync("0.6.0");
         var compiled = await release.CompileAsync(version: 1, Folder("compiled"));
         var (released, upgraded) = (release.Install(compiled, Folder("released")), Checkout.Current.Install(compiled, Folder("upgraded")));
         string[] settings = ["--ActorCluster:GrainsOn=disk", "--ActorCluster:KeysOn=disk", "--ActorCluster:ReplicaCheckInterval=2s"];

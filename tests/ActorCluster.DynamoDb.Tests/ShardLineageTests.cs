@@ -32,7 +32,7 @@ public class ShardLineageTests
         var table = (await node.Node.Tables.ReadCatalogAsync(Table, default))!.Entry.Definition;
         var versions = new int[16];
 
-        // The live reader starts with a shard id and an iterator in the format of release 982f35f.
+        // The live reader starts with a shard id and an iterator in the format of release 0.2.0.
         var live = new ShardReader(node, arn);
         var root = $"shardId-{0:D20}-{(uint)StableHash.Of($"{table.Stream.Id}"):x8}";
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();

@@ -107,7 +107,7 @@ public class InstalledPackagesTests(Installation installed)
     public async Task A_snapshot_that_needs_a_missing_package_is_rejected_with_the_package_name()
     {
         var data = installed.Folder("on-disk");
-        var release = Path.Combine(Build.RepositoryRoot, "tests", "ActorCluster.Compatibility.Tests", "Upgrades", "Data", "982f35f.zip");
+        var release = Path.Combine(Build.RepositoryRoot, "tests", "ActorCluster.Compatibility.Tests", "Upgrades", "Data", "0.2.0.zip");
         await ZipFile.ExtractToDirectoryAsync(release, data);
 
         var (code, output) = await StartFirstProgramAsync(Path.Combine(data, "one", "n1"));

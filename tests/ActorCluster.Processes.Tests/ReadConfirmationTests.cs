@@ -33,9 +33,9 @@ public sealed class ReadConfirmationTests(ITestOutputHelper output) : IDisposabl
     }
 
     [NetworkFact(isLong: true)]
-    public async Task C10_No_stage_of_an_upgrade_from_a9154996_serves_a_stale_read()
+    public async Task C10_No_stage_of_an_upgrade_from_0_4_serves_a_stale_read()
     {
-        var release = await Checkout.BuildReleaseAsync("a9154996");
+        var release = await Checkout.BuildReleaseAsync("0.4.0");
         var dll = Path.Combine(release.Root, "src", "ActorCluster.Node", "bin", release.Configuration, "net10.0", "ActorCluster.Node.dll");
         using var cluster = await ProcessCluster.StartAsync(_network, Hosts, partitions: Hosts, OptionsOf, nodeDll: dll);
         for (var upgraded = 1; upgraded <= Hosts; upgraded++)

@@ -5,7 +5,7 @@ public class BaselineTests
 {
     const double Tolerance = 1.15;
 
-    static readonly Release Baseline = new("0.4.0", "a9154996");
+    static readonly Release Baseline = new("0.4.0");
 
     [LongFact("BUDGETS")]
     public async Task No_reference_is_higher_than_what_the_release_allocates()

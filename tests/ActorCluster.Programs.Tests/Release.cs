@@ -1,15 +1,15 @@
 namespace Programs;
 
 /// <summary>A released version of ActorCluster.</summary>
-sealed record Release(string Version, string Commit)
+sealed record Release(string Version)
 {
     /// <summary>Gets the releases that this build is compared with, oldest first. <c>.ci/run</c> builds them in advance.</summary>
-    public static IReadOnlyList<Release> Compared { get; } = [new("0.5.0", "a1344b6e"), new("0.6.0", "c7c562a8")];
+    public static IReadOnlyList<Release> Compared { get; } = [new("0.5.0"), new("0.6.0")];
 
     /// <summary>Compiles the programs against this release, and returns the assembly to run.</summary>
     public async Task<string> CompileAsync()
     {
-        var root = Assert.Single(await ProgramProcess.ReadLinesAsync(new(Sources.PathOf("../../.ci/support/release"), [Commit])));
+        var root = Assert.Single(await ProgramProcess.ReadLinesAsync(new(Sources.PathOf("../../.ci/support/release"), [Version])));
         var artifacts = Sources.PathOf($"obj/releases/{Version}");
         var output = Path.Combine(artifacts, "programs");
         await ProgramProcess.ReadLinesAsync(new("dotnet",

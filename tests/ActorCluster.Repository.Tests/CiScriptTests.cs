@@ -73,8 +73,8 @@ public sealed class CiScriptTests : IDisposable
     [Fact]
     public void The_script_builds_the_release_that_its_upgrade_test_needs()
     {
-        var commit = Regex.Match(Read(".ci/run"), @"last_release=(\w+)").Groups[1].Value;
-        Assert.Matches($@"FullSuite\.Variable\)\]\n.*_{commit}_", Read("tests/ActorCluster.Compatibility.Tests/ReleaseUpgradeTests.cs"));
+        var last = Read(".ci/support/releases.tsv").TrimEnd().Split('\n')[^1].Split('\t')[0];
+        Assert.Matches($@"FullSuite\.Variable\)\]\n.*\n.*\(""{last}""", Read("tests/ActorCluster.Compatibility.Tests/ReleaseUpgradeTests.cs"));
     }
 
     [Theory]
@@ -100,7 +100,7 @@ public sealed class CiScriptTests : IDisposable
     {
         var scripts = Directory.CreateDirectory(Path.Combine(_folder, ".ci", "support")).FullName;
         Directory.CreateDirectory(Path.Combine(_folder, "tests"));
-        foreach (var path in new[] { ".ci/run", ".ci/long", ".ci/support/steps", "tests/Parts.props" })
+        foreach (var path in new[] { ".ci/run", ".ci/long", ".ci/support/steps", ".ci/support/releases.tsv", "tests/Parts.props" })
             File.WriteAllText(Path.Combine(_folder, path), Read(path));
         foreach (var name in new[] { "tools", "release", "precompiled" })
             File.WriteAllText(Path.Combine(scripts, name), "#!/bin/sh\n");

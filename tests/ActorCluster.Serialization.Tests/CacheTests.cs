@@ -1,11 +1,10 @@
 using System.Text;
-using ActorCluster.Serialization;
 using Microsoft.CodeAnalysis;
 using static ActorCluster.Serialization.Tests.Trip;
 
 namespace ActorCluster.Serialization.Tests;
 
-/// <summary>A cache gives the right result after a read, also if release a1344b6e has stored a part of it in another process.</summary>
+/// <summary>A cache gives the right result after a read, also if release 0.5.0 has stored a part of it in another process.</summary>
 public sealed class CacheTests
 {
     const string Fill = "if (!_isSummed) { _total = Net; _isSummed = true; }";

@@ -5,7 +5,7 @@ using static ActorCluster.Serialization.Tests.Trip;
 
 namespace ActorCluster.Serialization.Tests;
 
-/// <summary>Release 982f35f wrote and read with <see cref="JsonSerializer"/> alone, so that class stands for the release here.</summary>
+/// <summary>Release 0.2.0 wrote and read with <see cref="JsonSerializer"/> alone, so that class stands for the release here.</summary>
 public partial class CompatibilityTests
 {
     static readonly Annotated Example = new("a<b>é", 5)

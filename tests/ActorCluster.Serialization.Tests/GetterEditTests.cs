@@ -66,7 +66,7 @@ public sealed class GetterEditTests
         Assert.Equal(FieldsOf(original), FieldsOf(States.Read(pair.Writer, States.Write(pair.Reader, edited.Value))));
     });
 
-    /// <summary>Release a1344b6e wrote the same JSON without the notes that name fields.</summary>
+    /// <summary>Release 0.5.0 wrote the same JSON without the notes that name fields.</summary>
     [Theory]
     [InlineData("number")]
     [InlineData("number with another name")]

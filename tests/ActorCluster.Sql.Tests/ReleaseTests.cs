@@ -6,7 +6,7 @@ using ActorCluster.Tests.Upgrades;
 
 namespace ActorCluster.Sql.Tests;
 
-/// <summary>Reads the continuous backup that release a1344b6e wrote.</summary>
+/// <summary>Reads the continuous backup that release 0.5.0 wrote.</summary>
 [Collection(TestServers.Name)]
 public class ReleaseTests
 {
@@ -20,15 +20,15 @@ public class ReleaseTests
     {
         var directory = servers.NewFolder();
         _servers = servers;
-        _afterEarlyRound = ReleaseData.Extract<JsonElement>("a1344b6e", "three", directory).GetProperty("AfterEarlyRound").GetDateTimeOffset();
+        _afterEarlyRound = ReleaseData.Extract<JsonElement>("0.5.0", "three", directory).GetProperty("AfterEarlyRound").GetDateTimeOffset();
         _folder = Path.Combine(directory, "archive");
     }
 
     [Fact]
-    public Task An_archive_of_a1344b6e_is_read_from_a_folder() => CheckAsync(_folder, []);
+    public Task An_archive_of_release_0_5_is_read_from_a_folder() => CheckAsync(_folder, []);
 
     [S3Fact]
-    public async Task An_archive_of_a1344b6e_is_read_from_S3()
+    public async Task An_archive_of_release_0_5_is_read_from_S3()
     {
         var url = $"s3://backups/{Guid.NewGuid():N}";
         var variables = new Dictionary<string, string>

@@ -6,7 +6,7 @@ using ActorCluster.Tables.Values;
 
 namespace ActorCluster.Tables.Tests;
 
-/// <summary>Copies a table as of a past time while a transaction runs step by step, with the requests that a 982f35f client sends.</summary>
+/// <summary>Copies a table as of a past time while a transaction runs step by step, with the requests that a 0.2.0 client sends.</summary>
 public sealed class CommitTimeTests : IAsyncLifetime
 {
     static readonly TimeSpan Step = TimeSpan.FromSeconds(10);

@@ -73,7 +73,7 @@ public class TransactionPartTests
         Assert.Equal([Name(1), Name(2)], Range(new ReadRange { Limit = 1, Backwards = true }).LockedBy.OrderBy(t => t.Number));
     }
 
-    /// <summary>A leader of release 982f35f copies the times of a newer client into the log, and its own replica ignores them.</summary>
+    /// <summary>A leader of release 0.2.0 copies the times of a newer client into the log, and its own replica ignores them.</summary>
     [Fact]
     public void Times_change_nothing_unless_the_leader_has_marked_the_command()
     {

@@ -92,7 +92,7 @@ public sealed class HandWrittenCallTests(HandWrittenCallTests.Application applic
     }
 
     [Fact]
-    public async Task An_idempotency_key_recognizes_the_same_call_from_release_982f35f_from_a_reference_and_from_HTTP()
+    public async Task An_idempotency_key_recognizes_the_same_call_from_release_0_2_from_a_reference_and_from_HTTP()
     {
         await using var client = await ActorClusterClient.ConnectAsync([application.Address]);
         var released = new GrainMethod<int, string>($"/{typeof(IShelf).FullName}/Restock", GrainFormat.Json<int>(), GrainFormat.Json<string>());

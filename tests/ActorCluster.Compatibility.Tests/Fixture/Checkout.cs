@@ -13,10 +13,10 @@ sealed record Checkout(string Root, string Configuration)
     public string StandaloneNode => Path.Combine(OutputOf("Node"), "ActorCluster.Node.dll");
 
     /// <summary>Returns the cached build of a release, unless <c>RELEASE_BUILD</c> names a built checkout of it.</summary>
-    public static async Task<Checkout> BuildReleaseAsync(string commit)
+    public static async Task<Checkout> BuildReleaseAsync(string version)
     {
         if (Environment.GetEnvironmentVariable("RELEASE_BUILD") is { Length: > 0 } built) return new(built, "Release");
-        var folder = await RunAsync(Path.Combine(Current.Root, ".ci", "support", "release"), commit);
+        var folder = await RunAsync(Path.Combine(Current.Root, ".ci", "support", "release"), version);
         return new(folder.TrimEnd(), "Release");
     }
 

@@ -15,8 +15,8 @@ public sealed class OldDataTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
-    [InlineData("1ddc787", "one")]
-    [InlineData("1ddc787", "three")]
+    [InlineData("0.1.0", "one")]
+    [InlineData("0.1.0", "three")]
     public async Task Data_from_a_release_is_readable_and_writable(string release, string cluster)
     {
         var contents = ReleaseData.Extract<Contents>(release, cluster, _directory);

@@ -7,12 +7,12 @@ namespace ActorCluster.Tests.Upgrades;
 public class OldProgramsTests
 {
     [Theory]
-    [InlineData("1ddc787")]
-    [InlineData("982f35f")]
-    [InlineData("ca740df6")]
-    [InlineData("a9154996")]
-    [InlineData("a1344b6e")]
-    [InlineData("c7c562a8")]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public void Every_flag_and_variable_that_a_release_offered_is_still_there(string release)
     {
         var now = ActorClusterSettings.All.Select(s => $"{s.Field} {s.Option} {s.Variable}");

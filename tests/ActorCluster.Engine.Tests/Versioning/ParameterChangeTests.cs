@@ -10,7 +10,7 @@ using Type = System.Type;
 
 namespace ActorCluster.Engine.Tests.Versioning;
 
-/// <summary>One version of a method calls another. <c>released</c> selects the bytes that release 982f35f sends and stores.</summary>
+/// <summary>One version of a method calls another. <c>released</c> selects the bytes that release 0.2.0 sends and stores.</summary>
 public sealed class ParameterChangeTests : IDisposable
 {
     static readonly Line Book = new("book", 4);
@@ -137,7 +137,7 @@ public sealed class ParameterChangeTests : IDisposable
     }
 
     [Fact]
-    public async Task An_unchanged_method_reads_what_release_982f35f_sends_and_sends_what_it_reads()
+    public async Task An_unchanged_method_reads_what_release_0_2_sends_and_sends_what_it_reads()
     {
         var random = new Random(25);
         foreach (var method in typeof(ISignatures).GetMethods().Where(m => m.Name != "Defaults" && !m.GetParameters().Any(IsAdded)))
@@ -156,7 +156,7 @@ public sealed class ParameterChangeTests : IDisposable
     }
 
     [Fact]
-    public async Task With_WireAdded_a_node_of_release_982f35f_gets_the_earlier_call_or_one_that_it_cannot_read()
+    public async Task With_WireAdded_a_node_of_release_0_2_gets_the_earlier_call_or_one_that_it_cannot_read()
     {
         var caller = new Redirect(_test);
         var grain = caller.Signatures("test");

@@ -7,7 +7,7 @@ namespace ActorCluster.Engine.Tests.Versioning;
 /// <summary>Sends each call to another method of the interface, as if the host had that version of the method.</summary>
 /// <param name="next">Executes the call.</param>
 /// <param name="target">The method on the host. Null keeps the caller's method.</param>
-/// <param name="isReleased">Writes the arguments as references of release 982f35f do.</param>
+/// <param name="isReleased">Writes the arguments as references of release 0.2.0 do.</param>
 sealed class Redirect(IGrainCaller next, string? target = null, bool isReleased = false) : IGrainCaller
 {
     /// <summary>The bytes of the last call.</summary>

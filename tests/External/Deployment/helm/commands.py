@@ -28,3 +28,7 @@ def wait_for(what, condition, seconds=180):
 
 def passed(what):
     print(f"ok  {what}", flush=True)
+
+
+def commit_of(release):
+    return run(".ci/support/release", release, "--commit").strip()

@@ -5,10 +5,10 @@ import shlex
 import shutil
 from pathlib import Path
 
-from commands import CHART, passed, run
+from commands import CHART, commit_of, passed, run
 from values import ACCEPTED
 
-RELEASE = "c7c562a8"
+RELEASE = "0.6.0"
 VERSION = "--kube-version=1.35.0"
 
 
@@ -19,7 +19,7 @@ def render(chart, values):
 def check_unchanged_values(folder):
     """A release may run an image without RocksDB, which a new default could keep from starting."""
     folder.mkdir()
-    run("git", "archive", f"--output={folder}/chart.tar", f"{RELEASE}:{CHART}")
+    run("git", "archive", f"--output={folder}/chart.tar", f"{commit_of(RELEASE)}:{CHART}")
     run("tar", "-xf", folder / "chart.tar", "-C", folder)
     (folder / "chart.tar").unlink()
     # The chart's version is the default tag of the image, which is meant to change.

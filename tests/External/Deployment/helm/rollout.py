@@ -4,15 +4,15 @@ import re
 import urllib.request
 from pathlib import Path
 
-from commands import CHART, passed, rejected, run, wait_for
+from commands import CHART, commit_of, passed, rejected, run, wait_for
 from containers import address_of
 from release import Release
 
-PREVIOUS_RELEASE = "a9154996"
+PREVIOUS_RELEASE = "0.4.0"
 
 
 def previous_chart(folder):
-    run("git", "archive", "-o", folder / "chart.tar", PREVIOUS_RELEASE, CHART)
+    run("git", "archive", "-o", folder / "chart.tar", commit_of(PREVIOUS_RELEASE), CHART)
     run("tar", "-xf", folder / "chart.tar", "-C", folder)
     return folder / CHART
 
