@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Raft.Actors;
@@ -107,7 +106,7 @@ public class EffectsClusterTests
     [Trait(Suite.Name, Suite.Long)]
     public async Task Many_reminders_due_at_the_same_time_each_fire_once()
     {
-        var many = int.Parse(Environment.GetEnvironmentVariable("REMINDERS") ?? "2000", CultureInfo.InvariantCulture);
+        var many = Sweep.Size("REMINDERS", usual: 2_000, large: 100_000);
         await using var cluster = await TestCluster.StartAsync(nodes: 1, replicas: 1, kinds: Kinds);
         using var patience = new CancellationTokenSource(TestCluster.Patience * (1 + (many / 5_000)));
         var due = Timestamp.FromDateTimeOffset(DateTimeOffset.UtcNow.AddSeconds(1));

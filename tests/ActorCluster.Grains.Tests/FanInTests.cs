@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
@@ -30,8 +29,7 @@ public sealed class FanInTests
         }
     }
 
-    /// <summary>The number of senders. .ci/long sets it to 10,000.</summary>
-    static readonly int Senders = int.Parse(Environment.GetEnvironmentVariable("FAN_IN_SENDERS") ?? "1000", CultureInfo.InvariantCulture);
+    static readonly int Senders = Sweep.Size("FAN_IN_SENDERS", usual: 1_000, large: 10_000);
 
     readonly Rendezvous _meeting = new();
     readonly SlowCommits _commits = new("hot", TimeSpan.FromMilliseconds(3));

@@ -11,7 +11,7 @@ namespace ActorCluster.Raft.Tests;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class CoreFuzzTests
 {
-    static readonly int Seeds = Sweep.Seeds(10);
+    static readonly int Seeds = Sweep.Seeds(usual: 10, large: 200);
 
     [Theory]
     [InlineData(1, 0, false)]

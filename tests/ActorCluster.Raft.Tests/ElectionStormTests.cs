@@ -9,7 +9,7 @@ public sealed class ElectionStormTests
 {
     const int Timeout = 10;
 
-    static readonly int Groups = Sweep.Setting("STORM_GROUPS", 512);
+    static readonly int Groups = Sweep.Size("STORM_GROUPS", usual: 512, large: 1_024);
 
     /// <summary>A node needs more than two ticks to give each of its groups one.</summary>
     static readonly int Little = Groups * 2 / 5;

@@ -10,7 +10,7 @@ namespace ActorCluster.Raft.Tests;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class SnapshotApplyTests
 {
-    static readonly int Steps = Sweep.Setting("APPLY_STEPS", 4);
+    static readonly int Steps = Sweep.Size("APPLY_STEPS", usual: 4, large: 5);
 
     [Fact]
     public void E8_E9_In_every_order_of_snapshots_appends_writes_and_applying_each_entry_takes_effect_once()

@@ -89,7 +89,7 @@ public sealed class CommandTests(ITestOutputHelper log) : IDisposable
     [Fact]
     public async Task Many_grains_are_checked_within_256_MB()
     {
-        var count = Sweep.Setting("REHEARSED_GRAINS", 5_000);
+        var count = Sweep.Size("REHEARSED_GRAINS", usual: 5_000, large: 1_000_000);
         var state = $$"""{"Count":12345,"Note":"{{new string('x', 200)}}"}""";
         _backup.Write(Enumerable.Range(0, count).Select(i => Grain("tally", $"customer-{i:D9}", i % 10 == 0 ? state : TallyState)));
         await using var cluster = new SourceCluster();

@@ -78,16 +78,16 @@ public sealed class CiScriptTests : IDisposable
     }
 
     [Theory]
-    [InlineData("leases locks", 1, @"\n\nbuild +ok .*\nleases +FAILED .*\nlocks +ok .*\n\n.*Failed steps: 1")]
-    [InlineData("locks 10 7", 0, @"\n\nbuild +ok .*\nlocks +ok .*\n\nFirst seed: 7\. Failed steps: 0")]
-    [InlineData("1/2 tools splits leases locks", 0, @"\n\ntools +ok .*\nbuild +ok .*\nsplits +ok .*\nlocks +ok .*\n\n")]
-    [InlineData("2/2 tools splits leases locks", 1, @"\n\ntools +ok .*\nbuild +ok .*\nleases +FAILED .*\n\n")]
+    [InlineData("raft tables", 1, @"\n\nbuild +ok .*\nraft +FAILED .*\ntables +ok .*\n\n.*Failed steps: 1")]
+    [InlineData("tables 10 7", 0, @"\n\nbuild +ok .*\ntables +ok .*\n\nFirst seed: 7\. Failed steps: 0")]
+    [InlineData("1/2 tools engine raft tables", 0, @"\n\ntools +ok .*\nbuild +ok .*\nengine +ok .*\ntables +ok .*\n\n")]
+    [InlineData("2/2 tools engine raft tables", 1, @"\n\ntools +ok .*\nbuild +ok .*\nraft +FAILED .*\n\n")]
     [InlineData("3/2", 2, "^Unknown step '3/2'")]
-    [InlineData("locks lease", 2, "^Unknown step 'lease'")]
+    [InlineData("tables table", 2, "^Unknown step 'table'")]
     public void The_long_script_runs_the_named_steps_and_continues_after_a_failure(string arguments, int exitCode, string output)
     {
         if (OperatingSystem.IsWindows()) return;
-        var run = Run("""case "$TEST_SEEDS $*" in 200*LeaseSimulation*) exit 1;; esac""", $"long {arguments}");
+        var run = Run("""case "$LARGE_SWEEPS $*" in 1*Raft.Tests*) exit 1;; esac""", $"long {arguments}");
         Assert.Matches(output, run.Output);
         Assert.Equal(exitCode, run.ExitCode);
     }

@@ -1,6 +1,3 @@
-using ActorCluster.Serialization;
-
-using System.Globalization;
 using System.Text;
 using ActorCluster.Protocol.Tables;
 using ActorCluster.Tables.Typed;
@@ -14,8 +11,8 @@ public class RoundTripPropertyTests
 {
     const int ValuesPerType = 8;
 
-    static readonly int Seed = Setting("PROPERTY_SEED", 1);
-    static readonly int Types = Setting("ROUND_TRIP_TYPES", 40);
+    static readonly int Seed = Sweep.Setting("PROPERTY_SEED", 1);
+    static readonly int Types = Sweep.Size("ROUND_TRIP_TYPES", usual: 40, large: 400);
 
     /// <summary>The serializer reads the IL of accessors, which depends on the optimization level.</summary>
     [Theory]
@@ -69,7 +66,4 @@ public class RoundTripPropertyTests
         Assert.Equal(expected, GraphDump.Of(
             typeof(ItemMapper).GetMethod(nameof(ItemMapper.ToObject))!.MakeGenericMethod(type).Invoke(ItemMapper.Default, [item])));
     }
-
-    static int Setting(string name, int usual) =>
-        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : usual;
 }

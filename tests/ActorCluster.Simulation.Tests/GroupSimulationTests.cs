@@ -45,7 +45,7 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
     {
         var plan = new SwarmPlan(
             ulong.Parse(Setting("SIM_FROM", "1"), CultureInfo.InvariantCulture),
-            Sweep.Seeds(DefaultSeeds),
+            Sweep.Seeds(usual: DefaultSeeds, large: 2 * DefaultSeeds),
             int.Parse(Setting("SIM_STEPS", "0"), CultureInfo.InvariantCulture),
             Workers: Environment.ProcessorCount,
             RepeatEvery: 50);

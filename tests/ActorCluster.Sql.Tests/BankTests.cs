@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Globalization;
 using System.Net;
 using ActorCluster.Benchmarks.Systems;
 using ActorCluster.Client;
@@ -22,7 +21,7 @@ public sealed class BankTests(TestServers servers, ITestOutputHelper output) : I
     const int Payers = 3;
     const int SignalTerminate = 15;
 
-    static readonly int Rounds = int.Parse(Environment.GetEnvironmentVariable("MIRROR_ROUNDS") ?? "1", CultureInfo.InvariantCulture);
+    static readonly int Rounds = Sweep.Size("MIRROR_ROUNDS", usual: 1, large: 8);
 
     readonly string _folder = servers.NewFolder();
     readonly string _archive = servers.NewFolder();

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Simulation.Grains;
 
@@ -46,7 +45,7 @@ public sealed class ClusterLimitTests : WorkflowTest
     [Trait(Suite.Name, Suite.Full)]
     public async Task Many_instances_wait_for_one_key_without_activations_and_all_finish()
     {
-        var count = int.Parse(Environment.GetEnvironmentVariable("WAITING_WORKFLOWS") ?? "300", CultureInfo.InvariantCulture);
+        var count = Sweep.Size("WAITING_WORKFLOWS", usual: 300, large: 10_000);
         var options = new StepOptions { Limits = [new("provider") { Concurrency = 5 }] };
         var gate = new TaskCompletionSource<string>();
         Code = (flow, _) => flow.Step("work", _ => gate.Task, options);

@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Storage;
@@ -18,7 +17,7 @@ public sealed class HostedTurnTests
 {
     const int TurnsPerPartition = 500;
 
-    static readonly int Turns = int.Parse(Environment.GetEnvironmentVariable("HOSTED_TURNS") ?? "10000", CultureInfo.InvariantCulture);
+    static readonly int Turns = Sweep.Size("HOSTED_TURNS", usual: 10_000, large: 200_000);
     static readonly Epoch Activation = new(1, 1, 2);
     static readonly string[] Neighbors = ["ow", "owm", "own0", "own/x", "owo"];
 

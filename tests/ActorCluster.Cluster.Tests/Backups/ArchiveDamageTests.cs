@@ -15,7 +15,7 @@ public sealed class ArchiveDamageTests
     /// <summary>One round without a fault finds all damage, and the next one replaces it.</summary>
     const int RoundsToRecover = 2;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Sweep.Seeds(2))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Sweep.Seeds(usual: 2, large: 200))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

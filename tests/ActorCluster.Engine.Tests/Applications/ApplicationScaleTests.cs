@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using ActorCluster.Engine.Tests.InMemory;
 using ActorCluster.Grains;
 using ActorCluster.Simulation.Grains;
@@ -12,7 +11,7 @@ namespace ActorCluster.Engine.Tests.Applications;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class ApplicationScaleTests(ITestOutputHelper output)
 {
-    static readonly int Nodes = int.Parse(Environment.GetEnvironmentVariable("APPLICATION_NODES") ?? "40", CultureInfo.InvariantCulture);
+    static readonly int Nodes = Sweep.Size("APPLICATION_NODES", usual: 40, large: 1_000);
 
     static readonly GrainSimulationOptions Calm =
         new() { Nodes = 1, Partitions = 1, Faults = [], IsNetworkReliable = true, Limit = TimeSpan.FromHours(10) };

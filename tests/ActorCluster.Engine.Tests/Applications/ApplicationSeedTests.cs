@@ -12,7 +12,7 @@ namespace ActorCluster.Engine.Tests.Applications;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class ApplicationSeedTests(ITestOutputHelper output)
 {
-    static readonly int Seeds = Sweep.Seeds(8);
+    static readonly int Seeds = Sweep.Seeds(usual: 8, large: 1_000);
 
     static readonly GrainSimulationOptions AllFaults = new()
     {

@@ -14,7 +14,7 @@ namespace ActorCluster.Engine.Tests.Applications;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class ApplicationSurvivorTests
 {
-    static readonly int Seeds = Math.Max(3, Sweep.Seeds(60) / 20);
+    static readonly int Seeds = Math.Max(3, Sweep.Seeds(usual: 60, large: 1_000) / 20);
 
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [], IsNetworkReliable = true, ApplicationNodes = 2 };
 

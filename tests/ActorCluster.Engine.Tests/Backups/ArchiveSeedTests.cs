@@ -17,7 +17,7 @@ public sealed class ArchiveSeedTests(ITestOutputHelper output)
 {
     const int Callers = 4;
 
-    static readonly int Seeds = Sweep.Seeds(1);
+    static readonly int Seeds = Sweep.Seeds(usual: 3, large: 300, quick: 1);
 
     static readonly GrainSimulationOptions Options = new()
     {

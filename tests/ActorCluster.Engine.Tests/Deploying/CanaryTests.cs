@@ -14,7 +14,7 @@ namespace ActorCluster.Engine.Tests.Deploying;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class CanaryTests
 {
-    static readonly int Seeds = Sweep.Seeds(3);
+    static readonly int Seeds = Sweep.Seeds(usual: 3, large: 200);
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [], IsNetworkReliable = true };
     static readonly IMessage Common = new Int64Value { Value = 1 }, Removed = new Int32Value { Value = 1 }, Added = new UInt32Value { Value = 1 };
 

@@ -12,7 +12,7 @@ public abstract class FeatureTest
 {
     protected const string Kind = ProbeGrain.KindName;
 
-    protected static readonly int Seeds = Sweep.Seeds(3);
+    protected static readonly int Seeds = Sweep.Seeds(usual: 3, large: 100);
 
     static readonly GrainSimulationOptions Options = new()
     {

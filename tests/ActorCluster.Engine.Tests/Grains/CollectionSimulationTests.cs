@@ -11,7 +11,7 @@ public sealed class CollectionSimulationTests
 {
     const int Ledgers = 3;
 
-    static readonly int Seeds = Sweep.Seeds(2, quick: 1);
+    static readonly int Seeds = Sweep.Seeds(usual: 2, large: 100, quick: 1);
 
     [Theory]
     [InlineData(false)]

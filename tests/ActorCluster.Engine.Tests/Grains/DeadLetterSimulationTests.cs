@@ -17,7 +17,7 @@ public sealed class DeadLetterSimulationTests
 {
     const int Shops = 6;
 
-    static readonly int Seeds = Sweep.Seeds(1);
+    static readonly int Seeds = Sweep.Seeds(usual: 2, large: 60, quick: 1);
 
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 2, Faults = [] };
 

@@ -15,7 +15,7 @@ public sealed class GroupCommitSimulationTests
 {
     const int Callers = 8;
 
-    static readonly int Seeds = Sweep.Seeds(2);
+    static readonly int Seeds = Sweep.Seeds(usual: 3, large: 200, quick: 2);
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [] };
 
     static readonly GrainSimulationOptions LeadersLost = new()

@@ -18,7 +18,7 @@ public sealed class ImpairmentTests
     const int Partitions = 6;
     const int Grains = 24;
 
-    static readonly int Seeds = Sweep.Seeds(1);
+    static readonly int Seeds = Sweep.Seeds(usual: 1, large: 30);
     static readonly TimeSpan Reaction = TimeSpan.FromSeconds(15);
     static readonly TimeSpan Observed = TimeSpan.FromSeconds(20);
 

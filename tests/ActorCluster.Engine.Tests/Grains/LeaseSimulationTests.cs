@@ -10,7 +10,7 @@ public sealed class LeaseSimulationTests
 {
     const int Keys = 8;
 
-    static readonly int Seeds = Sweep.Seeds(3, quick: 1);
+    static readonly int Seeds = Sweep.Seeds(usual: 3, large: 200, quick: 1);
 
     static readonly TimeSpan Ttl = TimeSpan.FromSeconds(3);
 

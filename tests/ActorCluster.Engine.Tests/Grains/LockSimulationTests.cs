@@ -10,7 +10,7 @@ public sealed class LockSimulationTests
 {
     const string Name = "lock";
 
-    static readonly int Seeds = Sweep.Seeds(6);
+    static readonly int Seeds = Sweep.Seeds(usual: 6, large: 200);
 
     static readonly TimeSpan Ttl = TimeSpan.FromSeconds(2);
 

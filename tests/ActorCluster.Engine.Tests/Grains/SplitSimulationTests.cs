@@ -13,7 +13,7 @@ namespace ActorCluster.Engine.Tests.Grains;
 /// <summary>Splits, merges and moves partitions while nodes are killed, paused and isolated, and clients and grains continue their work.</summary>
 public sealed class SplitSimulationTests
 {
-    static readonly int Seeds = Sweep.Seeds(4, quick: 1);
+    static readonly int Seeds = Sweep.Seeds(usual: 4, large: 500, quick: 1);
 
     static readonly GrainSimulationOptions Options = new() { Partitions = 2, Splits = 4, Merges = 3, Moves = 6, RecordsCrashes = true };
 

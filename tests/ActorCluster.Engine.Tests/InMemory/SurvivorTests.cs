@@ -14,7 +14,7 @@ namespace ActorCluster.Engine.Tests.InMemory;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class SurvivorTests
 {
-    static readonly int Seeds = Sweep.Seeds(2);
+    static readonly int Seeds = Sweep.Seeds(usual: 4, large: 300, quick: 2);
 
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [], IsNetworkReliable = true };
 

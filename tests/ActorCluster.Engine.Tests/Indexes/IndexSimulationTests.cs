@@ -17,7 +17,7 @@ public sealed class IndexSimulationTests
 {
     const int Tickets = 24;
 
-    static readonly int Seeds = Sweep.Seeds(2);
+    static readonly int Seeds = Sweep.Seeds(usual: 2, large: 100);
     static readonly GrainSimulationOptions Calm = new() { Nodes = 3, Partitions = 1, Faults = [] };
     static readonly GrainSimulationOptions Rough = new() { Partitions = 1, Splits = 3, Merges = 2, RecordsCrashes = true };
 

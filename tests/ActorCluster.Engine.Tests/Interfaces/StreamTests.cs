@@ -203,7 +203,7 @@ public sealed class StreamTests : IDisposable
     {
         var lost = 0;
         var options = new GrainSimulationOptions { Splits = 1, Merges = 1, RecordsCrashes = true };
-        var seeds = Sweep.Seeds(4);
+        var seeds = Sweep.Seeds(usual: 8, large: 300, quick: 4);
         GrainSimulation.Check(Kinds, ScenarioAsync, seeds, options);
         Assert.True(lost > 0, "No fault ended an activation.");
         Assert.Equal(GrainSimulation.Run(1, Kinds, ScenarioAsync).TraceHash, GrainSimulation.Run(1, Kinds, ScenarioAsync).TraceHash);

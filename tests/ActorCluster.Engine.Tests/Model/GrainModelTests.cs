@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Engine.Tests.Model.Data;
 using ActorCluster.Engine.Tests.Nested;
 using Xunit.Abstractions;
@@ -18,6 +17,8 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     const int QuickDataPrograms = 100;
     const int QuickUnstablePrograms = 50;
     const int QuickTransientPrograms = 20;
+    const int LargePrograms = 10_000;
+    const int LargeProgramsWithRetries = 1_000;
     const int ProgramsPerSearch = 10;
 
     [Fact]
@@ -52,7 +53,7 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     public void G12_An_unstable_argument_is_reported_and_repeats_nothing(bool onApplicationNodes)
     {
         var workload = new UnstableArguments();
-        AssertFollowRules(WithKills(onApplicationNodes, workload), QuickUnstablePrograms);
+        AssertFollowRules(WithKills(onApplicationNodes, workload), QuickUnstablePrograms, LargeProgramsWithRetries);
         output.WriteLine($"Endings: {string.Join(", ", workload.Endings)}");
         Assert.Equal(Enum.GetValues<Ending>(), workload.Endings.Keys.Order());
         Assert.Equal([Argument.RequestedAt, Argument.NewGuid], workload.Replayed.Order());
@@ -65,14 +66,14 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     {
         var workload = new TransientFailures();
         var conditions = onApplicationNodes ? new OnApplicationNodes { Workload = workload } : new Conditions { Workload = workload };
-        AssertFollowRules(conditions, QuickTransientPrograms);
+        AssertFollowRules(conditions, QuickTransientPrograms, LargeProgramsWithRetries);
         output.WriteLine($"{workload.Retries} retries, {workload.Replays} replays");
         Assert.True(workload is { Retries: > 0, Replays: > 0 }, "No delivery was retried after one of its calls had taken effect.");
     }
 
     [Fact]
     public void G12_A_retry_continues_the_run_while_leaders_are_killed() =>
-        AssertFollowRules(new Failovers { Workload = new TransientFailures() }, QuickTransientPrograms);
+        AssertFollowRules(new Failovers { Workload = new TransientFailures() }, QuickTransientPrograms, LargeProgramsWithRetries);
 
     [Fact]
     public void A_planted_repeat_is_found_with_unstable_arguments() =>
@@ -96,15 +97,16 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     [Fact]
     public void Threads_and_kept_references_lose_no_change()
     {
-        var count = Setting("MODEL_PROGRAMS", QuickDataPrograms);
+        var count = Sweep.Size("MODEL_PROGRAMS", QuickDataPrograms, LargePrograms);
         List<(ulong Seed, DataProgram Program, string? Violation)> failures = [];
-        foreach (var seeds in Seeds(Setting("MODEL_FROM", 1), count).GroupBy(ProgramRunner.ClusterOf))
+        foreach (var seeds in Seeds(Sweep.Setting("MODEL_FROM", 1), count).GroupBy(ProgramRunner.ClusterOf))
         {
             DataProgram[] programs = [.. seeds.Select(DataGenerator.Generate)];
             failures.AddRange(seeds.Zip(programs, DataRunner.Check(seeds.First(), programs)).Where(result => result.Third is not null));
         }
 
-        foreach (var (seed, program, violation) in failures.OrderBy(failure => failure.Program.Steps.Count()).Take(Setting("MODEL_REPORTS", 12)))
+        var shortestFirst = failures.OrderBy(failure => failure.Program.Steps.Count());
+        foreach (var (seed, program, violation) in shortestFirst.Take(Sweep.Setting("MODEL_REPORTS", 12)))
             output.WriteLine($"Seed {seed}: {violation}\n{program}");
         Assert.True(
             failures.Count == 0,
@@ -120,11 +122,11 @@ public sealed class GrainModelTests(ITestOutputHelper output)
         Assert.Empty(all.Except(programs.SelectMany(program => program.Steps.Select(step => (program.Type, step.Op)))));
     }
 
-    void AssertFollowRules(Conditions conditions, int quickCount)
+    void AssertFollowRules(Conditions conditions, int quickCount, int largeCount = LargePrograms)
     {
-        var count = Setting("MODEL_PROGRAMS", quickCount);
-        var failures = FindFailures(conditions, Seeds(Setting("MODEL_FROM", 1), count)).ToList();
-        foreach (var failure in ShrinkDistinct(failures).Take(Setting("MODEL_REPORTS", 12))) output.WriteLine($"{failure}");
+        var count = Sweep.Size("MODEL_PROGRAMS", quickCount, largeCount);
+        var failures = FindFailures(conditions, Seeds(Sweep.Setting("MODEL_FROM", 1), count)).ToList();
+        foreach (var failure in ShrinkDistinct(failures).Take(Sweep.Setting("MODEL_REPORTS", 12))) output.WriteLine($"{failure}");
         Assert.True(
             failures.Count == 0,
             $"{failures.Count} of {count} programs violate the rules. The test's output has shrunk programs. "
@@ -181,7 +183,4 @@ public sealed class GrainModelTests(ITestOutputHelper output)
     }
 
     static IEnumerable<ulong> Seeds(int first, int count) => Enumerable.Range(first, count).Select(seed => (ulong)seed);
-
-    static int Setting(string name, int fallback) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? int.Parse(value, CultureInfo.InvariantCulture) : fallback;
 }

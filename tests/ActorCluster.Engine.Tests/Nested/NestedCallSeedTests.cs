@@ -35,7 +35,7 @@ public sealed class NestedCallSeedTests
 {
     const int Payers = 3;
 
-    static readonly int Seeds = Sweep.Seeds(2);
+    static readonly int Seeds = Sweep.Seeds(usual: 4, large: 1_000, quick: 2);
     static readonly GrainSimulationOptions Faulty =
         new() { Nodes = 3, Splits = 2, Merges = 1, FaultEvery = TimeSpan.FromMilliseconds(150), RecordsCrashes = true };
 

@@ -9,7 +9,7 @@ namespace ActorCluster.Engine.Tests.Queries;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class QuerySimulationTests
 {
-    static readonly int Seeds = Sweep.Seeds(2);
+    static readonly int Seeds = Sweep.Seeds(usual: 4, large: 100, quick: 2);
     static readonly Invoice[] All = [.. Enumerable.Range(0, 45).Select(Invoice.Of)];
 
     [Fact]

@@ -13,7 +13,7 @@ namespace ActorCluster.Engine.Tests.Reentrancy;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class ReentrancySeedTests
 {
-    static readonly int Seeds = Sweep.Seeds(3);
+    static readonly int Seeds = Sweep.Seeds(usual: 3, large: 1_000);
 
     static readonly GrainSimulationOptions LeadersLost = new()
     {

@@ -67,7 +67,7 @@ public sealed class MessageBatchTests : RuleTest
     public void Batches_take_effect_once_and_in_order_through_faults()
     {
         Options = new() { RecordsCrashes = true };
-        for (Seed = 1; Seed <= (ulong)Sweep.Seeds(4); Seed++)
+        for (Seed = 1; Seed <= (ulong)Sweep.Seeds(usual: 4, large: 100); Seed++)
         {
             Run(async () =>
             {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Grains;
 using ActorCluster.Serialization.Tests;
 using ActorCluster.Simulation.Grains;
@@ -17,8 +16,8 @@ public sealed class StateShapeTests
 {
     const int TurnsPerShape = 16;
 
-    static readonly int Seed = Setting("PROPERTY_SEED", 1);
-    static readonly int Shapes = Setting("STATE_SHAPES", 80);
+    static readonly int Seed = Sweep.Setting("PROPERTY_SEED", 1);
+    static readonly int Shapes = Sweep.Size("STATE_SHAPES", usual: 80, large: 1_000);
 
     [Theory]
     [InlineData(OptimizationLevel.Debug)]
@@ -79,9 +78,6 @@ public sealed class StateShapeTests
 
         return null;
     }
-
-    static int Setting(string name, int usual) =>
-        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : usual;
 
     sealed class ScriptedGrain<TState> : Grain<TState>
         where TState : class, new()

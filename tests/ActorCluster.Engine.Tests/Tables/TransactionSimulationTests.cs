@@ -13,8 +13,8 @@ public class TransactionSimulationTests
 
     const int Changes = 3;
 
-    /// <summary>The number of seeds for the runs in which partitions change. .ci/long uses more.</summary>
-    static readonly int Seeds = Sweep.Seeds(3);
+    /// <summary>The number of seeds for the runs in which partitions change.</summary>
+    static readonly int Seeds = Sweep.Seeds(usual: 3, large: 1_000);
 
     [Fact]
     public void Transactions_are_strictly_serializable()

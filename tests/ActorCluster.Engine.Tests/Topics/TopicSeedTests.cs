@@ -16,7 +16,7 @@ namespace ActorCluster.Engine.Tests.Topics;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class TopicSeedTests
 {
-    static readonly int Seeds = Sweep.Seeds(4);
+    static readonly int Seeds = Sweep.Seeds(usual: 4, large: 1_000);
 
     static readonly GrainSimulationOptions Faulty = new()
     {

@@ -14,8 +14,7 @@ public sealed class GrainTransactionSeedTests(ITestOutputHelper output)
 {
     const int Clients = 6;
 
-    /// <summary>The number of seeds. .ci/long uses more.</summary>
-    internal static readonly int Seeds = Sweep.Seeds(4);
+    internal static readonly int Seeds = Sweep.Seeds(usual: 4, large: 1_000);
 
     internal static readonly GrainSimulationOptions Options =
         new() { Nodes = 3, Clients = Clients, Splits = 2, Merges = 2, Moves = 1, RecordsCrashes = true };

@@ -9,7 +9,7 @@ namespace ActorCluster.Grains.Tests.Collections;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class CollectionModelTests
 {
-    static readonly int Seeds = Sweep.Seeds(2);
+    static readonly int Seeds = Sweep.Seeds(usual: 2, large: 100);
 
     [Fact]
     public void In_memory_they_behave_like_the_collections_of_dotnet()

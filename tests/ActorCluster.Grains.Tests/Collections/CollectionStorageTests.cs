@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Merging;
 using ActorCluster.Keyspace.Rows;
@@ -15,7 +14,7 @@ namespace ActorCluster.Grains.Tests.Collections;
 /// <summary>Tests the rows of durable collections through snapshots, splits, merges, backups and deletion.</summary>
 public sealed class CollectionStorageTests
 {
-    static readonly int Entries = int.Parse(Environment.GetEnvironmentVariable("COLLECTION_ENTRIES") ?? "10000", CultureInfo.InvariantCulture);
+    static readonly int Entries = Sweep.Size("COLLECTION_ENTRIES", usual: 10_000, large: 1_000_000);
 
     readonly CountingStore _rows = new(new MemoryRowStore(), new int[1]);
     readonly GrainStatePart _part;

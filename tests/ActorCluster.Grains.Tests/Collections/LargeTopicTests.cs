@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using Google.Protobuf;
@@ -9,7 +8,7 @@ namespace ActorCluster.Grains.Tests.Collections;
 [Trait(Suite.Name, Suite.Long)]
 public sealed class LargeTopicTests
 {
-    static readonly int Subscribers = int.Parse(Environment.GetEnvironmentVariable("TOPIC_SUBSCRIBERS") ?? "2500", CultureInfo.InvariantCulture);
+    static readonly int Subscribers = Sweep.Size("TOPIC_SUBSCRIBERS", usual: 2_500, large: 100_000);
 
     readonly CollectionRig _rig = new(create: () => new TopicGrain());
     readonly Dictionary<string, List<string>> _received = [];

@@ -21,7 +21,7 @@ public sealed class FastPathTests
 {
     const int Calls = 120;
 
-    static readonly int States = Sweep.Seeds(30);
+    static readonly int States = Sweep.Seeds(usual: 30, large: 500);
     static readonly string Source = new ProgramGenerator(new Random(1)).Generate(States);
     static readonly Lazy<Assembly> Programs = new(Compile);
     static readonly GraphSerializer General = new(new() { Encoder = Utf8TextEncoder.Instance }, Purpose.State) { UsesPlans = false };

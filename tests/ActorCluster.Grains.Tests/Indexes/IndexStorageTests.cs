@@ -20,7 +20,7 @@ public sealed class IndexStorageTests
 {
     const string Kind = "number";
 
-    static readonly int Seeds = Sweep.Seeds(10);
+    static readonly int Seeds = Sweep.Seeds(usual: 10, large: 100);
     static readonly GrainKinds Kinds = new GrainKinds().Add<NumberGrain>(Kind);
     static readonly GrainIndexDefinition Index = Kinds.IndexesOf(Kind)[0];
 

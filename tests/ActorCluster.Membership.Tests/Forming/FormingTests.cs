@@ -6,7 +6,7 @@ namespace ActorCluster.Membership.Tests;
 public class FormingTests
 {
     /// <summary>The number of random schedules of each kind.</summary>
-    static readonly int Seeds = Sweep.Seeds(100);
+    static readonly int Seeds = Sweep.Seeds(usual: 100, large: 3_000);
 
     [Theory]
     [InlineData(1, 1)]

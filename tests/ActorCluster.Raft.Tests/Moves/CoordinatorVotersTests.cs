@@ -10,7 +10,7 @@ namespace ActorCluster.Raft.Tests.Moves;
 public sealed class CoordinatorVotersTests(ITestOutputHelper output)
 {
     /// <summary>Whether to try every step with every kind of failure. By default, every third step is tried with one kind, in rotation.</summary>
-    static readonly bool All = Environment.GetEnvironmentVariable("VOTERS_ALL") == "1";
+    static readonly bool All = Sweep.IsLarge;
 
     static readonly Dictionary<string, (int Founders, int Voters, Action<CoordinatorWorld>[] Changes)> Scenarios = new()
     {

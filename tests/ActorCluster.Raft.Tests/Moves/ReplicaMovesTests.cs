@@ -7,7 +7,7 @@ namespace ActorCluster.Raft.Tests.Moves;
 [Trait(Suite.Name, Suite.Full)]
 public sealed class ReplicaMovesTests
 {
-    static readonly int Seeds = Sweep.Seeds(40);
+    static readonly int Seeds = Sweep.Seeds(usual: 40, large: 1_000);
 
     /// <summary>
     /// Fault E1: if a group never loses more than a minority of its current or target voters, then after the faults end it elects a leader, commits,

@@ -45,7 +45,7 @@ public class NodeLogDamageTests
     static readonly byte[] Flips = [0x01, 0x80, 0xff];
 
     /// <summary>The stride between damaged bytes. DAMAGE_EVERY=1 damages every byte.</summary>
-    static readonly int Every = Sweep.Setting("DAMAGE_EVERY", 4);
+    static readonly int Every = Sweep.Size("DAMAGE_EVERY", usual: 4, large: 1);
 
     [Fact]
     public void Damage_of_any_byte_is_named_and_makes_no_more_than_its_group_suspect()

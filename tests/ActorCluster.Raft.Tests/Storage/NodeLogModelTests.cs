@@ -20,7 +20,7 @@ public class NodeLogModelTests
     public void A1_A5_A6_A10_Recovered_equals_the_model_after_any_sequence()
     {
         var coverage = new Coverage();
-        for (var seed = 0; seed < Sweep.Seeds(60); seed++) new Run((ulong)seed, coverage).Go();
+        for (var seed = 0; seed < Sweep.Seeds(usual: 60, large: 300); seed++) new Run((ulong)seed, coverage).Go();
 
         // Verify that the generator covered the difficult cases.
         Assert.True(coverage.Overwrites > 100, $"{coverage}");

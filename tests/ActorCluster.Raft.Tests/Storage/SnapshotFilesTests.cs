@@ -13,7 +13,7 @@ public class SnapshotFilesTests
     public void A12_A_power_loss_at_any_step_of_saving_leaves_the_old_snapshot_or_the_new_one_with_its_files()
     {
         var sawOld = false;
-        for (ulong seed = 0; seed < (ulong)Sweep.Seeds(10); seed++)
+        for (ulong seed = 0; seed < (ulong)Sweep.Seeds(usual: 10, large: 300); seed++)
         {
             for (var step = 0; ; step++)
             {

@@ -101,7 +101,7 @@ public class SnapshotStoreTests
         var oldContent = Content(3000, seed: 7);
         var newContent = Content(600_000, seed: 8);
         var sawOld = false;
-        for (ulong seed = 0; seed < (ulong)Sweep.Seeds(4); seed++)
+        for (ulong seed = 0; seed < (ulong)Sweep.Seeds(usual: 4, large: 300); seed++)
         {
             for (var step = 0; ; step++)
             {
@@ -136,7 +136,7 @@ public class SnapshotStoreTests
     [Fact]
     public void A11_A13_A_power_loss_at_any_step_of_snapshot_and_compaction_leaves_no_gap_between_log_and_snapshot()
     {
-        for (ulong seed = 0; seed < (ulong)Sweep.Seeds(4); seed++)
+        for (ulong seed = 0; seed < (ulong)Sweep.Seeds(usual: 4, large: 300); seed++)
         {
             for (var step = 0; ; step++)
             {

@@ -52,7 +52,7 @@ public sealed class StartAfterFailedSyncTests
     /// Recovery clears a batch that a crash tore. If that write does not reach the disk, the batch must not reappear after later writes.
     /// </summary>
     [Fact]
-    public void Truncated_data_does_not_reappear() => ForEachDisk(Sweep.Setting("CUT_OFF_DISKS", 400), (disk, fail) =>
+    public void Truncated_data_does_not_reappear() => ForEachDisk(Sweep.Size("CUT_OFF_DISKS", usual: 400, large: 3_000), (disk, fail) =>
     {
         using (var log = NodeLog.Open(disk, StorageTestData.Directory, SmallSegments))
         {

@@ -17,7 +17,7 @@ public class EditHistoryTests(TestServers servers)
     [Fact]
     public async Task The_views_give_the_answers_of_the_grains_after_every_edit()
     {
-        var histories = Enumerable.Range(0, Sweep.Seeds(12)).Select(seed => new ClassHistory(seed)).ToList();
+        var histories = Enumerable.Range(0, Sweep.Seeds(usual: 12, large: 120)).Select(seed => new ClassHistory(seed)).ToList();
         var classes = histories.Select((history, seed) => Enumerable.Range(0, Versions).Select(v => history.Next($"S{seed}V{v}")).ToList()).ToList();
         var assembly = Compile(ClassHistory.Common + string.Concat(classes.SelectMany(versions => versions, (_, version) => version.Source)));
         Assert.Equal(9, histories.SelectMany(history => history.Applied).Distinct().Count());

@@ -17,7 +17,7 @@ public sealed class WorkflowSeedTests
 
     public enum PlantedFault { LosesReminders, LosesMessages, ChangesOutcomes, ChangesSignals }
 
-    static IEnumerable<ulong> Seeds => SeedsOr(usual: 8);
+    static IEnumerable<ulong> Seeds => SeedsOr(usual: 8, large: 1_000);
 
     [Fact]
     public void A_workflow_has_the_same_result_if_its_node_is_killed_after_every_entry()
@@ -54,8 +54,8 @@ public sealed class WorkflowSeedTests
         static bool HasEveryForm(Scenario candidate) => !Enum.GetValues<Form>().Except(candidate.Statements.Select(each => each.Form)).Any();
     }
 
-    internal static IEnumerable<ulong> SeedsOr(int usual) =>
-        Enumerable.Range(Sweep.Setting("WORKFLOW_FROM", 1), Sweep.Seeds(usual)).Select(seed => (ulong)seed);
+    internal static IEnumerable<ulong> SeedsOr(int usual, int large) =>
+        Enumerable.Range(Sweep.Setting("WORKFLOW_FROM", 1), Sweep.Seeds(usual, large)).Select(seed => (ulong)seed);
 
     static ByteString Plant(PlantedFault fault, ByteString bytes)
     {

@@ -13,7 +13,7 @@ public sealed class PatternSeedTests
 {
     public enum PlantedFault { ForgetsItems, ForgetsChanges, ForgetsCancellation, ForgetsStartedSteps }
 
-    static IEnumerable<ulong> Seeds => WorkflowSeedTests.SeedsOr(usual: 60);
+    static IEnumerable<ulong> Seeds => WorkflowSeedTests.SeedsOr(usual: 60, large: 3_000);
 
     [Theory]
     [InlineData(false)]

@@ -8,7 +8,7 @@ public sealed class RolloutSimulationTests
 {
     static readonly string[] Nodes = ["n1", "n2", "n3"];
 
-    static readonly int Seeds = Sweep.Seeds(3);
+    static readonly int Seeds = Sweep.Seeds(usual: 3, large: 300);
 
     [Fact]
     public void A_bad_version_is_rolled_back_on_all_nodes_and_every_count_is_exact() => GrainSimulation.Check(Kinds, RollOutAsync, Seeds);

@@ -11,7 +11,7 @@ public sealed class RowSimulationTests
     const int Changes = 6;
     const int Batch = 10;
 
-    static readonly int Seeds = Sweep.Seeds(4);
+    static readonly int Seeds = Sweep.Seeds(usual: 4, large: 50);
 
     /// <summary>An activation that has lost its node may still be writing. Such a late write must have no effect.</summary>
     [Fact]
