@@ -35,13 +35,21 @@ public sealed record GrainOptions
     public TimeSpan RequestTimeout { get; init => field = Limited(value); } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gets how long a message or a reminder whose handler fails is retried before it moves to the dead-letter queue.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan DeadLetterAfter { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Gets how long a message or a reminder waits for a deployment that knows its kind, method and state version before it moves to the dead-letter
     /// queue. With the default, null, it waits without a time limit.
     /// </summary>
-    public TimeSpan? DeploymentPatience { get; init; }
+    public TimeSpan? MaxDeploymentWait { get; init; }
+
+    /// <summary>Gets <see cref="DeadLetterAfter"/> by its former name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TimeSpan Patience { get => DeadLetterAfter; init => DeadLetterAfter = value; }
+
+    /// <summary>Gets <see cref="MaxDeploymentWait"/> by its former name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TimeSpan? DeploymentPatience { get => MaxDeploymentWait; init => MaxDeploymentWait = value; }
 
     /// <summary>
     /// Gets the capacity of each partition's dead-letter queue, in bytes. While a queue is full, failing messages and reminders stay in place and are
@@ -91,8 +99,8 @@ public sealed record GrainOptions
 
     internal Model.DeliveryLimits ToDeliveryLimits() => new()
     {
-        PatienceMs = (long)Patience.TotalMilliseconds,
-        DeploymentPatienceMs = (long?)DeploymentPatience?.TotalMilliseconds ?? long.MaxValue,
+        PatienceMs = (long)DeadLetterAfter.TotalMilliseconds,
+        DeploymentPatienceMs = (long?)MaxDeploymentWait?.TotalMilliseconds ?? long.MaxValue,
         MaxDeadLetterBytes = MaxDeadLetterBytes,
         MaxBacklogBytes = MaxBacklogBytes,
     };

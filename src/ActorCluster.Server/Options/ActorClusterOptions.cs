@@ -544,15 +544,15 @@ public sealed class ActorClusterOptions
     /// <summary>Gets or sets how long a message or a reminder whose handler fails is retried before it becomes a dead letter.</summary>
     public TimeSpan DeadLetterAfter
     {
-        get => Grains.Patience;
-        set => Grains = Grains with { Patience = value };
+        get => Grains.DeadLetterAfter;
+        set => Grains = Grains with { DeadLetterAfter = value };
     }
 
     /// <summary>Gets or sets how long a message or a reminder waits for a deployment before it becomes a dead letter. Zero means no limit.</summary>
     public TimeSpan DeploymentWait
     {
-        get => Grains.DeploymentPatience ?? TimeSpan.Zero;
-        set => Grains = Grains with { DeploymentPatience = value == TimeSpan.Zero ? null : value };
+        get => Grains.MaxDeploymentWait ?? TimeSpan.Zero;
+        set => Grains = Grains with { MaxDeploymentWait = value == TimeSpan.Zero ? null : value };
     }
 
     /// <summary>Gets or sets the capacity of each partition's dead-letter queue, in MiB.</summary>

@@ -87,7 +87,7 @@ public sealed partial class GrainTest : IGrainCaller, IGrainQueryProvider, IKind
         // Sent messages wait for Deliver for as long as the test needs.
         var deliveries = new CallOptions { AttemptTimeout = TimeSpan.FromDays(20), RequestTimeout = TimeSpan.FromDays(20) };
         // No deployment will add a missing method, so a message for one becomes a dead letter too.
-        var runtime = new GrainOptions { DeploymentPatience = TimeSpan.FromMinutes(1), KeepsSurvivors = false };
+        var runtime = new GrainOptions { MaxDeploymentWait = TimeSpan.FromMinutes(1), KeepsSurvivors = false };
         var memory = new MemoryBudget(1L << 30);
         _node = new GrainNode(Self, _kinds, runtime, members, _loop.Time, new Xoshiro256(1), _loop.Soon, _loop.Waits, Carry, deliveries, memory);
         _node.Grains.BindReferencesTo(this);

@@ -35,7 +35,8 @@ sealed class CrashPolicy(NodeContext node, string evidence)
     public bool HasCrowds => _hasCrowds;
 
     /// <summary>Gets how long a crash counts. A delivery must have the time to crash again, and a rejected one to become a dead letter.</summary>
-    public double RememberedMs => Math.Max(MinRememberedMs, (node.Options.BackgroundTimeout + (2 * node.Options.Patience)).TotalMilliseconds);
+    public double RememberedMs =>
+        Math.Max(MinRememberedMs, (node.Options.BackgroundTimeout + (2 * node.Options.DeadLetterAfter)).TotalMilliseconds);
 
     public Failure Reject(RetriedWork work, ErrorCode code) =>
         Failures.NotExecuted(code, $"{work.Name} is rejected, because {evidence} while it ran; look for a stack overflow or exhausted memory");
