@@ -10,7 +10,8 @@ static class NodeFlags
     static readonly string[] Settings =
     [
         "Storage", "ApplicationToken", "ApplicationTokenFile", "ClaimsKinds",
-        "Advertise", "DynamoDb", "DynamoDbKeys", "DynamoDbS3", "OlderKeys", "OlderRaft", "OlderTables", "TlsCertificate", "TlsKey", "TlsAuthority",
+        "Advertise", "DynamoDb", "DynamoDbKeys", "DynamoDbS3", "LegacyKeyValueApi", "LegacyRaftApi", "LegacyTableApi",
+        "OlderKeys", "OlderRaft", "OlderTables", "TlsCertificate", "TlsKey", "TlsAuthority",
         "TlsMemberName", "HttpTls", "Tokens", "AllowedOrigins", "ClusterSecret", "Issuer", "IssuerAudience", "IssuerNameClaim", "IssuerRoleClaim",
         "IssuerRoles", "IssuerClient", "IssuerClientSecret", "IssuerScope", "Roles", "Zone", "Application", "ApplicationVersion",
         "Partitions", "ReplicationFactor", "TablesOn",

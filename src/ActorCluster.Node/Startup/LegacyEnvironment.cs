@@ -9,7 +9,7 @@ namespace ActorCluster.Node.Startup;
 /// </summary>
 static class LegacyEnvironment
 {
-    /// <summary>The value of <c>--older-keys</c> that enables these variables.</summary>
+    /// <summary>The value of <c>--legacy-key-value-api</c> that enables these variables.</summary>
     public const string Name = "env";
 
     /// <summary>The offsets of the ports that the legacy store did not have: the cluster port and the HTTP API.</summary>
@@ -36,8 +36,8 @@ static class LegacyEnvironment
         return new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["Name"] = name,
-            ["OlderKeys"] = Listen(port),
-            ["OlderRaft"] = Listen(raft),
+            ["LegacyKeyValueApi"] = Listen(port),
+            ["LegacyRaftApi"] = Listen(raft),
             ["Listen"] = Listen(raft + ClusterDistance),
             ["Advertise"] = (own with { Port = raft + ClusterDistance }).ToString(),
             ["Http"] = Listen(port + HttpDistance),

@@ -8,7 +8,8 @@ static class NodeOrigins
 {
     public static OriginPolicy Of(ActorClusterOptions options)
     {
-        var listeners = HostsOf(options.Listen, options.Http, options.DynamoDb, options.OlderKeys, options.OlderRaft, options.OlderTables);
+        var listeners = HostsOf(
+            options.Listen, options.Http, options.DynamoDb, options.LegacyKeyValueApi, options.LegacyRaftApi, options.LegacyTableApi);
         string[] names =
             [options.Name, Dns.GetHostName(), options.TlsMemberName ?? "", .. listeners, .. HostsOf([options.Advertise, .. options.Seeds])];
         return new OriginPolicy(options.AllowedOrigins) { LoopbackNames = Array.TrueForAll(listeners, OriginPolicy.IsLoopback) ? names : null };

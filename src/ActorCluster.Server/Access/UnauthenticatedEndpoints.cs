@@ -13,7 +13,7 @@ static class UnauthenticatedEndpoints
         if (string.IsNullOrEmpty(options.TlsCertificate)) places.Add(options.Listen);
         if (options.HttpTls != HttpTls.Mutual)
         {
-            places.AddRange([options.Http ?? "", options.OlderKeys ?? "", options.OlderRaft ?? "", options.OlderTables ?? ""]);
+            places.AddRange([options.Http ?? "", options.LegacyKeyValueApi ?? "", options.LegacyRaftApi ?? "", options.LegacyTableApi ?? ""]);
             if (string.IsNullOrEmpty(options.DynamoDbKeys)) places.Add(options.DynamoDb ?? "");
         }
 

@@ -25,16 +25,16 @@ sealed partial class OlderService(ClusterNode node, IOptions<ActorClusterOptions
         var wanted = options.Value;
         if (!wanted.Storage) return;
         var apis = new OlderApis(new NodeOperations(node), new NodeStoreGroup(node, wanted), node.Memory, _time);
-        if (HostPort.TryParse(wanted.OlderKeys, out var keys))
+        if (HostPort.TryParse(wanted.LegacyKeyValueApi, out var keys))
         {
-            var raft = HostPort.TryParse(wanted.OlderRaft, out var named)
+            var raft = HostPort.TryParse(wanted.LegacyRaftApi, out var named)
                 ? named
                 : keys with { Port = keys.Port == 0 ? 0 : keys.Port + RaftDistance };
             await ServeAsync("keys", apis.Keys(PlacesOf(keys), PlacesOf(raft)), keys, cancellationToken).ConfigureAwait(false);
             await ServeAsync("Raft status", apis.Raft(PlacesOf(raft)), raft, cancellationToken).ConfigureAwait(false);
         }
 
-        if (HostPort.TryParse(wanted.OlderTables, out var tables))
+        if (HostPort.TryParse(wanted.LegacyTableApi, out var tables))
             await ServeAsync("tables", apis.Tables(PlacesOf(tables)), tables, cancellationToken).ConfigureAwait(false);
     }
 

@@ -24,7 +24,7 @@ sealed class TestNode(IServiceProvider services) : IPostConfigureOptions<ActorCl
         options.Expect = 1;
         options.DataDirectory = "test-node"; // on the in-memory disk
         options.BackupTo = null;
-        options.Http = options.DynamoDb = options.OlderKeys = options.OlderRaft = options.OlderTables = null;
+        options.Http = options.DynamoDb = options.LegacyKeyValueApi = options.LegacyRaftApi = options.LegacyTableApi = null;
         options.OnStop = StopMeaning.Restart;
         options.StopDelay = TimeSpan.Zero;
 

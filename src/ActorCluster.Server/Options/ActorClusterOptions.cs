@@ -87,13 +87,27 @@ public sealed class ActorClusterOptions
     public string? DynamoDbS3 { get; set; }
 
     /// <summary>Gets or sets the address of the legacy key-value API, as host:port (docs/reference/legacy-apis.md). Null disables it.</summary>
-    public string? OlderKeys { get; set; }
+    public string? LegacyKeyValueApi { get; set; }
 
-    /// <summary>Gets or sets the address of the legacy Raft status API. If null, its port is that of <see cref="OlderKeys"/> plus 1000.</summary>
-    public string? OlderRaft { get; set; }
+    /// <summary>
+    /// Gets or sets the address of the legacy Raft status API. If null, its port is that of <see cref="LegacyKeyValueApi"/> plus 1000.
+    /// </summary>
+    public string? LegacyRaftApi { get; set; }
 
     /// <summary>Gets or sets the address of the legacy table API, as host:port. Null disables it.</summary>
-    public string? OlderTables { get; set; }
+    public string? LegacyTableApi { get; set; }
+
+    /// <summary>Gets or sets <see cref="LegacyKeyValueApi"/> by its former name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? OlderKeys { get => LegacyKeyValueApi; set => LegacyKeyValueApi = value; }
+
+    /// <summary>Gets or sets <see cref="LegacyRaftApi"/> by its former name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? OlderRaft { get => LegacyRaftApi; set => LegacyRaftApi = value; }
+
+    /// <summary>Gets or sets <see cref="LegacyTableApi"/> by its former name.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? OlderTables { get => LegacyTableApi; set => LegacyTableApi = value; }
 
     /// <summary>
     /// Gets or sets the PEM file with this node's certificate and any intermediate certificates. If it is null, <see cref="TlsKey"/> and

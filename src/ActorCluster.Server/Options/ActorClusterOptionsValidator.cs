@@ -123,17 +123,17 @@ public sealed class ActorClusterOptionsValidator : IValidateOptions<ActorCluster
     {
         problems.AddRange(OptionalPackage.Validate(options));
         if (!problems.Exists(p => p.Field == nameof(options.BackupTo)) && BackupTarget.Check(options) is { } target) problems.Add(target);
-        CheckOlder(options, problems);
+        CheckLegacyApis(options, problems);
     }
 
-    static void CheckOlder(ActorClusterOptions options, List<OptionProblem> problems)
+    static void CheckLegacyApis(ActorClusterOptions options, List<OptionProblem> problems)
     {
         var taken = new HashSet<string?>(StringComparer.Ordinal) { options.Listen, options.Http, options.DynamoDb };
         foreach (var (field, text) in new[]
         {
-            (nameof(options.OlderKeys), options.OlderKeys),
-            (nameof(options.OlderRaft), options.OlderRaft),
-            (nameof(options.OlderTables), options.OlderTables),
+            (nameof(options.LegacyKeyValueApi), options.LegacyKeyValueApi),
+            (nameof(options.LegacyRaftApi), options.LegacyRaftApi),
+            (nameof(options.LegacyTableApi), options.LegacyTableApi),
         })
         {
             if (string.IsNullOrEmpty(text) || (HostPort.TryParse(text, out var place) && (place.Port == 0 || taken.Add(text)))) continue;

@@ -34,7 +34,8 @@ sealed partial class IgnoredSettings
         foreach (var setting in ActorClusterSettings.All.Where(setting => !section.Has(setting)))
         {
             var given = Spellings(setting).Where(name => root[name.TrimStart('-')] is { Length: > 0 } text && WouldChange(options, setting, text));
-            if (given.FirstOrDefault() is { } spelling) _found.Add((setting.Field, $"{section.KeyOf(setting.Field)} instead of {spelling}"));
+            if (given.FirstOrDefault() is { } spelling)
+                _found.Add((setting.Field, $"{section.KeyOf(setting.RenamedTo ?? setting.Field)} instead of {spelling}"));
         }
     }
 
