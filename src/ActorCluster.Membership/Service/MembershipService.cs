@@ -20,6 +20,7 @@ namespace ActorCluster.Membership.Actors;
 /// Raised when the cluster removed this node while it was running and the node requests to rejoin with a newer incarnation. Everything that the node
 /// hosted is invalid.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RejoiningAfterRemoval(string Reason, ulong RemovedIncarnation, ulong Incarnation) : MembershipEvent;
 
 /// <summary>

@@ -3,6 +3,7 @@ namespace ActorCluster.Protocol.Access;
 
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class AccessCommand;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class AccessList;
+[EditorBrowsable(EditorBrowsableState.Never)] public static partial class AccessReflection;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class AccessReply;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class AccessRequest;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class AccessState;

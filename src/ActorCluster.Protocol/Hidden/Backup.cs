@@ -5,6 +5,7 @@ namespace ActorCluster.Protocol.Backup;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ArchiveLayer;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ArchiveMark;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ArchivePoint;
+[EditorBrowsable(EditorBrowsableState.Never)] public static partial class BackupReflection;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CutReply;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class CutRequest;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class ImportReply;

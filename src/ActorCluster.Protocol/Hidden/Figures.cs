@@ -1,6 +1,7 @@
 // Only nodes and the client library exchange or store these generated messages, so they are hidden from IntelliSense.
 namespace ActorCluster.Protocol.Figures;
 
+[EditorBrowsable(EditorBrowsableState.Never)] public static partial class FiguresReflection;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GetFigures;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GetGrainState;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GrainStateTold;

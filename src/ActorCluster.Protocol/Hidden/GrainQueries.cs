@@ -3,6 +3,7 @@ namespace ActorCluster.Protocol.Grains;
 
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class EvaluateStates;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class FoundGrain;
+[EditorBrowsable(EditorBrowsableState.Never)] public static partial class GrainQueriesReflection;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GrainQueryCursor;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GrainQueryReply;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class GrainQueryRequest;

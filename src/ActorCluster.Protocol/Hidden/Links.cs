@@ -4,3 +4,5 @@ namespace ActorCluster.Protocol.Links;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class LinkFrame;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class LinkGreeting;
 [EditorBrowsable(EditorBrowsableState.Never)] public sealed partial class LinkMessage;
+[EditorBrowsable(EditorBrowsableState.Never)] public static partial class LinksReflection;
+[EditorBrowsable(EditorBrowsableState.Never)] public static partial class Nodes;

@@ -167,10 +167,12 @@ public sealed record GroupStatus(
 }
 
 /// <summary>Published on the actor system's event stream when a replica goes to sleep because its group is idle, and when it wakes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupSleepChanged(GroupId Group, bool IsAsleep);
 
 /// <summary>
 /// Published on the actor system's event stream whenever a replica's role, term or leader changes, and when a new leader has applied the no-op entry
 /// of its term (<see cref="LeaderReady"/>). A leader may host activations only after that point.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupLeadershipChanged(GroupId Group, RaftRole Role, ulong Term, NodeUid Leader, bool LeaderReady);

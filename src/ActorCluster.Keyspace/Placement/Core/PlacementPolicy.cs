@@ -11,6 +11,7 @@ namespace ActorCluster.Keyspace;
 /// <param name="MaxChanges">
 /// The maximum number of partitions whose replicas change at a time. Each change copies a partition over the network.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlacementOptions(int MaxChanges = 4)
 {
     /// <summary>The maximum number of bytes of state in transit for rebalancing. One partition may always move, regardless of its size.</summary>

@@ -13,9 +13,11 @@ public sealed record QuarantinedNode(string Address, string SystemId, string Rea
 /// <summary>
 /// Raised when a process is quarantined. Its connections are closed and rejected, nothing is sent to its address, and no PID there resolves.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeQuarantined(string Address, string SystemId, string Reason, long ForMs) : MembershipEvent;
 
 /// <summary>Raised when a quarantine ends because it expired, an operator lifted it, or a member is now at the address.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuarantineEnded(string Address, string SystemId, string Why) : MembershipEvent;
 
 /// <summary>
