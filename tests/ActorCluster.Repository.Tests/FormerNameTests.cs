@@ -2,7 +2,7 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Node.Startup;
 using Microsoft.Extensions.Configuration;
 
-namespace ActorCluster.Manual.Tests;
+namespace ActorCluster.Repository.Tests;
 
 /// <summary>The manual promises that the former name of a setting still works.</summary>
 public sealed class FormerNameTests

@@ -4,7 +4,7 @@ using ActorCluster.Workflows;
 
 namespace ActorCluster.Cluster.Tests.Workflows;
 
-/// <summary>Workflows use states, collections, indexes, reminders and messages. .ci/checks/on-disk runs the other feature tests in this mode.</summary>
+/// <summary>Workflows use states, collections, indexes, reminders and messages. .ci/checks/on-disk runs the other features on disk.</summary>
 public sealed class WorkflowsOnDiskTests
 {
     const int Instances = 20;
