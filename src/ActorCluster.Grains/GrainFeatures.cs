@@ -69,6 +69,7 @@ sealed class GrainFeatures
         var handlers = node.Links.Handlers;
         ReportKinds(kinds);
         node.FaultLog.WatchSerializer();
+        node.FaultLog.CheckRuntime();
 
         var hosts = new KindHosts(node, kinds, environment.Application);
         var statistics = new GrainStatistics(kinds, node.Time);

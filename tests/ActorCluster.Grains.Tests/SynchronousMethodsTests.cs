@@ -1,5 +1,5 @@
 using System.Reflection;
-using ActorCluster.Grains.Turns;
+using ActorCluster.Serialization;
 using Google.Protobuf.WellKnownTypes;
 
 namespace ActorCluster.Grains.Tests;

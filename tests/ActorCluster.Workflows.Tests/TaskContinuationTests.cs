@@ -1,11 +1,12 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows.Tests;
 
 public sealed class TaskContinuationTests
 {
     [Fact]
-    public void This_runtime_is_supported() => Assert.Null(Record.Exception(() => TaskContinuations.Verify(TaskContinuations.IsAwaited)));
+    public void This_runtime_is_supported() => Assert.Null(Record.Exception(() => TaskContinuations.Verify(RuntimeInternals.IsAwaited)));
 
     [Fact]
     public void A_runtime_without_the_field_is_rejected()

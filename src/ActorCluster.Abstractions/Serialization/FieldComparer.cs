@@ -42,7 +42,7 @@ sealed class FieldComparer
         var difference = original is IEnumerable elements && copy is IEnumerable copies && (isFramework || type.IsArray || type != copy.GetType())
             ? Compare([.. elements.Cast<object?>()], [.. copies.Cast<object?>()], TypeRules.IsUnordered(type))
             : type != copy.GetType() ? ""
-            : !MemberDiscovery.IsRecord(type) && original.Equals(copy) ? null
+            : !CompilerNames.IsRecord(type) && original.Equals(copy) ? null
             : LibraryContracts.PropertiesOf(type) is { } properties ? Compare(properties, original, copy)
             : Compare(MemberDiscovery.DataFields(type), original, copy);
         _enclosing.Remove(original);
@@ -53,7 +53,7 @@ sealed class FieldComparer
     {
         foreach (var field in fields)
         {
-            if (Compare(field.GetValue(original), field.GetValue(copy)) is { } difference) return $".{MemberDiscovery.SourceName(field)}{difference}";
+            if (Compare(field.GetValue(original), field.GetValue(copy)) is { } difference) return $".{CompilerNames.SourceName(field)}{difference}";
         }
 
         return null;

@@ -91,7 +91,7 @@ sealed class GraphComparer(CodecCatalog catalog, WalkFindings findings)
             if (PreviousOwner(original) is { } previous && FieldComparer.FindDifference(value, cache.Fill(previous)) is null) continue;
             var fix = TypeRules.IsReplaceable(cache.Field.FieldType) ? "Use an ordinary field" : "Add [JsonInclude] to the field";
             return Differs(
-                MemberDiscovery.SourceName(cache.Field),
+                CompilerNames.SourceName(cache.Field),
                 $"it is filled on first use and is not stored, but its value cannot be computed again. {fix} to store the value, "
                 + "or add [JsonIgnore] to the field if it is only a cache.");
         }

@@ -16,7 +16,7 @@ public sealed class GrainQuery<TState> : IAsyncEnumerable<GrainEntry<TState>> wh
     static readonly IMessage? Message = typeof(TState).IsAssignableTo(typeof(IMessage)) ? (IMessage)new TState() : null;
     static readonly GraphSerializer Serializer = GrainJsonAttribute.SerializerOf(typeof(TState), Purpose.State);
     static readonly string[] Members = Message is null
-        ? [.. MemberDiscovery.DataFields(typeof(TState)).Where(field => !MemberDiscovery.MayBeLock(field)).Select(MemberDiscovery.SourceName)]
+        ? [.. MemberDiscovery.DataFields(typeof(TState)).Where(field => !MemberDiscovery.MayBeLock(field)).Select(CompilerNames.SourceName)]
         : [];
 
     readonly GrainQuery _query;

@@ -24,7 +24,7 @@ sealed class EventType
 
     EventType(Type type)
     {
-        if (type == typeof(object) || type.Name.StartsWith('<') || (type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable))))
+        if (type == typeof(object) || CompilerNames.IsGenerated(type) || (type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable))))
             throw new NotSupportedException($"{TypeNames.Display(type)} cannot be the type of an event. Declare a record that holds the data.");
         var descriptor = type.IsAssignableTo(typeof(IMessage)) ? ((IMessage)Activator.CreateInstance(type)!).Descriptor : null;
         (Type, _parser, _serializer) = (type, descriptor?.Parser, GrainJsonAttribute.SerializerOf(type));

@@ -163,6 +163,12 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     /// <summary>Logs the fields that the serializer may exclude against the intention of their author, as it finds them.</summary>
     public void WatchSerializer() => SerializerWarnings.ReportTo(ReporterOf(logger));
 
+    /// <summary>Logs a warning if this version of .NET lacks a private type on which the checks of a turn rely.</summary>
+    public void CheckRuntime()
+    {
+        if (RuntimeInternals.CheckRuntimeAsync() is { } problem) LogUnknownRuntime(logger, problem);
+    }
+
     /// <summary>The serializer keeps the function for as long as the process lives, so it must not refer to the node.</summary>
     static Action<string> ReporterOf(ILogger logger) => problem => LogSerializerWarning(logger, problem);
 
@@ -288,4 +294,7 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}")]
     static partial void LogSerializerWarning(ILogger logger, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}")]
+    static partial void LogUnknownRuntime(ILogger logger, string problem);
 }

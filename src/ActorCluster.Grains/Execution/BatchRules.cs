@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
+using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains.Execution;
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Serialization;
 using Google.Protobuf;
@@ -16,10 +15,9 @@ static class Causes
         var chain = new List<Exception>();
         for (var inner = error; inner is not null; inner = inner.InnerException) chain.Insert(0, inner);
         var member = chain.Select(FailureLocation.Of).LastOrDefault(location => location is not null);
-        var frame = chain.SelectMany(each => new StackTrace(each, fNeedFileInfo: true).GetFrames()).FirstOrDefault(IsOfApplication);
         return TypeNames.Display(chain[0].GetType())
             + (member is null ? "" : $" at {member}")
-            + (frame is null ? "" : $" in {Path.GetFileName(frame.GetFileName())}, line {frame.GetFileLineNumber()}");
+            + (ApplicationFrames.FirstIn(chain) is var (file, line) ? $" in {file}, line {line}" : "");
     }
 
     /// <summary>Describes each part of a stored value that its type has no member for.</summary>
@@ -48,7 +46,4 @@ static class Causes
 
     static bool IsIdentifier(string name) =>
         name is [not (>= '0' and <= '9'), ..] and { Length: <= MaxNameLength } && name.All(c => char.IsLetterOrDigit(c) || c == '_');
-
-    static bool IsOfApplication(StackFrame frame) =>
-        frame.GetFileName() is not null && frame.GetMethod()?.DeclaringType?.Namespace?.Split('.')[0] != nameof(ActorCluster);
 }

@@ -96,7 +96,7 @@ public sealed class ItemMapper(JsonSerializerOptions options)
         var catalog = _serializer.Catalog;
         var codec = catalog.For(typeof(T));
         // A dictionary or a JSON element is a plain map of attributes, which has no place for metadata.
-        var isPlain = codec.Underlying is not ObjectCodec || TypeRules.IsAnonymous(typeof(T));
+        var isPlain = codec.Underlying is not ObjectCodec || CompilerNames.IsAnonymous(typeof(T));
         var name = value is JsonElement or JsonNode ? "item" : typeof(T).Name;
         try
         {

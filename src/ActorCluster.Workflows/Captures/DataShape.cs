@@ -63,7 +63,7 @@ sealed class DataShape(Type type)
 
     /// <summary>Gets the fields that can describe an object to an operator, with their names, in the order of their declarations.</summary>
     public (FieldInfo Field, string Name)[] DescribedFields =>
-        field ??= HasServiceMethods ? [] : [.. Fields.OrderBy(one => one.MetadataToken).Select(one => (one, MemberDiscovery.SourceName(one)))];
+        field ??= HasServiceMethods ? [] : [.. Fields.OrderBy(one => one.MetadataToken).Select(one => (one, CompilerNames.SourceName(one)))];
 
     public static DataShape Of(Type type) => Known.Of(type);
 

@@ -7,7 +7,7 @@ namespace ActorCluster.Workflows;
 sealed record Variable(object Owner, FieldInfo Field)
 {
     /// <summary>Gets the name in the source code, which the compiler puts in angle brackets for a property or a primary constructor.</summary>
-    public string Name => Field.Name is ['<', ..] ? Field.Name[1..Field.Name.IndexOf('>', StringComparison.Ordinal)] : Field.Name;
+    public string Name => CompilerNames.VariableName(Field);
 
     public object? Value => Field.GetValue(Owner);
 
@@ -39,6 +39,8 @@ sealed class WorkflowData(Workflow workflow, Func<Workflow> create)
 {
     readonly (FieldInfo Field, object? Value)[] _constructed =
         Array.ConvertAll(ObjectLayout.Of(workflow).Fields, field => (field, field.GetValue(workflow)));
+
+    public static UsedMembers UsedMembers { get; } = new(typeof(Workflow), DataShape.IsScalarType);
 
     public ForeignObjects Foreign { get; } = new(workflow);
 
@@ -72,9 +74,6 @@ sealed class WorkflowData(Workflow workflow, Func<Workflow> create)
         return variables;
     }
 
-    /// <summary>The compiler links a closure to those of the enclosing scopes, and to <c>this</c>, through fields with these names.</summary>
-    static bool IsScope(FieldInfo field) => field.Name == "<>4__this" || field.Name.StartsWith("CS$<>", StringComparison.Ordinal);
-
     /// <summary>An application's object may have its own equality, so this compares references.</summary>
     static bool HasVisited(List<(object Owner, MethodInfo Method)> visited, object owner, MethodInfo? method)
     {
@@ -93,8 +92,8 @@ sealed class WorkflowData(Workflow workflow, Func<Workflow> create)
             var value = field.GetValue(owner);
             var isInitial = owner == workflow ? HasInitialValue(field, value) : Foreign.Contains(owner);
             if (isInitial && IsInjected(value) && !(owner == workflow && WorkflowFields.IsExcluded(field))) continue;
-            if (IsScope(field)) Collect(value, method, variables, visited);
-            else if (field.Name.StartsWith("<>", StringComparison.Ordinal)) continue; // The compiler caches a nested lambda here.
+            if (CompilerNames.IsScope(field)) Collect(value, method, variables, visited);
+            else if (CompilerNames.HasNoSourceName(field)) continue; // The compiler caches a nested lambda here.
             else if (value is Delegate inner) Collect(inner.Target, inner.Method, variables, visited);
             else Add(variables, new Variable(owner, field) { IsInitial = isInitial, IsOnlyRead = isOnlyRead });
         }

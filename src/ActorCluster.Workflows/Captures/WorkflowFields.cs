@@ -12,5 +12,5 @@ static class WorkflowFields
     public static bool IsExcluded(FieldInfo field) => Excluded.Of(field.DeclaringType!).Contains(field);
 
     static bool HasAttribute(FieldInfo field) => MemberDiscovery.IsIgnored(field) || MemberDiscovery.PropertiesOf(field.DeclaringType!)
-        .Any(property => field.Name == $"<{property.Name}>k__BackingField" && MemberDiscovery.IsIgnored(property));
+        .Any(property => CompilerNames.IsBackingField(field, property) && MemberDiscovery.IsIgnored(property));
 }

@@ -87,7 +87,7 @@ sealed partial class ChangeRecorder
             if (snapshot.CopyOf(difference.After) is { } cached && (cached.IsNew || difference.Key is null)) cached.IsIgnored = true;
         }
 
-        Cache = $"{TypeNames.Display(type)}.{MemberDiscovery.SourceName(fields[0])}";
+        Cache = $"{TypeNames.Display(type)}.{CompilerNames.SourceName(fields[0])}";
         return true;
     }
 }

@@ -34,7 +34,7 @@ readonly record struct Slot(object Owner, object Key)
     /// <exception cref="NotSupportedException">Another process could not find the slot.</exception>
     public string Name => Key switch
     {
-        FieldInfo member when Layout.FieldNamed(MemberDiscovery.SourceName(member)) == member => $".{MemberDiscovery.SourceName(member)}",
+        FieldInfo member when Layout.FieldNamed(CompilerNames.SourceName(member)) == member => $".{CompilerNames.SourceName(member)}",
         EntryKey entry => $"={KeysOf(Owner).WriteValue(entry.Value, "key")}",
         int index when Layout.HasStableOrder => index.ToString(CultureInfo.InvariantCulture),
         _ => throw new NotSupportedException($"A replay cannot find the changed part of {TypeNames.Display(Owner.GetType())}."),

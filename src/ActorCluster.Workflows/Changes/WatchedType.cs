@@ -56,7 +56,7 @@ sealed class WatchedType
     public bool HasStableOrder { get; }
 
     Dictionary<string, FieldInfo> FieldsByName =>
-        field ??= Fields.DistinctBy(MemberDiscovery.SourceName).ToDictionary<FieldInfo, string>(MemberDiscovery.SourceName);
+        field ??= Fields.DistinctBy(CompilerNames.SourceName).ToDictionary<FieldInfo, string>(CompilerNames.SourceName);
 
     public static WatchedType Of(object value) => Known.Of(value.GetType());
 
@@ -78,7 +78,7 @@ sealed class WatchedType
     static PropertyInfo? PropertyOf(FieldInfo field) => Array.Find(
         field.DeclaringType!.GetProperties(), property => property.Name.Equals(MemberDiscovery.Stem(field), StringComparison.OrdinalIgnoreCase));
 
-    static bool IsComparedByValue(Type key) => key.IsValueType || DataShape.Of(key).IsScalar || MemberDiscovery.IsRecord(key);
+    static bool IsComparedByValue(Type key) => key.IsValueType || DataShape.Of(key).IsScalar || CompilerNames.IsRecord(key);
 
     /// <summary>A replay writes to the wrapped collection, because the changes of a wrapper's event handlers are recorded too.</summary>
     static bool IsWrappedCollection(FieldInfo field) => DataShape.IsIn(field.DeclaringType!, "System.Collections.ObjectModel")

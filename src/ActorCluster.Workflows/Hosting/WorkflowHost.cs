@@ -1,3 +1,4 @@
+using ActorCluster.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -35,7 +36,7 @@ sealed class WorkflowHost
     /// <exception cref="PlatformNotSupportedException">Workflows cannot run on this version of .NET.</exception>
     public WorkflowHost(IEnumerable<HostedWorkflow> workflows, IOptions<WorkflowOptions> options, IServiceProvider services)
     {
-        TaskContinuations.Verify(TaskContinuations.IsAwaited);
+        TaskContinuations.Verify(RuntimeInternals.IsAwaited);
         var loggers = services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
         foreach (var workflow in workflows.OrderBy(workflow => workflow.Type.Version))
         {

@@ -39,7 +39,7 @@ static class SignalTypes
     public static IReadOnlyList<string> AwaitedBy(Type workflow) => Awaited.GetOrAdd(workflow, static workflow =>
     [
         .. workflow.GetMethods().Where(method => method.Name == nameof(Workflow<,>.RunAsync))
-            .SelectMany(UsedMembers.Of)
+            .SelectMany(WorkflowData.UsedMembers.Of)
             .OfType<MethodInfo>()
             .Where(used => used.DeclaringType == typeof(WorkflowContext))
             .Where(used => used.Name is nameof(WorkflowContext.WaitForSignal) or nameof(WorkflowContext.WaitForKeyedSignal))

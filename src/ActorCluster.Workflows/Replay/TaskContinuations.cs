@@ -1,17 +1,11 @@
-using System.Collections;
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>Detects whether code awaits a task. .NET has no API for that, so this reads a private field, which a host verifies.</summary>
+/// <summary>Verifies that workflows can detect whether code awaits a task. .NET has no API for that, so they read a private field.</summary>
 static class TaskContinuations
 {
-    /// <summary><see cref="Task.WhenAny(Task[])"/> removes its continuation from the tasks that lose.</summary>
-    public static bool IsAwaited(Task task) =>
-        ContinuationOf(task) is IList several ? several.OfType<object>().Any() : ContinuationOf(task) is not null;
-
-    /// <summary>Checks that a function such as <see cref="IsAwaited"/> works on this version of .NET.</summary>
+    /// <summary>Checks that a function which reads that field works on this version of .NET.</summary>
     /// <exception cref="PlatformNotSupportedException">The field is missing, or has another meaning.</exception>
     public static void Verify(Func<Task, bool> isAwaited)
     {
@@ -40,7 +34,4 @@ static class TaskContinuations
         $"Workflows cannot run on {RuntimeInformation.FrameworkDescription}, because they cannot detect there which wait has lost a Task.WhenAny. "
         + "Update ActorCluster.Workflows, or run on .NET 10.",
         cause);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_continuationObject")]
-    static extern ref object? ContinuationOf(Task task);
 }

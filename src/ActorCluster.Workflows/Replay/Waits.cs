@@ -1,3 +1,5 @@
+using ActorCluster.Serialization;
+
 namespace ActorCluster.Workflows;
 
 /// <summary>Checks the open waits of an execution whenever its code has run.</summary>
@@ -16,7 +18,7 @@ sealed class Waits
         foreach (var (wait, result) in _open)
         {
             if (wait.Condition is { } condition) wait.IsSatisfied = condition();
-            var isAwaited = TaskContinuations.IsAwaited(result);
+            var isAwaited = RuntimeInternals.IsAwaited(result);
 
             // Code that has never awaited a wait may poll it.
             wait.HasLostRace = wait.WasAwaited && !isAwaited;

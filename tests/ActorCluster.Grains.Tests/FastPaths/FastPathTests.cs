@@ -44,7 +44,7 @@ public sealed class FastPathTests
 
     [Fact]
     public void A_proof_that_overlooks_the_address_of_a_field_is_found() => Assert.NotNull(FindDifference(handler =>
-        PureGetters.IsPure(handler) || Instructions.Decode(handler).Any(instruction => instruction.Code == OpCodes.Ldflda)));
+        PureGetters.IsPure(handler) || MethodCode.Decode(handler).Any(instruction => instruction.Code == OpCodes.Ldflda)));
 
     [Theory]
     [InlineData("""{"Count":1}""")]

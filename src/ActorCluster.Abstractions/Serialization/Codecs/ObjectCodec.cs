@@ -111,7 +111,7 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
         foreach (var field in contract.RestoredFields)
         {
             if (IsRestored(field, field.GetValue(original), field.GetValue(copy))) continue;
-            return comparer.Differs(MemberDiscovery.SourceName(field), TypeRules.WhyUnsupported(field.FieldType)
+            return comparer.Differs(CompilerNames.SourceName(field), TypeRules.WhyUnsupported(field.FieldType)
                 ?? "the field is not stored, and no constructor or setter restores its value. Store it as data, or exclude it with [JsonIgnore].");
         }
 

@@ -77,7 +77,7 @@ sealed class UntypedCodec(CodecCatalog catalog, Type type) : Codec(type)
     /// Returns whether a value is only JSON to its receiver. No receiver can name an anonymous type, but a grain can use one in its state.
     /// </summary>
     bool IsJson(object value) =>
-        value is JsonElement or JsonDocument or JsonValue || (TypeRules.IsAnonymous(value.GetType()) && catalog.Purpose != Purpose.State);
+        value is JsonElement or JsonDocument or JsonValue || (CompilerNames.IsAnonymous(value.GetType()) && catalog.Purpose != Purpose.State);
 
     /// <summary>Returns whether a note still applies. An update expression can replace the value in a table item without changing the note.</summary>
     bool Fits(Type actual, JsonElement json)

@@ -60,7 +60,7 @@ abstract class CollectionCodec : Codec
     {
         if (IsMutable(value)) return Type.IsValueType ? null : value;
         // Records compare even immutable collections by reference. All empty ones of a class are the same object anyway.
-        var isList = KindOf(value) is not null || value.GetType().Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal);
+        var isList = KindOf(value) is not null || CompilerNames.IsCollectionExpression(value.GetType());
         if (_purpose != Purpose.State || !isList || value is not IEnumerable elements || !elements.Cast<object?>().Any()) return null;
         if (value is not ValueType) return value;
         return TypeRules.Is(value.GetType(), typeof(ImmutableArray<>)) ? ObjectLayout.Of(value).Fields[0].GetValue(value) : null;
@@ -227,7 +227,7 @@ abstract class CollectionCodec : Codec
 
     OwnClass? DescribeOwnClass(Type type)
     {
-        if (TypeRules.IsFramework(type) || type.IsArray || type.Name[0] == '<' || Family.Custom(type) is not { } kind) return null;
+        if (TypeRules.IsFramework(type) || type.IsArray || CompilerNames.IsGenerated(type) || Family.Custom(type) is not { } kind) return null;
         var overrides = Array.Exists(
             type.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic),
             method => !TypeRules.IsFramework(method.DeclaringType!) && method.GetBaseDefinition().DeclaringType is { } first

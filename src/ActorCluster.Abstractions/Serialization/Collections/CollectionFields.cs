@@ -33,7 +33,7 @@ sealed class CollectionFields
         foreach (var field in _collections)
         {
             if (!FieldComparer.HaveSameElements((IEnumerable?)field.GetValue(original), (IEnumerable?)field.GetValue(copy)))
-                return $".{MemberDiscovery.SourceName(field)}";
+                return $".{CompilerNames.SourceName(field)}";
         }
 
         return _members.Length == 0 ? null : FieldComparer.FindDifference(_members, original, copy);
@@ -42,7 +42,7 @@ sealed class CollectionFields
     static bool IsPrivateCollection(FieldInfo field) =>
         IsPrivate(field) && field.FieldType != typeof(string) && field.FieldType.IsAssignableTo(typeof(IEnumerable));
 
-    static bool IsPrivate(FieldInfo field) => !field.IsPublic && (field.Name[0] != '<' || field.Name.EndsWith(">P", StringComparison.Ordinal));
+    static bool IsPrivate(FieldInfo field) => !field.IsPublic && (!CompilerNames.IsGenerated(field) || CompilerNames.IsCapturedParameter(field));
 
     /// <summary>A buffer has spare capacity, and a counter that no property shows only invalidates enumerators.</summary>
     static bool IsBookkeeping(FieldInfo field, Type type)

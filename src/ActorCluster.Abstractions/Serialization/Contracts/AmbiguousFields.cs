@@ -40,7 +40,7 @@ static class AmbiguousFields
             from field in undecided
             let reason = ReasonOf(property, field, fields)
             where reason is not null
-            select $"{TypeNames.Display(type)}.{MemberDiscovery.SourceName(field)} is not stored, because {reason}. "
+            select $"{TypeNames.Display(type)}.{CompilerNames.SourceName(field)} is not stored, because {reason}. "
                 + "Add [JsonIgnore] to the field to confirm this, or [JsonInclude] to store it";
     }
 
@@ -53,7 +53,7 @@ static class AmbiguousFields
         var getter = new FieldUsage(property.GetMethod, fields);
         if (!MemberDiscovery.IsIgnored(property))
             return !property.CanWrite && getter.Cache == field ? $"{property.Name} computes it from other members" : null;
-        var isShared = field.Name[0] != '<' && getter.Read.Contains(field) && FieldUsage.IsUsedOutside(property, field);
+        var isShared = !CompilerNames.IsGenerated(field) && getter.Read.Contains(field) && FieldUsage.IsUsedOutside(property, field);
         return isShared ? $"it holds the value of {property.Name}, which has [JsonIgnore]" : null;
     }
 }

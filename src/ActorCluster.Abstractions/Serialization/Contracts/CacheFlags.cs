@@ -23,7 +23,8 @@ static class CacheFlags
         return mayChangeData || flags.Count == assigned.Count ? flags : [];
     }
 
-    static bool CanBeFlag(FieldInfo field) => field.IsPrivate && !field.IsInitOnly && field.FieldType.IsValueType && field.Name[0] != '<';
+    static bool CanBeFlag(FieldInfo field) =>
+        field.IsPrivate && !field.IsInitOnly && field.FieldType.IsValueType && !CompilerNames.IsGenerated(field);
 
     static bool Fills(ReachedCode code, FieldInfo field) =>
         code.Assigns(field) || (field.FieldType != typeof(string) && field.FieldType.IsAssignableTo(typeof(IEnumerable)) && code.Uses(field));

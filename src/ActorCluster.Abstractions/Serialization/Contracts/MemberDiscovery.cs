@@ -81,16 +81,9 @@ sealed class MemberDiscovery
     /// <summary>Returns the instance fields that hold data: all except the <see cref="ExcludedFields"/>.</summary>
     public static FieldInfo[] DataFields(Type type) => KnownDataFields.Of(type);
 
-    /// <summary>
-    /// Returns the name of a field in the source code: that of the property or constructor parameter if the compiler generated the field.
-    /// </summary>
-    public static string SourceName(MemberInfo member) => member.Name[0] == '<' ? member.Name[1..member.Name.LastIndexOf('>')] : member.Name;
-
     /// <summary>Returns a name without the prefixes that are conventional for fields.</summary>
     public static string Stem(MemberInfo member) =>
-        SourceName(member) is var name && name.StartsWith("m_", StringComparison.Ordinal) ? name[2..] : name.TrimStart('_');
-
-    public static bool IsRecord(Type type) => type.GetMethod("<Clone>$") is not null;
+        CompilerNames.SourceName(member) is var name && name.StartsWith("m_", StringComparison.Ordinal) ? name[2..] : name.TrimStart('_');
 
     public static IEnumerable<FieldInfo> FieldsOf(Type type) => TypeRules.Hierarchy(type).SelectMany(level => level.GetFields(Declared));
 
@@ -179,12 +172,12 @@ sealed class MemberDiscovery
 
     void AddHiddenField(FieldInfo field)
     {
-        var property = field.Name[0] == '<' ? field.DeclaringType!.GetProperty(SourceName(field), Declared) : null;
+        var property = CompilerNames.IsGenerated(field) ? field.DeclaringType!.GetProperty(CompilerNames.SourceName(field), Declared) : null;
         var source = (MemberInfo?)property ?? field;
         var isComputed = property?.GetMethod?.IsPublic == true && IgnoredNames.Contains(JsonName(property, property.Name));
         var name = property is not null && !isComputed ? JsonName(property, property.Name) : JsonName(field, null);
         if (IsTaken(name)) name = HiddenName(field);
-        if (IsTaken(name)) name = $"{field.DeclaringType!.Name}.{SourceName(field)}";
+        if (IsTaken(name)) name = $"{field.DeclaringType!.Name}.{CompilerNames.SourceName(field)}";
         if (FieldMember(field, name, source, null) is not { } member) return;
         (member.IsHidden, member.FieldName) = (true, name);
         member.OmitsInitial = _overridden.Contains(field);
@@ -214,7 +207,8 @@ sealed class MemberDiscovery
         foreach (var field in excluded.Where(AmbiguousFields.MayHoldData).Concat(_restoredBy.Keys))
         {
             var name = JsonName(field, null);
-            if (field.Name[0] == '<' || IsTaken(name) || FieldMember(field, name, field, null, mustBeStored: true) is not { } member) continue;
+            if (CompilerNames.IsGenerated(field) || IsTaken(name)) continue;
+            if (FieldMember(field, name, field, null, mustBeStored: true) is not { } member) continue;
             member.FallbackName = _restoredBy.GetValueOrDefault(field);
             if (!excluded.Contains(field) || !ExcludedFields.MayStemFromDebugBuild(type, field)) Unwritten.Add(member);
             IgnoredNames.Add(name);
@@ -253,7 +247,7 @@ sealed class MemberDiscovery
 
     /// <summary>Returns whether a field is declared as a lock commonly is. Its value decides whether it is one.</summary>
     public static bool MayBeLock(FieldInfo field) =>
-        field is { IsInitOnly: true, IsPublic: false, Name: not ['<', ..] } && field.FieldType == typeof(object);
+        field is { IsInitOnly: true, IsPublic: false } && field.FieldType == typeof(object) && !CompilerNames.IsGenerated(field);
 
     public static bool CanBox(Type type) => !(type.IsPointer || type.IsFunctionPointer || type.IsByRef || type.IsByRefLike);
 

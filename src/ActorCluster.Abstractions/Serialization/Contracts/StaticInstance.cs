@@ -26,7 +26,7 @@ readonly record struct StaticInstance(string Name, object Value)
 
     static IEnumerable<StaticInstance> In(FieldInfo field, Type type)
     {
-        var name = MemberDiscovery.SourceName(field);
+        var name = CompilerNames.SourceName(field);
         if (field.FieldType.IsAssignableFrom(type)) return [new(name, field.GetValue(null)!)];
         var element = field.FieldType.GetElementType() ?? field.FieldType.GenericTypeArguments.LastOrDefault();
         if (element?.IsAssignableFrom(type) != true || field.GetValue(null) is not ICollection collection) return [];

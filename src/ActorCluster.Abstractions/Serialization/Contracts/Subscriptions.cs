@@ -50,5 +50,5 @@ static class Subscriptions
 
     /// <summary>The target of a lambda that also captures local variables is a closure, which holds the instance in a generated field.</summary>
     static bool BelongsTo(HashSet<object> graph, object? target) => target is not null
-        && (graph.Contains(target) || (target.GetType().GetField("<>4__this")?.GetValue(target) is { } instance && graph.Contains(instance)));
+        && (graph.Contains(target) || (CompilerNames.InstanceOf(target) is { } instance && graph.Contains(instance)));
 }

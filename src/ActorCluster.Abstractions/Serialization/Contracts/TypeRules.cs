@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 
 namespace ActorCluster.Serialization;
@@ -52,9 +51,6 @@ static class TypeRules
 
     /// <summary>Returns whether a new instance of a type is as good as the old one.</summary>
     public static bool IsReplaceable(Type type) => Is(type, typeof(Lazy<>)) || type == typeof(Random);
-
-    public static bool IsAnonymous(Type type) =>
-        type.IsDefined(typeof(CompilerGeneratedAttribute)) && type.Name.Contains("AnonymousType", StringComparison.Ordinal);
 
     public static bool IsSet(Type type) => ArgumentsOf(type, typeof(ISet<>)) is not null || ArgumentsOf(type, typeof(IReadOnlySet<>)) is not null;
 

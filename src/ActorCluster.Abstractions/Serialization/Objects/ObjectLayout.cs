@@ -27,7 +27,7 @@ sealed class ObjectLayout
             || Array.Exists(ImmutableTypes, type.IsAssignableTo)
             || TypeRules.IsInfrastructure(type)
             || (isFramework && type.Name.Contains("Comparer", StringComparison.Ordinal));
-        IsContainer = isCollection || type.IsValueType || type.IsAssignableTo(typeof(ITuple)) || MemberDiscovery.IsRecord(type);
+        IsContainer = isCollection || type.IsValueType || type.IsAssignableTo(typeof(ITuple)) || CompilerNames.IsRecord(type);
         IsData = IsContainer || !isFramework || type == typeof(System.Text.StringBuilder) || IsIn(type, "System.Text.Json.Nodes");
         HasLinkedItems = type.GetElementType() is { } element && CanRefer(element);
 
@@ -83,7 +83,7 @@ sealed class ObjectLayout
     /// <summary>Gets a function that compares the fields or items of two objects, without following references.</summary>
     public Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);
 
-    object[] StaticInstances => field ??= IsContainer && !MemberDiscovery.IsRecord(_type)
+    object[] StaticInstances => field ??= IsContainer && !CompilerNames.IsRecord(_type)
         ? []
         : Array.ConvertAll(StaticInstance.FindAll(_type), instance => instance.Value);
 

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 
@@ -50,33 +49,9 @@ static class PlainObjects
             && Array.TrueForAll(stored, member => member.IsUnconditional || member.IsOptional);
     }
 
-    /// <summary>
-    /// Returns whether the constructor stores each argument in its member's field, and otherwise only runs initializers. It then neither rejects
-    /// nor changes a value. A constructor without bound parameters sees no value, and the reader overwrites all that it sets.
-    /// </summary>
-    static bool OnlyAssignsArguments(ObjectContract contract)
-    {
-        if (contract.Factory.Parameters.Length == 0) return true;
-        var code = Instructions.Of(contract.Factory.Constructor).Where(instruction => instruction.Code != OpCodes.Nop).ToList();
-        foreach (var (position, index) in contract.Factory.Parameters.Index())
-        {
-            var member = contract.Members[index];
-            var at = code.FindIndex(instruction => instruction.Argument == position + 1);
-            if (at < 1 || code[at - 1].Argument != 0 || !Assigns(code[at + 1], member)) return false;
-            code.RemoveRange(at - 1, 3);
-            if (code.Exists(instruction => Assigns(instruction, member))) return false;
-        }
-
-        // Each remaining use of "this" must be the target of an initializer or of the constructor of object.
-        var targets = code.Count(instruction =>
-            Array.Exists(contract.Members, member => Assigns(instruction, member))
-            || (instruction.Code == OpCodes.Call && instruction.Member is ConstructorInfo called && called.DeclaringType == typeof(object)));
-        return code.Count(instruction => instruction.Argument == 0) == targets
-            && !code.Exists(instruction => instruction.Argument > 0 || instruction.Code.FlowControl is FlowControl.Cond_Branch or FlowControl.Throw);
-    }
-
-    static bool Assigns(Instruction instruction, StoredMember member) =>
-        instruction.Code == OpCodes.Stfld && instruction.Member is FieldInfo field && Is(member, field);
+    /// <summary>A constructor without bound parameters sees no value, and the reader overwrites all that it sets.</summary>
+    static bool OnlyAssignsArguments(ObjectContract contract) => contract.Factory.Parameters.Length == 0
+        || ConstructorCode.OnlyAssigns(contract.Factory.Constructor!, [.. contract.Members.Select(one => one.Field)], contract.Factory.Parameters);
 
     static bool Is(StoredMember member, FieldInfo field) => member.Field?.HasSameMetadataDefinitionAs(field) == true;
 }

@@ -83,7 +83,7 @@ sealed class SequencePlan<T, TElement> : Plan<T>
     {
         if (_class.Describes(value)) return value is not ImmutableArray<TElement> { IsDefault: true };
         var type = value.GetType();
-        return _isList && (type == typeof(TElement[]) || type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal));
+        return _isList && (type == typeof(TElement[]) || CompilerNames.IsCollectionExpression(type));
     }
 
     T Build(List<TElement?> elements) => (T)_class.Kind.Build(elements, _class.Comparer);

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ActorCluster.Calls;
 using ActorCluster.Protocol.Grains;
@@ -105,12 +104,7 @@ sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICal
     }
 
     /// <summary>Returns whether a task belongs to an async method. That of a call or of <c>Task.WhenAll</c> has no code left to run.</summary>
-    static bool IsSuspendedMethod(Task? task) => task is { IsCompleted: false } && IsTaskOfMethod(task.GetType());
-
-    /// <summary>A method that was compiled with runtime async has no state machine, but a task class of the runtime.</summary>
-    static bool IsTaskOfMethod(System.Type task) =>
-        task.DeclaringType?.FullName == "System.Runtime.CompilerServices.AsyncHelpers"
-        || task.GenericTypeArguments.Any(type => type.IsAssignableTo(typeof(IAsyncStateMachine)));
+    static bool IsSuspendedMethod(Task? task) => task is { IsCompleted: false } && RuntimeInternals.IsTaskOfMethod(task.GetType());
 
     public override void OperationStarted() => Interlocked.Increment(ref _runningLambdas);
 

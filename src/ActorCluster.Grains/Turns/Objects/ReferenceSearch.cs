@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using ActorCluster.Serialization;
 
 namespace ActorCluster.Grains.Turns;
@@ -78,7 +77,7 @@ sealed class ReferenceSearch(Type[] services)
     static bool CanEnter(Type type)
     {
         // The runtime wraps the application's delegates in closures of its own.
-        if (type.IsDefined(typeof(CompilerGeneratedAttribute)) && type.Name.Contains("DisplayClass", StringComparison.Ordinal)) return true;
+        if (CompilerNames.IsClosure(type)) return true;
         var name = type.FullName ?? type.Name;
         if (Array.Exists(HolderPrefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal))) return true;
         var isInfrastructure = TypeRules.IsFramework(type) || type.Namespace?.Split('.')[0] is "Microsoft" or "Proto";

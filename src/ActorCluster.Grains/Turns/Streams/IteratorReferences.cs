@@ -14,9 +14,6 @@ sealed class IteratorReferences
     /// <summary>Larger variables may refer to any copy. This decides what is shared, so it is the same in tests and in production.</summary>
     static readonly SearchLimit Limit = new(10_000, 2500);
 
-    /// <summary>With runtime async, this holds the variables of a suspended method. It has no metadata, so even <c>GetType</c> throws.</summary>
-    static readonly Type? Continuation = Type.GetType("System.Runtime.CompilerServices.Continuation");
-
     readonly IteratorCopies _kept = new();
     ObjectClaim? _claim;
 
@@ -41,7 +38,7 @@ sealed class IteratorReferences
         using var variables = ReachedObjects.Rent();
         var isComplete = variables.Search(enumerator, Limit, IsVariable, static (value, reached, enters) =>
         {
-            if (Continuation?.IsInstanceOfType(value) == true) reached.MarkIncomplete();
+            if (RuntimeInternals.IsContinuation(value)) reached.MarkIncomplete();
             else if (enters(value)) reached.AddLinksOf(value);
         });
         var current = work.Copies.ToList();

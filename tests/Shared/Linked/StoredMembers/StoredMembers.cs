@@ -68,7 +68,7 @@ static class StoredMembers
         string?[] facts =
         [
             $"{(member.IsStored ? "stores" : member.Get is null ? "only reads" : "only writes")} {member.Name}",
-            member.Field is { } field && MemberDiscovery.SourceName(field) != member.Name ? $"from {field.Name}" : null,
+            member.Field is { } field && CompilerNames.SourceName(field) != member.Name ? $"from {field.Name}" : null,
             member is { IsStored: true, Field: null } ? "through accessors" : null,
             member.FieldName is { } own && own != member.Name ? $"also known as {own}" : null,
             member.NotesField ? "with a note" : null,

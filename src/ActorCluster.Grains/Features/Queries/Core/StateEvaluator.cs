@@ -73,7 +73,7 @@ sealed class StateEvaluator
     public static FoundGrain AsStored(FoundGrain grain, string reason) =>
         StateCodec.AsJson(grain.State) is { } json ? new(grain) { State = json } : new(grain) { State = ByteString.Empty, StateError = reason };
 
-    bool IsStored(string name) => MemberDiscovery.DataFields(_stateType).Any(field => StatePath.AreSame(MemberDiscovery.SourceName(field), name));
+    bool IsStored(string name) => MemberDiscovery.DataFields(_stateType).Any(field => StatePath.AreSame(CompilerNames.SourceName(field), name));
 
     FoundGrain? Evaluate(FoundGrain grain)
     {

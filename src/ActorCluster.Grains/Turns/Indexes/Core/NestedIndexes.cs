@@ -30,7 +30,7 @@ static class NestedIndexes
                     ? $"is inside a collection of {state.Name}; index a computed property of the state instead."
                     : $"is nested in the state; put [GrainIndex(\"{string.Join('.', path)}.{member.Name}\")] on {state.Name} instead."));
             foreach (var field in MemberDiscovery.DataFields(type))
-                Visit(field.FieldType, [.. path, MemberDiscovery.SourceName(field)], inCollection);
+                Visit(field.FieldType, [.. path, CompilerNames.SourceName(field)], inCollection);
         }
 
         bool IsState(Type type) => type.IsAssignableFrom(state)

@@ -1,4 +1,5 @@
 using System.Reflection;
+using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Type = System.Type;

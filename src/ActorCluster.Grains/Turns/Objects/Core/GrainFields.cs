@@ -89,7 +89,7 @@ sealed class GrainFields
             "[NonSerialized], which disables this check.");
     }
 
-    sealed record Field(FieldInfo Info, bool IsInjected, ReferenceSearch Search) : Holder(MemberDiscovery.SourceName(Info), Info.GetValue, Search);
+    sealed record Field(FieldInfo Info, bool IsInjected, ReferenceSearch Search) : Holder(CompilerNames.SourceName(Info), Info.GetValue, Search);
 
     /// <summary>The fields of a grain class that can refer to stored data.</summary>
     sealed class ClassFields
@@ -107,7 +107,7 @@ sealed class GrainFields
                 .. from field in MemberDiscovery.FieldsOf(grain)
                    where ObjectLayout.CanRefer(field.FieldType) && !MemberDiscovery.IsIgnored(field)
                    where !ReferenceSearch.IsRuntime(field.DeclaringType!)
-                   let isFixed = field.IsInitOnly || field.Name.EndsWith(">P", StringComparison.Ordinal)
+                   let isFixed = field.IsInitOnly || CompilerNames.IsCapturedParameter(field)
                    let isInjected = isFixed && field.FieldType != typeof(object) && Array.Exists(services, field.FieldType.IsAssignableFrom)
                    where !isInjected || ObjectLayout.OfType(field.FieldType).IsContainer
                    orderby isInjected // Each object is visited once, so the searches that enter more come first.

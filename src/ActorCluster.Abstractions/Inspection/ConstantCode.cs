@@ -49,7 +49,7 @@ sealed class ConstantCode
         // Initializers precede the call of the base constructor, and each assigns one field. A struct has no such call.
         var isInBody = type.IsValueType && !constructor.IsStatic;
         var isConstant = true;
-        foreach (var instruction in Instructions.Of(constructor))
+        foreach (var instruction in MethodCode.Of(constructor))
         {
             var code = instruction.Code;
             if (!isInBody && InitializedBy(instruction, constructor) is { } field)
@@ -88,7 +88,7 @@ sealed class ConstantCode
     bool IsPure(MethodBase method)
     {
         var type = method.DeclaringType!;
-        if (!IsLibrary(type)) return Remember(method, () => method.GetMethodBody() is not null && Instructions.Of(method).All(IsPure));
+        if (!IsLibrary(type)) return Remember(method, () => MethodCode.All(method, IsPure));
         // A new Random or lock is harmless, because using it takes another call.
         if (method.IsConstructor || type.IsArray || method.Name == "get_InvariantCulture") return true;
         var isPureType = type.IsPrimitive || PureTypes.Contains(type.Name) || Array.Exists(PureNamespaces, name => IsIn(type, name));
@@ -124,8 +124,7 @@ sealed class ConstantCode
         {
             return _known[member] = check();
         }
-        catch (Exception e)
-            when (e is IOException or TypeLoadException or MissingMemberException or BadImageFormatException or TargetInvocationException)
+        catch (Exception e) when (MethodCode.IsLoadFailure(e) || e is TargetInvocationException)
         {
             return _known[member] = false; // The code refers to an assembly that is not deployed, or a static initializer throws.
         }

@@ -32,7 +32,7 @@ sealed class FieldUsage
         }
 
         var isDebug = DebugCode.IsUnoptimized(accessor);
-        var compiled = Instructions.Of(accessor);
+        var compiled = MethodCode.Of(accessor);
         var instructions = isDebug ? DebugCode.WithoutAssertions(compiled) : compiled;
         HasDebugCode = instructions.Count < compiled.Count;
         foreach (var (index, instruction) in instructions.Index())
@@ -90,7 +90,7 @@ sealed class FieldUsage
 
     /// <summary>Returns the field that the compiler has generated for a property, or null.</summary>
     public static FieldInfo? BackingFieldOf(PropertyInfo property, IEnumerable<FieldInfo> fields) =>
-        fields.FirstOrDefault(field => field.DeclaringType == property.DeclaringType && field.Name == $"<{property.Name}>k__BackingField");
+        fields.FirstOrDefault(field => field.DeclaringType == property.DeclaringType && CompilerNames.IsBackingField(field, property));
 
     /// <summary>Returns whether code other than a getter assigns a private field a value. Assigning null only invalidates a cache.</summary>
     public static bool IsAssignedOutside(MethodInfo getter, FieldInfo field) => MethodsOf(field.DeclaringType!).Any(method =>
@@ -105,7 +105,7 @@ sealed class FieldUsage
     /// <summary>Returns the methods that read a private field.</summary>
     public static IEnumerable<MethodBase> ReadersOf(FieldInfo field) => MethodsOf(field.DeclaringType!).Where(method => Reads(method, field));
 
-    static bool Reads(MethodBase method, FieldInfo field) => Instructions.Of(method).Exists(
+    static bool Reads(MethodBase method, FieldInfo field) => MethodCode.Of(method).Exists(
         read => (read.Code == OpCodes.Ldfld || read.Code == OpCodes.Ldflda) && field.HasSameMetadataDefinitionAs(read.Member!));
 
     static FieldInfo? BackingFieldOf(MethodInfo accessor, IEnumerable<FieldInfo> fields)
@@ -126,7 +126,7 @@ sealed class FieldUsage
     static bool Assigns(MethodBase method, FieldInfo field)
     {
         var previous = OpCodes.Nop;
-        foreach (var instruction in Instructions.Of(method))
+        foreach (var instruction in MethodCode.Of(method))
         {
             if (instruction.Code == OpCodes.Stfld && previous != OpCodes.Ldnull && field.HasSameMetadataDefinitionAs(instruction.Member!))
                 return true;

@@ -1,9 +1,8 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
-using ActorCluster.Serialization;
 
-namespace ActorCluster.Grains.Turns;
+namespace ActorCluster.Serialization;
 
 /// <summary>
 /// Determines from its IL whether a method that returns a task always completes synchronously. Reading the IL, rather than the source, also covers
@@ -26,7 +25,7 @@ static class SynchronousMethods
         {
             return NeverAwaits(method, MaxDepth, hasNext);
         }
-        catch (Exception e) when (e is IOException or TypeLoadException or MissingMemberException or ArgumentException or BadImageFormatException)
+        catch (Exception e) when (MethodCode.IsLoadFailure(e) || e is ArgumentException)
         {
             return false; // The method refers to something that cannot be loaded. That fails only the calls that reach it.
         }
@@ -35,9 +34,8 @@ static class SynchronousMethods
     static bool NeverAwaits(MethodBase method, int depth, bool hasNext)
     {
         var stateMachine = method.GetCustomAttribute<AsyncStateMachineAttribute>()?.StateMachineType;
-        var body = stateMachine?.GetMethod(nameof(IAsyncStateMachine.MoveNext), BindingFlags.Instance | BindingFlags.NonPublic) ?? method;
-        if (depth == 0 || body.GetMethodBody() is null || method.GetParameters().Any(parameter => IsTask(parameter.ParameterType))) return false;
-        return Instructions.Of(body).All(instruction => instruction.Member switch
+        if (depth == 0 || method.GetParameters().Any(parameter => IsTask(parameter.ParameterType))) return false;
+        return MethodCode.All(MethodCode.BodyOf(stateMachine) ?? method, instruction => instruction.Member switch
         {
             { } member when hasNext && SuppliesOtherWork(member, stateMachine) => false,
             FieldInfo field => !IsTask(field.FieldType),
@@ -74,8 +72,7 @@ static class SynchronousMethods
 
     /// <summary>A method that was compiled with runtime async has no state machine, and calls a helper of .NET for each await.</summary>
     static bool IsAwait(MethodBase called) =>
-        called.Name is "AwaitOnCompleted" or "AwaitUnsafeOnCompleted"
-        || called.DeclaringType?.FullName == "System.Runtime.CompilerServices.AsyncHelpers";
+        called.Name is "AwaitOnCompleted" or "AwaitUnsafeOnCompleted" || RuntimeInternals.IsAsyncHelpers(called.DeclaringType);
 
     /// <summary>The lambda of <c>Send</c>, a reminder or a timer returns the task of a call that is only recorded.</summary>
     static bool IsRecordedLambda(OpCode code, MethodInfo method) =>
