@@ -1,7 +1,5 @@
 using System.Collections;
-using System.Runtime.CompilerServices;
 using ActorCluster.Protocol;
-using ActorCluster.Serialization;
 
 namespace ActorCluster.Workflows;
 
@@ -37,18 +35,14 @@ sealed class DataHasher(ForeignObjects foreign, bool isOfRelease)
         var shape = DataShape.Of(value.GetType());
         if (shape.Kind == DataKind.Value) return StableHash.Of(DataShape.TextOf(value));
         if (shape.Kind == DataKind.Opaque || foreign.IsInjected(value) || foreign.IsService(value)) return 0;
-        if (isOfRelease && (foreign.Contains(value) || (shape.Kind == DataKind.Object && WasOpaque(value)))) return 0;
+        if (isOfRelease && (foreign.Contains(value) || (shape.Kind == DataKind.Object && ReleasedShapes.WasOpaque(value)))) return 0;
 
         // An object that contains itself finds the 0.
         if (!_known.TryAdd(value, 0)) return _known[value];
-        var fields = isOfRelease ? shape.ReleasedFields : shape.Fields;
-        return _known[value] = shape.Kind == DataKind.Object
-            ? fields.Aggregate(1UL, (hash, field) => Combine(hash, Of(field.GetValue(value), depth + 1)))
-            : OfElements((IEnumerable)value, isOrdered: shape.Kind == DataKind.Sequence, depth + 1);
+        if (shape.Kind != DataKind.Object) return _known[value] = OfElements((IEnumerable)value, shape.Kind == DataKind.Sequence, depth + 1);
+        var fields = isOfRelease ? ReleasedShapes.FieldsOf(value.GetType()) : shape.Fields;
+        return _known[value] = fields.Aggregate(1UL, (hash, field) => Combine(hash, Of(field.GetValue(value), depth + 1)));
     }
-
-    static bool WasOpaque(object value) =>
-        DataShape.IsOfMicrosoft(value.GetType()) && value is not ITuple && !TypeRules.Is(value.GetType(), typeof(KeyValuePair<,>));
 
     ulong OfElements(IEnumerable elements, bool isOrdered, int depth)
     {

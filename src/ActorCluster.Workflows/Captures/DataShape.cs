@@ -55,17 +55,16 @@ sealed class DataShape(Type type)
     public bool IsResource => Kind == DataKind.Opaque && (HasServiceMethods || !HasCodec());
 
     /// <summary>Gets the fields of a <see cref="DataKind.Object"/> that are data.</summary>
-    public FieldInfo[] Fields => field ??= Sorted(MemberDiscovery.DataFields);
-
-    /// <summary>Gets the fields that release 0.5.0 has hashed, which include caches and ignored members.</summary>
-    public FieldInfo[] ReleasedFields =>
-        field ??= Sorted(owner => MemberDiscovery.FieldsOf(owner).Where(one => !one.IsDefined(typeof(NonSerializedAttribute))));
+    public FieldInfo[] Fields => field ??= Kind == DataKind.Object ? Sorted(MemberDiscovery.DataFields(type)) : [];
 
     /// <summary>Gets the fields that can describe an object to an operator, with their names, in the order of their declarations.</summary>
     public (FieldInfo Field, string Name)[] DescribedFields =>
         field ??= HasServiceMethods ? [] : [.. Fields.OrderBy(one => one.MetadataToken).Select(one => (one, CompilerNames.SourceName(one)))];
 
     public static DataShape Of(Type type) => Known.Of(type);
+
+    /// <summary>Returns fields in the order in which they are hashed.</summary>
+    public static FieldInfo[] Sorted(IEnumerable<FieldInfo> fields) => [.. fields.OrderBy(field => field.Name, StringComparer.Ordinal)];
 
     public static bool IsOfMicrosoft(Type type) => IsIn(type, "Microsoft.") || TypeRules.IsFramework(type);
 
@@ -122,7 +121,4 @@ sealed class DataShape(Type type)
             return false; // Its JSON contract is invalid.
         }
     }
-
-    FieldInfo[] Sorted(Func<Type, IEnumerable<FieldInfo>> fieldsOf) =>
-        Kind == DataKind.Object ? [.. fieldsOf(type).OrderBy(field => field.Name, StringComparer.Ordinal)] : [];
 }

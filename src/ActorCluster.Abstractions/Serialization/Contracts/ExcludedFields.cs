@@ -60,14 +60,6 @@ static class ExcludedFields
         return excluded;
     }
 
-    /// <summary>
-    /// Returns whether Debug builds up to 0.6.0 may have stored the value of an ignored property. They missed a getter with a local variable,
-    /// which a Release build cannot distinguish from a plain one. Without a setter, that build assumes that the field is data.
-    /// </summary>
-    public static bool MayStemFromDebugBuild(Type type, FieldInfo field) => MemberDiscovery.PropertiesOf(type).Any(property =>
-        MemberDiscovery.IsIgnored(property) && new FieldUsage(property.GetMethod, [field]) is var getter && getter.Returned == field
-        && (property.CanWrite ? new FieldUsage(property.SetMethod, [field]).TakesArgument is null : getter.HasDebugCode));
-
     /// <summary>A field to which other code gives a value is data, whatever its getter does.</summary>
     static bool HasOtherSource(FieldInfo field, PropertyInfo property) =>
         !TypeRules.IsFramework(field.DeclaringType!) && !IsResource(field.FieldType) && FieldUsage.IsAssignedOutside(property.GetMethod!, field);

@@ -210,7 +210,7 @@ sealed class MemberDiscovery
             if (CompilerNames.IsGenerated(field) || IsTaken(name)) continue;
             if (FieldMember(field, name, field, null, mustBeStored: true) is not { } member) continue;
             member.FallbackName = _restoredBy.GetValueOrDefault(field);
-            if (!excluded.Contains(field) || !ExcludedFields.MayStemFromDebugBuild(type, field)) Unwritten.Add(member);
+            if (!excluded.Contains(field) || !DebugBuilds.MayHaveStored(type, field)) Unwritten.Add(member);
             IgnoredNames.Add(name);
         }
     }
