@@ -332,7 +332,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             }
 
             if (nested is null || reply.Failure is not { } failure) break;
-            if (await nested.MustResendAsync(failure, Time, ct).ConfigureAwait(false)) reply = null;
+            if (await ResendWaits.MustResendAsync(nested, failure, Time, ct).ConfigureAwait(false)) reply = null;
             else if (failure.WouldRepeat) reply = nested.Run.Diverge(nested, $"{method} of {target.Kind}/{target.Identity}", failure);
         }
         while (reply is null);

@@ -8,7 +8,7 @@ namespace ActorCluster.Calls;
 static class CallValues
 {
     /// <summary>Hashes a message together with the current request context.</summary>
-    public static ulong Of(ByteString message) => NestedCalls.Combine(OfArguments(message.Span), OfContext());
+    public static ulong Of(ByteString message) => CallHashes.Combine(OfArguments(message.Span), OfContext());
 
     static ulong OfArguments(ReadOnlySpan<byte> message)
     {
@@ -38,12 +38,12 @@ static class CallValues
             {
                 var name = StableHash.Of(reader.ValueSpan);
                 reader.Read();
-                hash += NestedCalls.Combine(name, OfValue(ref reader));
+                hash += CallHashes.Combine(name, OfValue(ref reader));
             }
         }
         else if (type == JsonTokenType.StartArray)
         {
-            while (reader.Read() && reader.TokenType != JsonTokenType.EndArray) hash = NestedCalls.Combine(hash, OfValue(ref reader));
+            while (reader.Read() && reader.TokenType != JsonTokenType.EndArray) hash = CallHashes.Combine(hash, OfValue(ref reader));
         }
         else
         {
@@ -58,7 +58,7 @@ static class CallValues
         var hash = 0UL;
         if (RequestContext.Current.IsEmpty) return hash;
         foreach (var (key, value) in RequestContext.Entries)
-            if (key is not ("traceparent" or "tracestate")) hash += NestedCalls.Combine(StableHash.Of(key), StableHash.Of(value));
+            if (key is not ("traceparent" or "tracestate")) hash += CallHashes.Combine(StableHash.Of(key), StableHash.Of(value));
         return hash;
     }
 }

@@ -68,7 +68,8 @@ sealed record DataRequest(string Name, GrainTarget Target, IMessage Values)
         while (isRead)
         {
             (LinkMessage? Response, Failure? Failure) read = await send(identified).ConfigureAwait(false);
-            if (read.Failure is not { } failed || !await call.MustResendAsync(failed, time, ct).ConfigureAwait(false)) return EndRead(call, read);
+            if (read.Failure is not { } failed || !await ResendWaits.MustResendAsync(call, failed, time, ct).ConfigureAwait(false))
+                return EndRead(call, read);
         }
 
         // A record is part of a session's reference.
@@ -79,7 +80,8 @@ sealed record DataRequest(string Name, GrainTarget Target, IMessage Values)
             if (run.Divergence is { } divergence) return (null, divergence);
             var (response, failure) = await send(recorded).ConfigureAwait(false);
             var rejection = failure ?? RejectionOf(response!.BlockReply);
-            if (rejection is not null && Remedy is null && await call.MustResendAsync(rejection, time, ct).ConfigureAwait(false)) continue;
+            if (rejection is not null && Remedy is null && await ResendWaits.MustResendAsync(call, rejection, time, ct).ConfigureAwait(false))
+                continue;
 
             if (rejection is { WouldRepeat: true })
             {

@@ -92,9 +92,5 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
         return true;
     }
 
-    /// <summary>Returns whether it must be sent again after a failure, which may take a wait and may change its slot or ID.</summary>
-    public Task<bool> MustResendAsync(Failure failure, TimeProvider time, CancellationToken ct) =>
-        failure.WouldRepeat ? run.TryReassignAsync(this, failure, time, ct) : run.TryWaitOutAsync(this, failure, time, ct);
-
     public void End(GrainReply reply) => run.End(this, reply);
 }

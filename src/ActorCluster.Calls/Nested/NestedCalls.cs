@@ -7,12 +7,13 @@ using Google.Protobuf;
 namespace ActorCluster.Calls;
 
 /// <summary>
-/// Gives each grain call and each <see cref="DataRequest"/> of one run of a handler an ID that every other run computes too, and collects what the
-/// callees know about earlier runs (guarantee G12). This class is thread-safe.
+/// Records the grain calls and each <see cref="DataRequest"/> of one run of a handler, and what their callees know about earlier runs (guarantee
+/// G12). <see cref="CallIds"/> assigns the IDs, and <see cref="RunComparison"/> and <see cref="HandlerRetries"/> decide from this record. This class
+/// is thread-safe.
 /// </summary>
 /// <param name="origin">The fields that all requests of the run share.</param>
 /// <param name="chainLength">The number of turns that wait for the handler.</param>
-sealed partial class NestedCalls(NestedRequest origin, int chainLength)
+sealed class NestedCalls(NestedRequest origin, int chainLength)
 {
     /// <summary>The number of calls of one run that get an ID.</summary>
     public const int MaxCalls = 65_536;
@@ -21,11 +22,10 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
 
     readonly List<NestedCall> _calls = [];
 
-    /// <summary>Counts the requests of each content, and those of each series.</summary>
-    readonly Dictionary<ulong, EqualRequests> _equal = [];
-
     /// <summary>The last read of each target since it has stored a record.</summary>
     readonly Dictionary<ulong, CarriedRead> _reads = [];
+
+    CallIds _ids = new();
 
     /// <summary>What the next request follows.</summary>
     ByteString _unrecorded = origin.Follows;
@@ -37,6 +37,24 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
 
     /// <summary>Counts the reported starts of at-most-once handlers, and the calls of such methods that were not rejected.</summary>
     int _atMostOnceEffects;
+
+    /// <summary>The number of awaited calls that are in flight, other than those that wait for a slot.</summary>
+    int _active;
+
+    /// <summary>How many calls the run had made at its first setback, or null. All later ones are late calls.</summary>
+    int? _firstSetback;
+    volatile Failure? _divergence;
+
+    /// <summary>Gets why this run must make no further call and must fail, whatever its handler catches, or null.</summary>
+    public Failure? Divergence => _divergence;
+
+    /// <summary>Gets whether the cluster's capability level lets callees compare the runs.</summary>
+    public bool HasSlots => origin.Slot != 0;
+
+    public bool HasActiveCalls => Volatile.Read(ref _active) > 0;
+
+    /// <summary>Gets the late calls of the earlier runs, of all handlers that serve the same message.</summary>
+    public ByteString LateCalls { get; init; } = ByteString.Empty;
 
     /// <summary>Gets the position in the chain, from 1, of the outermost turn above this one that a callback has changed, or 0.</summary>
     public uint JoinedDepth => Volatile.Read(ref _joinedDepth);
@@ -58,14 +76,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
     public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing, SharedPosition? batch = null)
     {
-        var targetHash = Combine(StableHash.Of(target.Kind), StableHash.Of(target.Identity));
-        var methodHash = StableHash.Of(method);
-        var arguments = Combine(StableHash.Of(message.Span), StableHash.Of(RequestContext.Current.Span));
-        var series = Combine(targetHash, methodHash);
-        var key = StableHash.Of(target.IdempotencyKey);
-        var content = Combine(series, Combine(key, arguments));
-        var hasSlot = HasSlots && !MayRepeat && !timing.IsRepeatable;
-        var values = hasSlot ? Combine(key, CallValues.Of(message)) : 0;
+        var hashes = CallHashes.Of(target, method, message, hasSlot: HasSlots && !MayRepeat && !timing.IsRepeatable);
 
         // The handler may throw before it gets a reply.
         if (timing.IsAtMostOnce) NoteAtMostOnce();
@@ -77,44 +88,21 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
                 return null;
             }
 
-            var position = TakePosition(series, batch);
-            var equal = Take(content);
-            while (_adopted?.Contains(Combine(content, equal.Count)) == true) equal = Take(content);
-            var request = new NestedRequest
+            var (request, occurrence, position) = _ids.Assign(origin, hashes, batch);
+            request.Follows = _unrecorded;
+            if (_reads.TryGetValue(hashes.Target, out var read)) read.AddTo(request);
+            var call = new NestedCall(this, request, hashes.Content, occurrence, _writes)
             {
-                ParentHigh = origin.ParentHigh,
-                ParentLow = origin.ParentLow,
-                Request = Combine(content, equal.Count),
-                Target = targetHash,
-                Method = (uint)methodHash,
-                Run = origin.Run,
-                Rejections = equal.Rejections,
-                KeepMs = origin.KeepMs,
-                Follows = _unrecorded,
-                IsRetry = origin.IsRetry,
-                IsOfDelivery = origin.IsOfDelivery,
-            };
-            if (hasSlot)
-            {
-                request.Slot = Combine(origin.Slot, series + position.Count);
-                request.Values = values;
-                request.Ancestors = origin.Ancestors;
-                request.ReusesSlot = origin.ReusesSlot || position.Rejections > 0;
-            }
-
-            if (_reads.TryGetValue(targetHash, out var read)) read.AddTo(request);
-            var call = new NestedCall(this, request, content, equal.Count, _writes)
-            {
-                Series = series,
-                Position = position.Count,
+                Series = hashes.Series,
+                Position = position,
                 Batch = batch,
                 IsAwaited = !timing.IsOneWay,
                 IsRepeatable = IsRepeatable || timing.IsRepeatable,
                 IsAtMostOnce = timing.IsAtMostOnce,
-                JoinsOthers = Volatile.Read(ref _active) > 0,
+                JoinsOthers = HasActiveCalls,
             };
             _calls.Add(call);
-            _byId?[request.Request] = call;
+            _ids.Add(call);
             if (call.IsAwaited) Interlocked.Increment(ref _active);
             return call;
         }
@@ -137,16 +125,54 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         lock (_calls) _hasUnprotectedWrite = true;
     }
 
+    /// <summary>Notes the failure of a request that has no ID.</summary>
+    public void NoteFailure(Failure failure)
+    {
+        if (!HandlerRetries.IsSetback(failure)) return;
+        lock (_calls) _firstSetback ??= _calls.Count;
+    }
+
+    /// <summary>Marks the failure of the handler if its retry must get the first replies.</summary>
+    public void MarkIfContinued(Failure ofHandler)
+    {
+        if (!HasSlots) return;
+        lock (_calls)
+        {
+            ofHandler.ContinuesRun = _firstSetback is not null;
+            if (HandlerRetries.FirstLateCall(_firstSetback, hasCaller: chainLength > 0) is { } first) ListLateCalls(ofHandler, first);
+        }
+    }
+
+    /// <summary>Gives the first replies to the retry of a handler that threw its own exception. Any of its calls may be a compensation.</summary>
+    public void MarkAsContinued(Failure ofHandler)
+    {
+        ofHandler.ContinuesRun = true;
+        lock (_calls) ListLateCalls(ofHandler, firstLateCall: 0);
+    }
+
+    /// <inheritdoc cref="HandlerRetries.HasUnrepeatableEffect"/>
+    public bool HasUnrepeatableEffect()
+    {
+        lock (_calls) return HandlerRetries.HasUnrepeatableEffect(_calls);
+    }
+
+    /// <inheritdoc cref="HandlerRetries.RepeatsEffects"/>
+    public bool IsRepeatedAfter(Failure ofHandler)
+    {
+        lock (_calls) return HandlerRetries.RepeatsEffects(ofHandler, _calls, hadSetback: _firstSetback is not null);
+    }
+
+    /// <inheritdoc cref="RunComparison.CheckLateCalls"/>
+    public string? CheckLateCalls()
+    {
+        if (LateCalls.IsEmpty) return null;
+        lock (_calls) return RunComparison.CheckLateCalls(_calls, origin.ParentLow, LateCalls);
+    }
+
     /// <summary>Compares this run with the earlier ones, or returns null if there is no sign of any.</summary>
     public RunComparison? CompareRuns()
     {
-        if (_divergence is { } divergence)
-        {
-            // If the runs part at a handler above this one, only that one knows whether they differ in more than their order.
-            var partsAbove = !divergence.EarlierCall.IsEmpty && !divergence.EarlierCall.Span.StartsWith(origin.Ancestors.Span);
-            return partsAbove ? null : new RunComparison(Replays: 0, Repetition: null, divergence.Message);
-        }
-
+        if (_divergence is { } divergence) return RunComparison.OfDivergence(divergence, origin.Ancestors);
         lock (_calls)
             return _hasMetEarlierRun || origin.IsRetry ? RunComparison.Of(_calls, _hasUnprotectedWrite) : null;
     }
@@ -160,12 +186,37 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
             summary.Wrote = _writes > 0;
             summary.JoinedDepth = _joinedDepth;
             summary.IsAtMostOnce = HasAtMostOnceEffect;
-            if (!_hasMetEarlierRun) return summary;
-            var replays = _calls.Select(call => call.Report).OfType<NestedReport>().Where(report => report.WasReplayed).ToList();
-            summary.WasReplayed = replays.Count > 0;
-            summary.Follows.Add(replays.SelectMany(report => report.Follows).Distinct().Take(RunComparison.MaxFollows + 1));
+            if (_hasMetEarlierRun) RunComparison.ReportReplays(_calls, summary);
             return summary;
         }
+    }
+
+    /// <summary>Stops counting a call as active while it waits for a slot.</summary>
+    internal void Suspend(NestedCall call)
+    {
+        if (call.IsAwaited) Interlocked.Decrement(ref _active);
+    }
+
+    internal void Resume(NestedCall call)
+    {
+        if (call.IsAwaited) Interlocked.Increment(ref _active);
+    }
+
+    /// <inheritdoc cref="CallIds.TryReassign"/>
+    internal bool TryReassign(NestedCall call, ulong earlierId, ulong earlierValues)
+    {
+        lock (_calls) return _ids.TryReassign(call, earlierId, earlierValues, _calls);
+    }
+
+    /// <summary>Stops the run because of a rejected call, and returns the reply that its handler sees.</summary>
+    internal GrainReply Diverge(NestedCall call, string name, Failure rejection)
+    {
+        var failure = new Failure(rejection) { Outcome = OutcomeKind.Unknown };
+
+        // The failure of a handler further down already names the call.
+        if (CallPath.IsRejection(rejection)) failure.Message = $"{name} {rejection.Message}";
+        if (call.IsAwaited) _divergence ??= failure;
+        return new GrainReply { Failure = failure };
     }
 
     /// <summary>Takes the reply to a call.</summary>
@@ -179,7 +230,7 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         {
             call.Report = report;
             call.Failure = reply.Failure;
-            var isSetback = reply.Failure is not null && IsSetback(reply.Failure);
+            var isSetback = reply.Failure is not null && HandlerRetries.IsSetback(reply.Failure);
             if (isSetback) _firstSetback ??= _calls.Count;
             if (report.Wrote) call.WriteNumber = _writes++;
             _hasMetEarlierRun |= report.WasReplayed || report.EarlierMethods.Count > 0;
@@ -209,35 +260,15 @@ sealed partial class NestedCalls(NestedRequest origin, int chainLength)
         last = new CarriedRead(request.Request, reply.MessageType, reply.Message, last);
     }
 
-    EqualRequests TakePosition(ulong series, SharedPosition? batch)
-    {
-        if (batch is null) return Take(series);
-        if (batch.Parts++ == 0) batch.Position = Take(series);
-        return batch.Position;
-    }
-
-    /// <summary>Counts a request, and returns the count before it.</summary>
-    EqualRequests Take(ulong hash)
-    {
-        ref var equal = ref CollectionsMarshal.GetValueRefOrAddDefault(_equal, hash, out _);
-        var before = equal;
-        equal.Count++;
-        return before;
-    }
-
-    /// <summary>A retry of a rejected call takes its ID and its position, because another run may need more or fewer attempts.</summary>
     void Release(NestedCall call)
     {
-        Release(call.Content, call.Occurrence);
-        if (call.Batch is null || --call.Batch.Parts == 0) Release(call.Series, call.Position);
+        _ids.Release(call);
         if (call.IsAtMostOnce) Interlocked.Decrement(ref _atMostOnceEffects);
     }
 
-    void Release(ulong hash, uint number)
+    void ListLateCalls(Failure ofHandler, int firstLateCall)
     {
-        ref var equal = ref CollectionsMarshal.GetValueRefOrNullRef(_equal, hash);
-        if (equal.Count == number + 1) equal = new EqualRequests { Count = number, Rejections = equal.Rejections + 1 };
+        foreach (var late in HandlerRetries.LateCallsOf(_calls, firstLateCall, origin.ParentLow, LateCalls))
+            ofHandler.LateCalls = late.AppendTo(ofHandler.LateCalls);
     }
-
-    internal static ulong Combine(ulong first, ulong second) => StableHash.Of(MemoryMarshal.AsBytes<ulong>([first, second]));
 }

@@ -97,7 +97,8 @@ readonly struct Replies(CallDispatcher calls)
             {
                 var grain = call.Turn.Grain;
                 if (failure is null && tick.FollowsInterrupted) runs = new RunComparison(runs?.Replays ?? 0, Repetition.ReplacedTick, Conflict: null);
-                if (failure is not null && NestedCalls.IsSetback(failure)) grain.InterruptedUntilMs = Math.Max(grain.InterruptedUntilMs, tick.DueMs);
+                if (failure is not null && HandlerRetries.IsSetback(failure))
+                    grain.InterruptedUntilMs = Math.Max(grain.InterruptedUntilMs, tick.DueMs);
             }
 
             if (runs is not null) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);

@@ -1,3 +1,7 @@
+using ActorCluster.Protocol;
+using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
+
 namespace ActorCluster.Calls;
 
 /// <summary>Why an effect of a handler that runs again happens a second time, or may.</summary>
@@ -49,6 +53,35 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
             : calls.GroupBy(call => call.Request.Target).Any(OmitsCall) ? "it omits a call of an earlier run, which may have undone another one"
             : null;
         return new RunComparison(replays.Count, RepetitionOf(calls) ?? (hasUnprotectedWrite ? Calls.Repetition.Unprotected : null), conflict);
+    }
+
+    /// <summary>
+    /// Describes a run whose call was rejected. Returns null if the runs part at a handler above it, because only that one knows whether they differ
+    /// in more than their order.
+    /// </summary>
+    public static RunComparison? OfDivergence(Failure divergence, ByteString ancestors)
+    {
+        var partsAbove = !divergence.EarlierCall.IsEmpty && !divergence.EarlierCall.Span.StartsWith(ancestors.Span);
+        return partsAbove ? null : new RunComparison(Replays: 0, Repetition: null, divergence.Message);
+    }
+
+    /// <summary>
+    /// Returns why a run that has ended must not succeed, or null. A parallel branch or a finally block makes its late call in every run, but a
+    /// compensation does not.
+    /// </summary>
+    public static string? CheckLateCalls(IReadOnlyList<NestedCall> calls, ulong parent, ByteString ofEarlierRuns)
+    {
+        var own = LateCall.Unpack(ofEarlierRuns).Where(late => late.Parent == parent).Select(late => late.Request);
+        var omitsOne = own.Except(calls.Select(call => call.Request.Request)).Any();
+        return omitsOne ? "it omits a call that an earlier run made after a failure, which may have undone another one" : null;
+    }
+
+    /// <summary>Adds to the report for a handler's caller whether calls were replayed, and which requests they have followed.</summary>
+    public static void ReportReplays(IReadOnlyList<NestedCall> calls, NestedReport summary)
+    {
+        var replays = calls.Select(call => call.Report).OfType<NestedReport>().Where(report => report.WasReplayed).ToList();
+        summary.WasReplayed = replays.Count > 0;
+        summary.Follows.Add(replays.SelectMany(report => report.Follows).Distinct().Take(MaxFollows + 1));
     }
 
     /// <summary>

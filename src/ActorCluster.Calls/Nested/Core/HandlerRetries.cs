@@ -1,0 +1,70 @@
+using ActorCluster.Protocol;
+using Google.Protobuf;
+
+namespace ActorCluster.Calls;
+
+/// <summary>
+/// Decides whether the retry of a failed handler continues its run. It does after a <i>setback</i>, which is a failure that the cluster has caused,
+/// and must then repeat the <i>late calls</i>, which the run has made since.
+/// </summary>
+static class HandlerRetries
+{
+    /// <summary>The number of late calls that a retry is compared with. The last ones are kept, because a compensation comes last.</summary>
+    const int MaxLateCalls = 64;
+
+    const int MinPauseMs = 20;
+    const int MaxPauseMs = 500;
+    const int LongestWaitMs = 10_000;
+
+    /// <summary>Returns whether the cluster's condition has caused a failure, and not the application.</summary>
+    public static bool IsSetback(Failure failure) => IsOfCluster(failure.Code) || failure.ContinuesRun
+        || (failure.Outcome == OutcomeKind.NotExecuted && (failure.AwaitsDeployment || IsOfCluster(failure.Cause)));
+
+    /// <summary>
+    /// Returns the pause before a call that has met a full queue is sent again, or null if its handler must see the failure. The calls of a delivery
+    /// wait, because a failure would make its handler run again, possibly with other values or after a compensation.
+    /// </summary>
+    public static int? PauseMsOf(NestedCall call, Failure failure)
+    {
+        if (!call.Request.IsOfDelivery || failure is not { Code: ErrorCode.Overloaded, Outcome: OutcomeKind.NotExecuted }) return null;
+
+        // A full backlog may be waiting for this very delivery, which only its outbox knows.
+        if (failure.FullBacklogs.Count > 0 || !call.IsAwaited || call.WaitedMs >= LongestWaitMs) return null;
+
+        // The ID spreads the calls that were rejected together.
+        return Math.Min(MinPauseMs + (call.WaitedMs / 2), MaxPauseMs) + (int)(call.Request.Request % MinPauseMs);
+    }
+
+    /// <summary>
+    /// Returns the position of the first late call of a failed handler, or null if no retry is compared with it. Even without a setback, a caller may
+    /// catch the failure and have its own run continued. The handler then runs again, and must not omit a compensation.
+    /// </summary>
+    public static int? FirstLateCall(int? firstSetback, bool hasCaller) => firstSetback ?? (hasCaller ? 0 : null);
+
+    /// <summary>Returns the late calls that a retry must repeat: those of earlier runs, of callees, and of this run from a position on.</summary>
+    public static IEnumerable<LateCall> LateCallsOf(List<NestedCall> calls, int firstLateCall, ulong parent, ByteString ofEarlierRuns)
+    {
+        var ofCallees = calls.SelectMany(call => LateCall.Unpack(call.Failure?.LateCalls ?? ByteString.Empty));
+        var own = calls.Skip(firstLateCall).Where(MayHaveEffect).Select(call => new LateCall(parent, call.Request.Request));
+        return LateCall.Unpack(ofEarlierRuns).Union(ofCallees).Union(own).TakeLast(MaxLateCalls);
+    }
+
+    /// <summary>Returns whether a call has or may have had an effect that is not declared to be repeatable.</summary>
+    public static bool HasUnrepeatableEffect(List<NestedCall> calls) => calls.Exists(call => !call.IsRepeatable && MayHaveEffect(call));
+
+    /// <summary>Returns whether a delivery's retry makes new calls although the cluster has caused its failure, and so may repeat effects.</summary>
+    public static bool RepeatsEffects(Failure ofHandler, List<NestedCall> calls, bool hadSetback)
+    {
+        if (ofHandler.ContinuesRun || ofHandler.WouldRepeat || Failures.IsTransient(ofHandler.Code)) return false;
+        return (IsOfCluster(ofHandler.Cause) || hadSetback) && HasUnrepeatableEffect(calls);
+    }
+
+    static bool IsOfCluster(ErrorCode code) =>
+        Failures.IsTransient(code) || code is ErrorCode.Interrupted or ErrorCode.Deadlock or ErrorCode.UnknownKind;
+
+    static bool MayHaveEffect(NestedCall call)
+    {
+        if (call.Report is not { } report) return true;
+        return report.Wrote || report.IsRecorded || call.Failure?.Outcome == OutcomeKind.Unknown;
+    }
+}
