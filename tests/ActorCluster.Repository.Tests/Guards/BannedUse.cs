@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -32,16 +33,16 @@ sealed record BannedUse(string Remedy, Func<SyntaxNode, SemanticModel, bool> Mat
             ["src/ActorCluster.Calls/Namesakes.cs"] = "It is the shared implementation.",
             ["src/ActorCluster.Abstractions/Exceptions/ApplicationExceptions.cs"] = "It numbers the namesakes among the classes of one exception.",
             ["src/ActorCluster.Abstractions/Grains/GenericGrains.cs"] = "The names are part of stored identities.",
+            ["src/ActorCluster.Abstractions/Inspection/"] = "It recognizes types of the compiler and the framework.",
             ["src/ActorCluster.Abstractions/Serialization/Collections/"] = "It recognizes types of the compiler and the framework.",
-            ["src/ActorCluster.Abstractions/Serialization/Contracts/"] = "It finds moved types if they are unique, and recognizes generated ones.",
+            ["src/ActorCluster.Abstractions/Serialization/Contracts/"] = "It finds moved types if they are unique.",
             ["src/ActorCluster.Abstractions/Serialization/Objects/ObjectLayout.cs"] = "It recognizes types of the framework.",
-            ["src/ActorCluster.Abstractions/Serialization/Plans/SequencePlan.cs"] = "It recognizes types of the compiler.",
             ["src/ActorCluster.Calls/Queries/GrainQueryOfState.cs"] = "It also sends the full name.",
             ["src/ActorCluster.Calls/Topics/EventType.cs"] = "It adds a discriminator to the name.",
             ["src/ActorCluster.Grains/Features/Queries/Core/StateEvaluator.cs"] = "It also checks for namesakes.",
             ["src/ActorCluster.Grains/Features/Transfer/Core/OrleansReferences.cs"] = "Orleans stored these names, and an ambiguous one is rejected.",
             ["src/ActorCluster.Grains/Turns/Methods/Core/GrainKindName.cs"] = "Registration rejects two classes for one kind.",
-            ["src/ActorCluster.Grains/Turns/Objects/ReferenceSearch.cs"] = "It recognizes types of the compiler.",
+            ["src/ActorCluster.Grains/Turns/Objects/ReferenceSearch.cs"] = "It recognizes types of the framework.",
             ["src/ActorCluster.Grains/Turns/State/Core/JsonState.cs"] = "The name is only displayed.",
             ["src/ActorCluster.Membership/Service/MembershipMetrics.cs"] = "Membership events are a closed set.",
             ["src/ActorCluster.Server/Admin/AdminReports.cs"] = "Membership events are a closed set.",
@@ -50,7 +51,17 @@ sealed record BannedUse(string Remedy, Func<SyntaxNode, SemanticModel, bool> Mat
             ["src/ActorCluster.Workflows/Model/ErrorTypes.cs"] = "It also compares the qualified name.",
             ["src/ActorCluster.Workflows/Model/SignalTypes.cs"] = "It adds a discriminator to the name.",
         }),
+        ["inspection"] = new("Stored data depends on the analyses of code. Use a class of Abstractions/Inspection.", InspectsCode, new()
+        {
+            ["src/ActorCluster.Abstractions/Inspection/"] = "It is the shared implementation.",
+            ["src/ActorCluster.Generator/"] = "It runs in the compiler, which cannot load Abstractions.",
+            ["src/ActorCluster.Remoting/Messages/MessageJson.cs"] = "It finds a backing field, and its project must not reference Abstractions.",
+        }),
     };
+
+    /// <summary>Matches the parts of names that the compiler generates, and the private names of .NET that the runtime uses.</summary>
+    static readonly Regex GeneratedName = new(
+        @"<>\w|>[a-z]__|^>P$|k__BackingField|CS\$<|<Clone>|DisplayClass|AnonymousType|^m_\w|CompilerServices\.(AsyncHelpers|Continuation)");
 
     static readonly string[] TimeTypes = ["System.DateTime", "System.DateTimeOffset", "System.DateOnly", "System.TimeOnly", "System.TimeSpan"];
 
@@ -120,6 +131,30 @@ sealed record BannedUse(string Remedy, Func<SyntaxNode, SemanticModel, bool> Mat
         var pattern = node.Parent is NameColonSyntax { Parent.Parent.Parent: RecursivePatternSyntax found } ? found : null;
         return (receiver ?? (SyntaxNode?)pattern) is { } owner && NameOf(model.GetTypeInfo(owner).Type) == "System.Type";
     }
+
+    static bool InspectsCode(SyntaxNode node, SemanticModel model) => node switch
+    {
+        IdentifierNameSyntax name => ReadsCodeOrStack(name, model),
+        InterpolatedStringTextSyntax part => GeneratedName.IsMatch(part.TextToken.ValueText),
+        LiteralExpressionSyntax { Token.Value: string or char, Token.ValueText: var text } =>
+            GeneratedName.IsMatch(text) || (text is "<" or "<>" && IsComparedWithName(node)),
+        _ => false,
+    };
+
+    /// <summary>Finds the APIs of .NET, and the decoder, with which an analysis could be written elsewhere.</summary>
+    static bool ReadsCodeOrStack(IdentifierNameSyntax name, SemanticModel model) => name.Identifier.Text switch
+    {
+        "GetMethodBody" or "GetILAsByteArray" or "GetILReader" or "MethodCode" => true,
+        "StackTrace" or "StackFrame" => SymbolOf(name, model) is { } symbol
+            && NameOf(symbol as ITypeSymbol ?? symbol.ContainingType)
+                is "System.Diagnostics.StackTrace" or "System.Diagnostics.StackFrame" or "System.Environment",
+        _ => false,
+    };
+
+    /// <summary>Parsers have the same literals, but they do not look for them in a name.</summary>
+    static bool IsComparedWithName(SyntaxNode literal) =>
+        literal.Ancestors().FirstOrDefault(node => node is BinaryExpressionSyntax or InvocationExpressionSyntax or IsPatternExpressionSyntax)
+            ?.DescendantTokens().Any(token => token.Text is "Name" or "FullName") == true;
 
     /// <summary>A name in a message is only displayed.</summary>
     static bool IsInSentence(SyntaxNode node) => node.Ancestors().OfType<InterpolatedStringExpressionSyntax>()

@@ -68,6 +68,17 @@ public sealed class BannedUseTests
     [InlineData("type name", """_ = app.GetType() is { Name: "Timed" };""")]
     [InlineData(null, """text = $"{app.GetType().Name} has failed" + meter.Name;""")]
     [InlineData(null, "throw new MissingFieldException(app.GetType().Name, text);")]
+    [InlineData("inspection", "typeof(Timed).GetMethod(text).GetMethodBody();")]
+    [InlineData("inspection", "new System.Diagnostics.StackTrace();")]
+    [InlineData("inspection", "System.Diagnostics.StackFrame frame = new(1);")]
+    [InlineData("inspection", "text = Environment.StackTrace;")]
+    [InlineData("inspection", """typeof(Timed).GetField("<>4__this");""")]
+    [InlineData("inspection", """typeof(Timed).GetField($"<{text}>k__BackingField");""")]
+    [InlineData("inspection", """typeof(Task).GetField("m_continuationObject");""")]
+    [InlineData("inspection", "_ = typeof(Timed).GetField(text).Name[0] == '<';")]
+    [InlineData("inspection", "_ = typeof(Timed).GetField(text) is { Name: ['<', ..] };")]
+    [InlineData("inspection", """typeof(Timed).GetField(text).Name.StartsWith("<>");""")]
+    [InlineData(null, """_ = new Exception().StackTrace == text || text == "<>" || text[0] == '<';""")]
     public void A_planted_use_is_found(string? rule, string statement)
     {
         var tree = CSharpSyntaxTree.ParseText($$"""
