@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, background, long, clusters, cores, packages, processes]
+        part: [cpu, lint, processes, timeouts]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -28,7 +28,7 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - uses: actions/cache@v4
-        if: matrix.part == 'packages'
+        if: matrix.part == 'processes'
         with:
           path: ~/.cache/actorcluster/releases
           key: releases-${{ runner.os }}-${{ hashFiles('.ci/support/release', '.ci/support/releases.tsv') }}

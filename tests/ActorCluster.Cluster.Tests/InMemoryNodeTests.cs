@@ -48,7 +48,6 @@ public class InMemoryNodeTests
     }
 
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task Nodes_in_memory_that_join_enough_durable_ones_get_no_replica_and_no_vote()
     {
         await using var cluster = await InProcessCluster.StartAsync(3, configure: InMemoryFrom("n4"));

@@ -53,7 +53,6 @@ public class ReplicaPlacementTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task Replacing_every_node_by_a_blank_one_loses_nothing(bool waitsUntilReady)
     {
         await using var cluster = await InProcessCluster.StartAsync(3, configure: Quick);

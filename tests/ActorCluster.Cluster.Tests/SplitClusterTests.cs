@@ -61,7 +61,6 @@ public class SplitClusterTests
 
     /// <summary>An election timeout exceeds the deadline of the writes here, so only a merged group that elects immediately serves them.</summary>
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task G7_A_merge_needs_no_election_timeout_while_its_preferred_leader_is_down()
     {
         var electionTicks = new ActorClusterOptions().ElectionTicksMin;

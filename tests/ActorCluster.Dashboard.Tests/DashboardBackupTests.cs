@@ -6,7 +6,6 @@ using ActorCluster.Protocol.Backup;
 namespace ActorCluster.Dashboard.Tests;
 
 /// <summary>Tests the dashboard's view of the continuous backup in a real browser.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardBackupTests(LocalBrowser browser) : IClassFixture<LocalBrowser>, IDisposable
 {
     const ulong Hour = 3_600_000;

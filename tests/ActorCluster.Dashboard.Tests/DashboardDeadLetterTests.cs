@@ -9,7 +9,6 @@ using Google.Protobuf.WellKnownTypes;
 namespace ActorCluster.Dashboard.Tests;
 
 /// <summary>Tests the dashboard's view of real dead letters in a real browser. With <c>SCREENSHOTS=FOLDER</c>, saves screenshots there.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardDeadLetterTests(LocalBrowser browser) : IClassFixture<LocalBrowser>
 {
     const string Markup = "<img src=x onerror=alert(1)>";

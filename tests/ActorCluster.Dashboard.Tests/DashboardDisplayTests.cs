@@ -4,7 +4,6 @@ using ActorCluster.Processes.Tests.Fixture;
 namespace ActorCluster.Dashboard.Tests;
 
 /// <summary>The dashboard shows data exactly and survives unusual data. The node runs in this process.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardDisplayTests(DashboardDisplayTests.OpenNode node, LocalBrowser browser)
     : IClassFixture<DashboardDisplayTests.OpenNode>, IClassFixture<LocalBrowser>
 {

@@ -9,7 +9,6 @@ namespace ActorCluster.Dashboard.Tests;
 public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser browser) : IClassFixture<ParcelCluster>, IClassFixture<LocalBrowser>
 {
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task A_busy_grain_shows_why_its_calls_are_not_batched()
     {
         await using var window = await cluster.OpenAsync(browser, "grains?kind=parcel");
@@ -19,7 +18,6 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
     }
 
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task An_exception_leads_to_its_grain_and_hostile_text_stays_text()
     {
         await using var window = await cluster.OpenAsync(browser, "grains?kind=parcel");
@@ -47,7 +45,6 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
     }
 
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task Grains_are_listed_counted_queried_and_scanned()
     {
         await using var window = await cluster.OpenAsync(browser, "search?kind=parcel&prefix=p-");
@@ -79,7 +76,6 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
     }
 
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task Enums_are_shown_by_name()
     {
         await using var window = await cluster.OpenAsync(browser, "search?kind=parcel&prefix=p-11");
@@ -92,7 +88,6 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
     }
 
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task An_operator_repairs_a_grain_that_cannot_activate()
     {
         var parcel = cluster.Client.Parcel("broken");
@@ -139,7 +134,6 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
     }
 
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task A_rollout_is_shown_with_the_work_that_no_node_can_handle()
     {
         await using var window = await cluster.OpenAsync(browser, "deployment");
@@ -151,7 +145,6 @@ public sealed class DashboardGrainTests(ParcelCluster cluster, LocalBrowser brow
     }
 
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task A_token_for_one_kind_sees_no_other_kind_and_cannot_repair()
     {
         await cluster.Client.Grains.CallAsync<CounterValue>("counter", "visits", new CounterAdd { Amount = 4711 });

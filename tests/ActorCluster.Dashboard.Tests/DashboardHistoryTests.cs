@@ -37,7 +37,6 @@ public sealed class DashboardHistoryTests(LocalBrowser browser) : IClassFixture<
     }
 
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task The_page_opens_with_the_last_hour_and_its_failures()
     {
         await using var node = await StartAsync();

@@ -9,7 +9,6 @@ namespace ActorCluster.Dashboard.Tests;
 
 /// <summary>Tests the dashboard as users see it, in a real browser against real nodes.</summary>
 [Collection(SharedClustersCollection.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardTests(SharedClusters clusters, LocalBrowser browser) : IClassFixture<LocalBrowser>
 {
     [BrowserFact]

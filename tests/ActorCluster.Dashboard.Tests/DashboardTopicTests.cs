@@ -6,7 +6,6 @@ using ActorCluster.Protocol.Grains;
 namespace ActorCluster.Dashboard.Tests;
 
 /// <summary>Tests the dashboard's view of keyed topics in a real browser.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardTopicTests(LocalBrowser browser) : IClassFixture<LocalBrowser>
 {
     [BrowserFact]

@@ -6,7 +6,6 @@ using ActorCluster.Workflows;
 namespace ActorCluster.Dashboard.Tests;
 
 /// <summary>Tests the dashboard's views of workflows in a real browser.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class DashboardWorkflowTests(LocalBrowser browser) : IClassFixture<LocalBrowser>, IAsyncLifetime
 {
     const string Markup = "<img src=x onerror=alert(1)>";

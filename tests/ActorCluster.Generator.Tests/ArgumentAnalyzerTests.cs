@@ -7,7 +7,6 @@ using Microsoft.CodeAnalysis.Diagnostics;
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>The diagnostics for delegates and keys that are passed to the runtime.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class ArgumentAnalyzerTests
 {
     [Theory]

@@ -6,7 +6,6 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Compiles grain interfaces together with their generated code.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class DeclarationTests
 {
     [Fact]

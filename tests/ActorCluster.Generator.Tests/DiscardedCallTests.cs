@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Tests the warning for a grain call whose task is discarded before an await.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class DiscardedCallTests
 {
     [Theory]

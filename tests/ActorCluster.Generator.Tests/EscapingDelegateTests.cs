@@ -8,7 +8,6 @@ public interface ILateWaiter : IGrain
 }
 
 /// <summary>Tests the warnings for delegates of a grain that run in parallel with their turn, or outside of any turn.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class EscapingDelegateTests
 {
     const string OnClass = "[UseGrainScheduler] partial class ShopGrain;";

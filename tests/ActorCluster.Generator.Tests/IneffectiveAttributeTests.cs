@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Tests the warning for a grain attribute that the runtime never reads.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class IneffectiveAttributeTests
 {
     const string Declarations = """

@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>A timeout applies to handlers and to lifecycle methods, and is reported anywhere else.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class IneffectiveTimeoutTests
 {
     [Fact]

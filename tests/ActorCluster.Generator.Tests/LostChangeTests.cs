@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Tests the warnings for changes to the state that no turn commits.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class LostChangeTests
 {
     [Theory]

@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Tests the warnings for changes to a copy of stored data that has outlived its turn.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class OldCopyTests
 {
     [Theory]

@@ -7,7 +7,6 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>An attribute that restricts the use of a symbol applies to the application's code, and never to the generated code.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class RestrictedSymbolTests
 {
     const string Experimental = """[System.Diagnostics.CodeAnalysis.Experimental("SHOP001")]""";

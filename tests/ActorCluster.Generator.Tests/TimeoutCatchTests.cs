@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Tests the warning for code that expects a <see cref="TimeoutException"/> from a grain call.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class TimeoutCatchTests
 {
     [Theory]

@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Tests the warning for a grain call that differs when its handler runs again.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class UnstableCallTests
 {
     const string Charge = "await Grains.Card(\"a\").Put(Now);";

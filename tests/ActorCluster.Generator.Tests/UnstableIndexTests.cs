@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Tests the warning for an indexed property whose value can change while the state stays the same.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class UnstableIndexTests
 {
     [Theory]

@@ -1,7 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
 /// <summary>Tests the warnings for workflow code.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class WorkflowAnalyzerTests
 {
     const string Paid = "static readonly List<string> s_paid = [];";

@@ -103,7 +103,7 @@ public class EffectsClusterTests
 
     /// <summary>The number of reminders: 10,000 by default, and more in .ci/long.</summary>
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
+    [Trait(Suite.Name, Suite.Full)]
     public async Task Many_reminders_due_at_the_same_time_each_fire_once()
     {
         var many = Sweep.Size("REMINDERS", usual: 2_000, large: 100_000);

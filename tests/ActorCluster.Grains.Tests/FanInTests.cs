@@ -7,7 +7,7 @@ using Proto.Cluster;
 namespace ActorCluster.Grains.Tests;
 
 /// <summary>One grain that many others call or send to at the same time, while its commits are slow.</summary>
-[Trait(Suite.Name, Suite.Long)]
+[Trait(Suite.Name, Suite.Full)]
 public sealed class FanInTests
 {
     sealed class SenderGrain : ReplicatedGrain<Empty>

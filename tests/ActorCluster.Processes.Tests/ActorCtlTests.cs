@@ -6,7 +6,6 @@ using ActorCluster.Testing.Commands;
 namespace ActorCluster.Processes.Tests;
 
 [Collection(SharedClustersCollection.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public sealed class ActorCtlTests(SharedClusters clusters)
 {
     /// <summary>Values are raw bytes: images, archives and text in any encoding round-trip unchanged.</summary>

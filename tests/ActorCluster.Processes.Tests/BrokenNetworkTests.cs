@@ -53,7 +53,6 @@ public sealed class BrokenNetworkTests(BrokenNetworkTests.Scene scene) : IClassF
 
     /// <summary>Simulates moving a whole site: the nodes keep their data and get new seeds.</summary>
     [NetworkFact]
-    [Trait(Suite.Name, Suite.Long)]
     public Task The_cluster_recovers_when_all_nodes_restart_at_new_addresses() => EndsWellAsync(async cluster =>
     {
         await Task.WhenAll(cluster.Nodes.Select(cluster.StopAsync));
@@ -62,7 +61,6 @@ public sealed class BrokenNetworkTests(BrokenNetworkTests.Scene scene) : IClassF
     });
 
     [NetworkFact]
-    [Trait(Suite.Name, Suite.Long)]
     public Task A_node_that_stalls_for_less_than_the_grace_period_stays_a_member() => NobodyIsRemovedAsync(async cluster =>
     {
         var victim = cluster.Nodes[0];
@@ -72,7 +70,6 @@ public sealed class BrokenNetworkTests(BrokenNetworkTests.Scene scene) : IClassF
     });
 
     [NetworkFact]
-    [Trait(Suite.Name, Suite.Long)]
     public Task A_node_that_was_removed_while_stalled_rejoins_automatically() => EndsWellAsync(async cluster =>
     {
         var victim = cluster.Nodes[1];
@@ -82,7 +79,6 @@ public sealed class BrokenNetworkTests(BrokenNetworkTests.Scene scene) : IClassF
     });
 
     [NetworkFact]
-    [Trait(Suite.Name, Suite.Long)]
     public Task A_one_way_link_failure_removes_no_member() => NobodyIsRemovedAsync(async cluster =>
     {
         scene.Network.Cut(0, 1);
@@ -93,7 +89,6 @@ public sealed class BrokenNetworkTests(BrokenNetworkTests.Scene scene) : IClassF
     });
 
     [NetworkFact]
-    [Trait(Suite.Name, Suite.Long)]
     public Task When_all_links_fail_nothing_is_decided_and_all_nodes_recover_afterward() => NobodyIsRemovedAsync(async cluster =>
     {
         foreach (var host in Enumerable.Range(0, cluster.Nodes.Count)) scene.Network.Isolate(host);

@@ -2,7 +2,6 @@ using ActorCluster.Processes.Tests.Fixture;
 
 namespace ActorCluster.Processes.Tests;
 
-[Trait(Suite.Name, Suite.Long)]
 public sealed class ChirperTests
 {
     [Fact]

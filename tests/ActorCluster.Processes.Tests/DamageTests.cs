@@ -37,7 +37,6 @@ public sealed class DamageTests
     }
 
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task The_last_replica_of_three_is_recovered_manually_and_serves_alone()
     {
         using var cluster = await ProcessCluster.StartAsync(partitions: 2, snapshotEntries: 15);

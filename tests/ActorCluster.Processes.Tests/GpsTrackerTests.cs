@@ -10,7 +10,6 @@ public sealed class GpsTrackerTests(GpsTrackerTests.Tracker tracker, LocalBrowse
     const string Ready = "The map is at";
 
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task A_second_web_server_receives_the_moves_of_all_devices()
     {
         var url = $"http://{Ports.TakeAddress()}";
@@ -28,7 +27,6 @@ public sealed class GpsTrackerTests(GpsTrackerTests.Tracker tracker, LocalBrowse
 
     /// <summary>The page's content security policy turns a request to another host into a complaint.</summary>
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task The_page_shows_moving_devices_without_another_host()
     {
         await using var window = await browser.OpenAsync(new Uri(tracker.Url));

@@ -16,7 +16,6 @@ namespace ActorCluster.Processes.Tests;
 /// One node with a heap of 384 MiB survives clients that request more than it can hold (guarantee G9). By default only the batches run;
 /// ALL_FORMS=1 adds requests that expand and clients that stop reading, on every endpoint.
 /// </summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class LargeResponseTests : IAsyncLifetime
 {
     const long HeapBytes = 384L * 1024 * 1024;

@@ -32,7 +32,6 @@ public sealed class LeavingTests(SharedClusters clusters, ITestOutputHelper outp
     }
 
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task G7_A_drained_node_fails_no_request_and_exits_automatically()
     {
         using var cluster = await ProcessCluster.StartAsync(partitions: 4, nodes: 4, placementInterval: "100ms");

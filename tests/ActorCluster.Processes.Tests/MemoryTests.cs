@@ -5,7 +5,6 @@ using ActorCluster.Simulation.Histories;
 namespace ActorCluster.Processes.Tests;
 
 /// <summary>Nodes with little memory reject what does not fit and keep running (guarantee G9).</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class MemoryTests
 {
     const int ValueBytes = 1024 * 1024;

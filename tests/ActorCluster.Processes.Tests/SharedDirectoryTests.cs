@@ -29,7 +29,6 @@ public sealed class SharedDirectoryTests(SharedClusters clusters)
 
     /// <summary>Simulates a cloned machine. A file lock cannot detect this, so the cluster must.</summary>
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task One_of_two_nodes_on_copies_of_a_directory_stops_with_the_reason()
     {
         using var cluster = await ProcessCluster.StartAsync(partitions: 1);

@@ -13,7 +13,6 @@ using Shop;
 namespace ActorCluster.Processes.Tests;
 
 /// <summary>Tests the Shop example with a payment service that fails at first.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class ShopTests
 {
     [Fact]

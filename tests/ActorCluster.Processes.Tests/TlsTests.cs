@@ -9,7 +9,6 @@ using Proto.Remote.GrpcNet;
 namespace ActorCluster.Processes.Tests;
 
 /// <summary>A cluster under mutual TLS, from the files and options that a user gives.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class TlsTests : IDisposable
 {
     readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("actorcluster-tls-");

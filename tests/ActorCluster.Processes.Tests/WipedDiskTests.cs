@@ -75,7 +75,6 @@ public sealed class WipedDiskTests
     }
 
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task Two_wiped_nodes_of_three_never_form_a_second_cluster()
     {
         using var cluster = await ProcessCluster.StartAsync(partitions: 1);

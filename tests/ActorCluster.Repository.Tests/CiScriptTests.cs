@@ -35,31 +35,45 @@ public sealed class CiScriptTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "background cores clusters+packages+processes long", 12)]
-    [InlineData("long", "long", 3)]
-    [InlineData("processes clusters", "clusters+processes", 3)]
+    [InlineData("", "cpu processes+timeouts", 6)]
+    [InlineData("cpu", "cpu", 3)]
+    [InlineData("timeouts processes", "processes+timeouts", 3)]
     [InlineData("lint", "", 0)]
     public void The_script_runs_each_named_part_once(string arguments, string runs, int passed)
     {
         if (OperatingSystem.IsWindows()) return;
         var run = Run($"echo \"$*\"; {ThreePass}", $"run {arguments}");
-        var parts = Regex.Matches(run.Output, @"TestParts=(\S+)").Select(match => match.Groups[1].Value);
+        var parts = Regex.Matches(run.Output, @"TestCosts=(\S+)").Select(match => match.Groups[1].Value);
         Assert.Equal(runs.Split(' ', StringSplitOptions.RemoveEmptyEntries).Order(), parts.Order());
         Assert.EndsWith($"\n{passed} passed, 0 failed\n", run.Output);
         Assert.Equal(0, run.ExitCode);
     }
 
     [Theory]
-    [InlineData("background", $"{ThreePass}; exit 1", 12)] // one of its test hosts died
-    [InlineData("background", "exit 0", 9)]
-    [InlineData("cores", "exit 0", 9)]
-    [InlineData("long", "exit 0", 9)]
+    [InlineData("cpu", $"{ThreePass}; exit 1", 6)] // one of its test hosts died
+    [InlineData("cpu", "exit 0", 3)]
+    [InlineData("processes", "exit 0", 3)]
     public void A_part_that_crashes_or_is_empty_fails_the_script_while_the_others_pass(string part, string behavior, int passed)
     {
         if (OperatingSystem.IsWindows()) return;
-        var run = Run($"case \"$*\" in *TestParts={part}*) {behavior};; esac; {ThreePass}", "run");
+        var run = Run($"case \"$*\" in *TestCosts={part}*) {behavior};; esac; {ThreePass}", "run");
         Assert.EndsWith($"\n{passed} passed, 1 failed\n", run.Output);
         Assert.Equal(1, run.ExitCode);
+    }
+
+    [Theory]
+    [InlineData("", "NotExecuted", "SomeTests.One", 0, "lists all 1 skipped")]
+    [InlineData("", "NotExecuted", "", 1, "SomeTests.One was skipped")]
+    [InlineData("cpu", "NotExecuted", "", 1, "SomeTests.One was skipped")]
+    [InlineData("", "Passed", "SomeTests.Gone", 1, "SomeTests.Gone, which does not exist")]
+    [InlineData("cpu", "Passed", "SomeTests.OfAnotherPart", 0, "lists all 0 skipped")]
+    public void A_skipped_test_must_be_listed_and_a_listed_test_must_exist(string part, string outcome, string listed, int failed, string text)
+    {
+        if (OperatingSystem.IsWindows()) return;
+        var run = Run(ThreePass, $"run {part}", outcome, listed);
+        Assert.Contains(text, run.Output, StringComparison.Ordinal);
+        Assert.EndsWith($" passed, {failed} failed\n", run.Output);
+        Assert.Equal(failed, run.ExitCode);
     }
 
     [Fact]
@@ -96,15 +110,26 @@ public sealed class CiScriptTests : IDisposable
 
     /// <param name="dotnetTest">The shell commands that replace <c>dotnet test</c>. All other <c>dotnet</c> commands succeed.</param>
     /// <param name="command">The name of the script, and its arguments.</param>
-    (int ExitCode, string Output) Run(string dotnetTest, string command)
+    /// <param name="outcome">The outcome of the only test in the results.</param>
+    /// <param name="listed">The test that may be skipped.</param>
+    (int ExitCode, string Output) Run(string dotnetTest, string command, string outcome = "Passed", string listed = "")
     {
         var scripts = Directory.CreateDirectory(Path.Combine(_folder, ".ci", "support")).FullName;
         Directory.CreateDirectory(Path.Combine(_folder, "tests"));
-        foreach (var path in new[] { ".ci/run", ".ci/long", ".ci/support/steps", ".ci/support/releases.tsv", "tests/Parts.props" })
+        foreach (var path in new[] { ".ci/run", ".ci/long", ".ci/support/steps", ".ci/support/releases.tsv", ".ci/support/skips" })
             File.WriteAllText(Path.Combine(_folder, path), Read(path));
-        foreach (var name in new[] { "tools", "release", "precompiled" })
+        foreach (var name in new[] { "tools", "release", "precompiled", "times" })
             File.WriteAllText(Path.Combine(scripts, name), "#!/bin/sh\n");
-        File.WriteAllText(Path.Combine(scripts, "dotnet"), $"#!/bin/sh\n[ \"$1\" = test ] || exit 0\n{dotnetTest}\n");
+        File.WriteAllText(Path.Combine(_folder, "tests", "Skipped.txt"), $"# A comment\n{listed}\n");
+        File.WriteAllText(Path.Combine(_folder, "results.trx"), $"""
+            <TestRun xmlns="http://microsoft.com/schemas/VisualStudio/TeamTest/2010">
+              <Results><UnitTestResult testId="1" outcome="{outcome}" /></Results>
+              <TestDefinitions><UnitTest id="1"><TestMethod className="ActorCluster.SomeTests" name="One" /></UnitTest></TestDefinitions>
+            </TestRun>
+            """);
+        File.WriteAllText(
+            Path.Combine(scripts, "dotnet"),
+            $"#!/bin/sh\n[ \"$1\" = test ] || exit 0\nmkdir -p TestResults\ncp results.trx TestResults/ci-all.trx\n{dotnetTest}\n");
         var start = new ProcessStartInfo("bash", ["-c", $"chmod -R +x .ci && PATH=\"$PWD/.ci/support:$PATH\" .ci/{command} 2>&1"])
         {
             WorkingDirectory = _folder,

@@ -7,7 +7,6 @@ namespace ActorCluster.Sql.Tests;
 
 /// <summary>Mirrors the archive of a real node into each database.</summary>
 [Collection(TestServers.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public sealed class ClusterTests(TestServers servers) : IAsyncLifetime
 {
     Shop _shop = null!;

@@ -11,7 +11,6 @@ namespace ActorCluster.Sql.Tests;
 
 /// <summary>The columns of views compare and sort as the values do in .NET, and not as their JSON does.</summary>
 [Collection(TestServers.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public class ComparisonTests(TestServers servers)
 {
     readonly ScriptedArchive _archive = new(servers.NewFolder());

@@ -8,7 +8,6 @@ namespace ActorCluster.Sql.Tests;
 
 /// <summary>The tables hold exactly one point, whatever lies between it and the one before.</summary>
 [Collection(TestServers.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public class PointTests(TestServers servers)
 {
     const string Balances = "SELECT identity, balance FROM account ORDER BY 1";

@@ -8,7 +8,6 @@ namespace ActorCluster.Sql.Tests;
 
 /// <summary>Whatever grains store arrives, or is recorded as rejected.</summary>
 [Collection(TestServers.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public class RealDataTests(TestServers servers)
 {
     readonly ScriptedArchive _archive = new(servers.NewFolder());

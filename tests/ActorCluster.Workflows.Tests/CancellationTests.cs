@@ -86,7 +86,7 @@ public sealed class CancellationTests : WorkflowTest
     [Theory]
     [InlineData(WorkflowStatus.Canceled)]
     [InlineData(WorkflowStatus.Terminated)]
-    [Trait(Suite.Name, Suite.Long)]
+    [Trait(Suite.Name, Suite.Full)]
     public async Task The_end_of_a_parent_stops_more_children_than_one_turn_can(WorkflowStatus status)
     {
         const int Children = 1_100;

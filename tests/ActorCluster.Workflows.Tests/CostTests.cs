@@ -26,7 +26,7 @@ public sealed class CostTests(Xunit.Abstractions.ITestOutputHelper output) : Wor
     }
 
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
+    [Trait(Suite.Name, Suite.Full)]
     public Task Twenty_thousand_steps_have_the_same_budget() => A_step_does_not_pay_for_data_that_it_leaves_alone(Use.Subject, 20_000);
 
     static async Task<string> SendAllAsync(WorkflowContext flow, Use use, int size)

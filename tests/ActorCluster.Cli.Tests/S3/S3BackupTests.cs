@@ -5,7 +5,6 @@ using ActorCluster.Client.Backups;
 namespace ActorCluster.Cli.Tests.S3;
 
 /// <summary><c>actorctl backup</c> with an S3 server on loopback.</summary>
-[Trait(Suite.Name, Suite.Long)]
 public sealed class S3BackupTests(HostedNode node) : IClassFixture<HostedNode>, IAsyncLifetime
 {
     const string Place = $"s3://{TestS3Server.Bucket}/monday";

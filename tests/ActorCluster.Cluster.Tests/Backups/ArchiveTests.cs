@@ -15,7 +15,6 @@ public sealed class ArchiveTests
     [Theory]
     [InlineData(StatePlace.Memory, 1)]
     [InlineData(StatePlace.Disk, 2)]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task Each_point_holds_what_a_manual_backup_holds(StatePlace storage, int seed)
     {
         await using var source = await ArchivedNode.StartAsync(partitions: 1, options =>

@@ -30,7 +30,7 @@ public sealed class ImpairedHostTests : RuleTest
     [InlineData(HostFault.Distant, "much slower than usual")]
     [InlineData(HostFault.CutLink, "it cannot attach to node-1")]
     [InlineData(HostFault.LinkCutOneWay, "it cannot attach to node-1")]
-    [Trait(Suite.Name, Suite.Long)]
+    [Trait(Suite.Name, Suite.Full)]
     public void From_15_s_on_no_call_is_slow_or_fails(HostFault fault, string reason) => Run(async () =>
     {
         await WarmUpAsync();

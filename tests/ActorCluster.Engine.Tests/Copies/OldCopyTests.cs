@@ -138,7 +138,7 @@ public sealed class OldCopyTests : WorkshopTest
     });
 
     [Fact]
-    [Trait(Suite.Name, Suite.Long)]
+    [Trait(Suite.Name, Suite.Full)]
     public void A_large_field_may_store_its_own_objects_from_time_to_time() => InWorkshop(async () =>
     {
         await Call(me => Enumerable.Range(1, 10_000).ToList().ForEach(i => me.Cache[i] = new Job()));

@@ -31,7 +31,7 @@ public sealed class OverloadTests : RuleTest
     [InlineData(10, 0, false)]
     [InlineData(3, 1, false)]
     [InlineData(3, 0, true)]
-    [Trait(Suite.Name, Suite.Long)]
+    [Trait(Suite.Name, Suite.Full)]
     public void An_overloaded_grain_recovers_from_other_spikes(int load, int applicationNodes, bool isRelayed) =>
         An_overloaded_grain_keeps_its_throughput_and_recovers(load, applicationNodes, isRelayed);
 

@@ -17,7 +17,7 @@ public sealed class SaturatedNodeTests : RuleTest
 
     [Theory]
     [MemberData(nameof(Spikes), 10)]
-    [Trait(Suite.Name, Suite.Long)]
+    [Trait(Suite.Name, Suite.Full)]
     public void A_saturated_node_recovers_from_a_higher_spike(HandlerShape shape, int load) =>
         A_saturated_node_keeps_its_throughput_and_recovers(shape, load);
 

@@ -30,7 +30,7 @@ public sealed class TopicCycleTests : RuleTest
     [InlineData(Hop.Publish)]
     [InlineData(Hop.AwaitedPublish)]
     [InlineData(Hop.SendAndPublish)]
-    [Trait(Suite.Name, Suite.Long)]
+    [Trait(Suite.Name, Suite.Full)]
     public void A_finite_program_finishes(Hop hop) => Run(kinds => AddRelays(kinds, hop), async () =>
     {
         for (var i = 0; i < Burst; i++) await PublishAsync(hops: 3);

@@ -5,7 +5,7 @@ using Google.Protobuf;
 namespace ActorCluster.Grains.Tests.Collections;
 
 /// <summary>Tests topics whose subscribers have moved from the state to a durable dictionary.</summary>
-[Trait(Suite.Name, Suite.Long)]
+[Trait(Suite.Name, Suite.Full)]
 public sealed class LargeTopicTests
 {
     static readonly int Subscribers = Sweep.Size("TOPIC_SUBSCRIBERS", usual: 2_500, large: 100_000);

@@ -39,7 +39,6 @@ public sealed class RosterGrain<TMember> : Grain<MemberInCents>, IRoster
 
 /// <summary>The views of collections follow the classes of their values.</summary>
 [Collection(TestServers.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public class CollectionSchemaTests(TestServers servers)
 {
     [Fact]

@@ -58,7 +58,6 @@ public sealed class NormalizedPatient : IEditedState
 
 /// <summary>A later class reads a stored value with another spelling, or through its own code.</summary>
 [Collection(TestServers.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public class ConversionTests(TestServers servers)
 {
     [Fact]

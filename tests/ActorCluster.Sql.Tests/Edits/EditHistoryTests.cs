@@ -9,7 +9,6 @@ namespace ActorCluster.Sql.Tests.Edits;
 
 /// <summary>Deploys generated versions of state classes. Each writes a few grains, most of which no later version changes.</summary>
 [Collection(TestServers.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public class EditHistoryTests(TestServers servers)
 {
     const int Versions = 7, GrainsPerVersion = 3, MigratedAt = 4;

@@ -6,7 +6,6 @@ namespace ActorCluster.Sql.Tests.Edits;
 
 /// <summary>Nodes publish their schemas with the backup, and the views follow them.</summary>
 [Collection(TestServers.Name)]
-[Trait(Suite.Name, Suite.Long)]
 public class TypedViewTests(TestServers servers)
 {
     const string Sponsored = "SELECT count(*) FROM member JOIN member AS sponsor ON sponsor.identity = member.sponsor";

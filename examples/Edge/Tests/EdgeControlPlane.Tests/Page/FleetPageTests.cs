@@ -18,7 +18,6 @@ public sealed class FleetPageTests(ControlPlane plane, LocalBrowser browser) : I
     }
 
     [BrowserFact]
-    [Trait(Suite.Name, Suite.Long)]
     public async Task The_page_requires_a_key_shows_the_fleet_live_and_keeps_user_content_as_text()
     {
         await RegisterAsync(Hostile);

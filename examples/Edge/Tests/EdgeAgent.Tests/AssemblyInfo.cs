@@ -1,1 +1,0 @@
-[assembly: AssemblyTrait(Suite.Name, Suite.Long)]
