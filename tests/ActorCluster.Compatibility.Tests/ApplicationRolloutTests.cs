@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActorCluster.Compatibility.Tests.Fixture;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Testing.Commands;
@@ -21,11 +20,11 @@ public sealed class ApplicationRolloutTests(ITestOutputHelper output) : IDisposa
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    [LongFact("ROLLOUTS")]
+    [Fact]
     public async Task G10_A_canary_a_rollout_a_rollback_and_a_roll_forward_lose_nothing_that_was_acknowledged()
     {
-        // The canary must outlast GrainOptions.Patience (60 s by default), so a shorter run shortens both.
-        var canary = TimeSpan.FromSeconds(int.Parse(Environment.GetEnvironmentVariable("CANARY_SECONDS") ?? "90", CultureInfo.InvariantCulture));
+        // The canary must outlast GrainOptions.DeadLetterAfter (60 s by default), so a shorter run shortens both.
+        var canary = TimeSpan.FromSeconds(Sweep.Size("CANARY_SECONDS", usual: 15, large: 90));
         var version1 = await Checkout.Current.BuildAsync(1, _directory);
         var version2 = await Checkout.Current.BuildAsync(2, _directory);
         await using var cluster = new ApplicationCluster(Path.Combine(_directory, "data"), output, $"--Grains:Patience={canary * 2 / 3}");

@@ -30,7 +30,7 @@ public sealed class ApplicationCrashTests(ITestOutputHelper output) : IAsyncLife
         await _cluster.DisposeAsync();
     }
 
-    [LongFact(ApplicationNodeTests.Variable)]
+    [Fact]
     public async Task A_call_that_overflows_the_stack_is_rejected_after_four_crashes()
     {
         var (error, crashes) = await CallAsync(() => Fatal.Ring(long.MaxValue));
@@ -39,7 +39,7 @@ public sealed class ApplicationCrashTests(ITestOutputHelper output) : IAsyncLife
         await WarnsAsync("Ring of alarm/fatal");
     }
 
-    [LongFact(ApplicationNodeTests.Variable)]
+    [Fact]
     public async Task A_reminder_that_overflows_the_stack_becomes_a_dead_letter_after_four_crashes()
     {
         var (failure, crashes) = await RemindAsync(() => Fatal.Arm(seconds: 3, long.MaxValue));
@@ -48,20 +48,21 @@ public sealed class ApplicationCrashTests(ITestOutputHelper output) : IAsyncLife
         await WarnsAsync("Ring of alarm/fatal");
     }
 
-    [LongFact(ApplicationNodeTests.Variable)]
+    [Fact]
     public async Task A_call_that_exhausts_the_memory_fails() => AssertBlamesMemory((await CallAsync(() => Fatal.Hoard(leaks: false))).Error.Message);
 
-    [LongFact(ApplicationNodeTests.Variable)]
+    [Fact]
     public async Task A_call_that_leaks_all_memory_fails() => AssertBlamesMemory((await CallAsync(() => Fatal.Hoard(leaks: true))).Error.Message);
 
-    [LongFact(ApplicationNodeTests.Variable)]
+    [Fact]
     public async Task A_reminder_that_exhausts_the_memory_becomes_a_dead_letter() =>
         AssertBlamesMemory((await RemindAsync(() => Fatal.ArmHoard(seconds: 3, leaks: false))).Failure);
 
-    [LongFact(ApplicationNodeTests.Variable)]
+    [Fact]
     public async Task A_reminder_that_leaks_all_memory_becomes_a_dead_letter() =>
         AssertBlamesMemory((await RemindAsync(() => Fatal.ArmHoard(seconds: 3, leaks: true))).Failure);
 
+    /// <summary>On a busy machine, too few reminders overlap to cause a crash.</summary>
     [LongFact(ApplicationNodeTests.Variable)]
     public async Task Reminders_that_exhaust_the_memory_only_together_all_finish()
     {
