@@ -147,6 +147,43 @@ public sealed class ChangedCodeTests : WorkflowTest
     }
 
     [Fact]
+    public async Task A_restart_from_the_mismatch_takes_the_patch_that_now_guards_that_operation()
+    {
+        await StartAsync(CodeWith(screens: _ => true));
+        Deploy(CodeWith(screens: flow => flow.Patched("fraud-check")));
+        await AssertStopsAsync(WorkflowStatus.Paused, "is the step 'screen'");
+
+        await Run.RestartAsync("screen");
+
+        // A patch that is added later must not count as reached by that restart.
+        Test.Advance(Day / 2);
+        Deploy(CodeWith(screens: flow => flow.Patched("fraud-check") && !flow.Patched("no-check")));
+        Assert.Equal("pay", await Run.GetResultAsync());
+        Assert.Equal(["approve", "screen", "screen", "pay"], Effects);
+        WorkflowReplay.Verify(await Run.GetHistoryAsync(), new Scripted(Code));
+
+        Script CodeWith(Func<WorkflowContext, bool> screens) => async (flow, _) =>
+        {
+            await Note(flow, "approve");
+            if (screens(flow)) await Note(flow, "screen");
+            await flow.Delay(Day);
+            return await Note(flow, "pay");
+        };
+    }
+
+    /// <summary>The new branch would charge with another idempotency key.</summary>
+    [Fact]
+    public async Task A_restart_without_a_mismatch_stays_in_the_old_branch_of_a_patch()
+    {
+        await ResultOfAsync((flow, _) => Note(flow, "charge"));
+        Deploy((flow, _) => Note(flow, flow.Patched("new-provider") ? "charge elsewhere" : "charge"));
+
+        await Run.RestartAsync("charge");
+
+        Assert.Equal("charge", await Run.GetResultAsync());
+    }
+
+    [Fact]
     public async Task A_restart_begins_at_the_last_operation_that_has_the_name()
     {
         await ResultOfAsync(async (flow, _) => await Note(flow, "ship") + await Note(flow, "bill") + await Note(flow, "ship"));

@@ -75,7 +75,13 @@ sealed class Lifecycle(WorkflowGrain grain)
     {
         Journal.StopFrom(scheduled.Position, terminates: false, discards: true);
         grain.Updates.FailFrom(scheduled.Position);
-        State.Restarts.Add(new Restart { Operation = scheduled.Operation, From = scheduled.Position, To = State.Entries });
+        State.Restarts.Add(new Restart
+        {
+            Operation = scheduled.Operation,
+            From = scheduled.Position,
+            To = State.Entries,
+            FollowsMismatch = scheduled.Operation == State.MismatchedOperation,
+        });
         if (State.CancelPosition > scheduled.Position) State.CancelPosition = 0;
         State.IsCancelRequested = State.CancelPosition > 0;
         Run(new Entry { Type = EntryType.Restarted, Kind = scheduled.Kind, Name = scheduled.Name });
@@ -175,6 +181,7 @@ sealed class Lifecycle(WorkflowGrain grain)
         State.RunnerEpoch = "";
         State.Recoveries = 0;
         State.PausedCode = "";
+        State.MismatchedOperation = 0;
     }
 
     void ScheduleCodeCheck()

@@ -65,6 +65,7 @@ sealed class RunnerTurns(WorkflowGrain grain)
         if ((execution.Fault ?? CheckSize(execution)) is { } fault)
         {
             grain.Lifecycle.Pause(fault);
+            State.MismatchedOperation = execution.MismatchedOperation;
             return ProgressOf([]);
         }
 

@@ -103,6 +103,9 @@ sealed partial class Execution
     /// <summary>Gets why the instance must pause, or null. The code cannot catch this.</summary>
     public string? Fault => _fault;
 
+    /// <summary>Gets the operation of the history that the code does not begin, if that is the <see cref="Fault"/>, and otherwise 0.</summary>
+    public int MismatchedOperation { get; private set; }
+
     /// <summary>Gets how many copies of the workflow's data it holds.</summary>
     public int Copies => _control.HasStarted ? 2 : 1;
 
@@ -177,7 +180,7 @@ sealed partial class Execution
         if (_patches.TryGetValue(name, out var isPatched)) return isPatched;
         if (_patches.Count == WorkflowLimits.Patches) Stop($"the code has more than {WorkflowLimits.Patches} patches; add a version instead");
         var isRecorded = _state.Patches.Contains(name);
-        var hasPassed = IsReplaying || Position <= _state.UnrecordedUntil;
+        var hasPassed = (IsReplaying || Position <= _state.UnrecordedUntil) && !IsAtDiscardedMismatch();
         if (!isRecorded && !hasPassed) _newPatches.Add(name);
         return _patches[name] = isRecorded || !hasPassed;
     }
@@ -199,6 +202,13 @@ sealed partial class Execution
         Stop("the WorkflowContext is used inside a step, in Task.Run or after ConfigureAwait(false)");
         throw new InvalidOperationException(Fault);
     }
+
+    /// <summary>
+    /// Returns whether the next operation replaces one that the code did not match, and that a restart has just discarded. The history then shows
+    /// that the instance was not in the old branch of a patch here. Later replays follow what the first run after the restart has recorded.
+    /// </summary>
+    bool IsAtDiscardedMismatch() =>
+        _state.Restarts is [.., { FollowsMismatch: true } restart] && restart.Operation == _operations + 1 && _state.Processed <= restart.To;
 
     void Start(Entry started)
     {
@@ -225,6 +235,7 @@ sealed partial class Execution
         if (operation?.Kind != scheduled.Kind || operation.Name != scheduled.Name || operation.Key != scheduled.Key)
         {
             var actual = operation is not null ? $"begins the {operation}" : Ending is null ? "does not begin it" : "has ended";
+            MismatchedOperation = scheduled.Operation;
             Stop($"operation {scheduled.Operation} of the history is the {scheduled.Describe()}, but the code {actual}");
             return;
         }
