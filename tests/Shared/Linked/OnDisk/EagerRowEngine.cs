@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using ActorCluster.DiskStore;
 using ActorCluster.Features;
 using ActorCluster.Keyspace.Rows;
@@ -23,18 +24,24 @@ sealed class EagerRowEngine : IRowEngine
 
     public IRowStoreFactory Open(string directory, long cacheBytes, Action<GroupId, FilesDamagedException> damaged)
     {
-        var disk = new DiskRows(directory, cacheBytes, damaged) { FewBytes = 1 };
+        // The report keeps the disk until the process ends, so a closed disk must not keep its node.
+        var node = new StrongBox<Action<GroupId, FilesDamagedException>?>(damaged);
+        var disk = new DiskRows(directory, cacheBytes, (group, error) => node.Value?.Invoke(group, error)) { FewBytes = 1 };
         _opened.Enqueue(disk);
         GrainsOnDisk.Watch(disk);
-        return new Stores(disk);
+        return new Stores(disk, onClosed: () => node.Value = null);
     }
 
-    sealed class Stores(DiskRows disk) : IRowStoreFactory
+    sealed class Stores(DiskRows disk, Action onClosed) : IRowStoreFactory
     {
         public IRowStore NewStore(GroupId group) => disk.NewStore(group);
 
         public bool TryCloseReplacedFiles() => disk.TryCloseReplacedFiles();
 
-        public void Dispose() => disk.Dispose();
+        public void Dispose()
+        {
+            disk.Dispose();
+            onClosed();
+        }
     }
 }
