@@ -100,7 +100,7 @@ public sealed class CrashTests
             _crashes++;
         }
 
-        await Task.Delay(LongWork, time, ct);
+        await new ValueTask(Task.Delay(LongWork, time, ct)); // The wrapper keeps runtime async on this thread after a cancellation.
         _finished.Add(name);
         return name;
     }

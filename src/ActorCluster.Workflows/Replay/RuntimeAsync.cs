@@ -10,6 +10,6 @@ static class RuntimeAsync
     /// <summary>Gets the text to append to such an error. It is empty on .NET 10.</summary>
     public static string Advice => Environment.Version.Major < 11
         ? ""
-        : ". With runtime async, awaiting a semaphore or a shared task also leaves the thread; "
+        : ". With runtime async, awaiting a semaphore, a shared task or a canceled delay also leaves the thread; "
             + "wrap the task, as in await new ValueTask(semaphore.WaitAsync()), or compile without runtime async";
 }
