@@ -43,6 +43,16 @@ public sealed class InvoiceState
 
 /*class InvoiceGrain*/
 
+public interface IShopInvoice : IGrain
+{
+    Task Charge(long cents, CancellationToken ct);
+}
+
+public sealed class ShopInvoiceGrain(IPaymentService payments) : Grain<InvoiceState>, IShopInvoice
+{
+    /*to.Account("shop")*/
+}
+
 public interface IBank
 {
     Task TransferAsync(long cents, string reference);
@@ -57,5 +67,10 @@ static class Caller
     static async Task PayAsync(IGrainCaller grains, string paymentId)
     {
         /*grains.Once*/
+    }
+
+    static async Task ChargeAsync(IGrainCaller grains, CancellationToken ct)
+    {
+        /*var attempt*/
     }
 }
