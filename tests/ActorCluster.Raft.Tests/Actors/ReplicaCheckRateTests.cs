@@ -54,17 +54,21 @@ public sealed class ReplicaCheckRateTests
     [Fact]
     public async Task A_start_does_not_repeat_the_checks_in_its_log()
     {
-        await using var cluster = await TestCluster.StartAsync(1, Often);
-        var node = await cluster.LeaderAsync();
-        await cluster.WriteAsync("word");
-        await UntilAsync(() => node.Host.OldestUnchecked == TimeSpan.Zero);
-        await node.KillAsync();
+        await using var cluster = new TestCluster(1, Often);
+        await CountHashesAsync("word");
 
-        var hashed = 0;
-        node = await cluster.StartNodeAsync(1, machine: new WordList { Writing = () => Interlocked.Increment(ref hashed) });
-        await cluster.WriteAsync("more");
-        await UntilAsync(() => node.Host.OldestUnchecked == TimeSpan.Zero);
+        Assert.Equal(1, await CountHashesAsync("more"));
 
-        Assert.Equal(1, hashed);
+        async Task<int> CountHashesAsync(string word)
+        {
+            var hashed = 0;
+            var node = await cluster.StartNodeAsync(1, machine: new WordList { Writing = () => Interlocked.Increment(ref hashed) });
+            await cluster.WriteAsync(word);
+
+            // A write is acknowledged before it counts as unchecked, so an age of zero alone does not show that its check has ended.
+            await UntilAsync(() => Volatile.Read(ref hashed) > 0 && node.Host.OldestUnchecked == TimeSpan.Zero);
+            await node.KillAsync();
+            return hashed;
+        }
     }
 }
