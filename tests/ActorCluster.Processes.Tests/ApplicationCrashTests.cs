@@ -48,17 +48,17 @@ public sealed class ApplicationCrashTests(ITestOutputHelper output) : IAsyncLife
         await WarnsAsync("Ring of alarm/fatal");
     }
 
-    [Fact]
+    [LongFact(ApplicationNodeTests.Variable)]
     public async Task A_call_that_exhausts_the_memory_fails() => AssertBlamesMemory((await CallAsync(() => Fatal.Hoard(leaks: false))).Error.Message);
 
-    [Fact]
+    [LongFact(ApplicationNodeTests.Variable)]
     public async Task A_call_that_leaks_all_memory_fails() => AssertBlamesMemory((await CallAsync(() => Fatal.Hoard(leaks: true))).Error.Message);
 
-    [Fact]
+    [LongFact(ApplicationNodeTests.Variable)]
     public async Task A_reminder_that_exhausts_the_memory_becomes_a_dead_letter() =>
         AssertBlamesMemory((await RemindAsync(() => Fatal.ArmHoard(seconds: 3, leaks: false))).Failure);
 
-    [Fact]
+    [LongFact(ApplicationNodeTests.Variable)]
     public async Task A_reminder_that_leaks_all_memory_becomes_a_dead_letter() =>
         AssertBlamesMemory((await RemindAsync(() => Fatal.ArmHoard(seconds: 3, leaks: true))).Failure);
 
