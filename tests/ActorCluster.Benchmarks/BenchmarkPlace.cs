@@ -10,8 +10,14 @@ sealed record BenchmarkPlace(string Root, string Here, string NodeDll)
     {
         // .../tests/ActorCluster.Benchmarks/bin/{configuration}/{framework}/
         var here = new DirectoryInfo(AppContext.BaseDirectory);
-        var root = here.Parent!.Parent!.Parent!.Parent!.Parent!.FullName;
-        return new BenchmarkPlace(
-            root, here.FullName, Path.Combine(root, "src", "ActorCluster.Node", "bin", here.Parent.Name, here.Name, "ActorCluster.Node.dll"));
+        if (here.Parent is { Parent: { Name: "bin", Parent.Parent.Parent: { } root } } configuration)
+            return new BenchmarkPlace(root.FullName, here.FullName, NodeIn(root.FullName, configuration.Name, here.Name));
+
+        // A published copy is started from the repository's root.
+        var current = Environment.CurrentDirectory;
+        return new BenchmarkPlace(current, here.FullName, NodeIn(current, "Release", $"net{Environment.Version.Major}.0"));
     }
+
+    static string NodeIn(string root, string configuration, string framework) =>
+        Path.Combine(root, "src", "ActorCluster.Node", "bin", configuration, framework, "ActorCluster.Node.dll");
 }

@@ -6,11 +6,9 @@ namespace ActorCluster.Benchmarks.Customers;
 /// <param name="acknowledged">The number of acknowledged purchases of each customer, which all callers share.</param>
 sealed class CustomerCaller(string system, ICustomerCalls calls, long[] acknowledged)
 {
-    public Task MixAsync()
-    {
-        var customer = CustomerData.NextSkewed();
-        return Random.Shared.Next(10) == 0 ? AddPurchaseAsync(customer) : ReadProfileAsync(customer);
-    }
+    public Task MixAsync() => MixAsync(CustomerData.NextSkewed());
+
+    public Task MixLongTailAsync() => MixAsync(Random.Shared.Next(CustomerData.Grains, acknowledged.Length));
 
     public async Task AddPurchaseAsync(int customer)
     {
@@ -38,6 +36,8 @@ sealed class CustomerCaller(string system, ICustomerCalls calls, long[] acknowle
         Interlocked.Increment(ref acknowledged[buyer]);
         Interlocked.Increment(ref acknowledged[CustomerData.NumberOf(seller)]);
     }
+
+    Task MixAsync(int customer) => Random.Shared.Next(10) == 0 ? AddPurchaseAsync(customer) : ReadProfileAsync(customer);
 
     void ExpectAtLeast(int customer, long expected, long actual)
     {

@@ -28,7 +28,7 @@ static class CustomerData
     static readonly string[] Skus = [.. Enumerable.Range(0, 1000).Select(Product.SkuOf)];
     static readonly double[] CumulativeWeights = SumZipfWeights();
 
-    public static string IdentityOf(int customer) => Identities[customer];
+    public static string IdentityOf(int customer) => customer < Grains ? Identities[customer] : Numbered("customer", customer);
 
     public static int NumberOf(string identity) => int.Parse(identity.AsSpan(identity.IndexOf('-') + 1), CultureInfo.InvariantCulture);
 

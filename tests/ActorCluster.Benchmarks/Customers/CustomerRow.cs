@@ -7,21 +7,24 @@ namespace ActorCluster.Benchmarks.Customers;
 /// <param name="Call">Performs one call.</param>
 sealed record CustomerRow(string Name, string Text, double? Required, Func<CustomerCaller, Task> Call)
 {
-    public static CustomerRow Cold { get; } = new("cold", "The mix, once, right after the start", null, caller => caller.MixAsync());
+    public static CustomerRow Cold { get; } = new("cold", "The mix on new processes", 0.9, caller => caller.MixAsync());
+
+    public static CustomerRow LongTail { get; } = new("long-tail", "The mix on grains that are not active", 1, caller => caller.MixLongTailAsync());
 
     public static CustomerRow Latency { get; } = new("latency", "The mix at a fixed rate", null, caller => caller.MixAsync());
 
     public static IReadOnlyList<CustomerRow> All { get; } =
     [
-        new("mix", "90% profiles, 10% purchases; skewed keys", 0.8, caller => caller.MixAsync()),
+        new("mix", "90% profiles, 10% purchases; skewed keys", 1.15, caller => caller.MixAsync()),
         new("purchase", "Add a purchase", 2, caller => caller.AddPurchaseAsync(CustomerData.NextUniform())),
         new("profile", "Return the profile, [ReadOnly]", 0.5, caller => caller.ReadProfileAsync(CustomerData.NextUniform())),
-        new("number", "Return one number, without [ReadOnly]", 0.3, caller => caller.CountPurchasesAsync(CustomerData.NextUniform())),
-        new("checkout", "Read five grains, write one, write itself", 1.5, caller => caller.CheckoutAsync()),
+        new("number", "Return one number, without [ReadOnly]", 0.8, caller => caller.CountPurchasesAsync(CustomerData.NextUniform())),
+        new("checkout", "Read five grains, write one, write itself", 1.3, caller => caller.CheckoutAsync()),
         new("hot-filter", "One grain behind an empty async filter", 8, caller => caller.AddPurchaseAsync(CustomerData.Filtered)),
         new("hot-async", "One grain with an async handler", 8, caller => caller.AddPurchaseAsync(CustomerData.Hot)),
-        Cold,
         Latency,
+        Cold,
+        LongTail,
     ];
 
     public static CustomerRow Named(string name) => All.Single(row => row.Name == name);

@@ -4,33 +4,68 @@ using ActorCluster.Benchmarks.Shapes;
 namespace ActorCluster.Benchmarks.Customers;
 
 /// <summary>Measures rows of the customer workload, and verifies the purchases afterward.</summary>
-sealed class CustomersBenchmark(CustomerSettings settings, IReadOnlyList<CustomerRow> rows, int rate, Action<string> progress) : IDisposable
+sealed class CustomersBenchmark(string directory, string[] systems, CustomerSettings settings, Schedule schedule, Action<string> progress)
 {
-    readonly List<CustomerLoad> _loads = [];
-    readonly RowRuns _cold = new(CustomerRow.Cold.Name);
-
     /// <inheritdoc cref="Comparison.BaselineProgram"/>
     public string? BaselineProgram { get; init; }
 
-    public async Task<RowRuns[]> RunAsync(string directory, string[] systems, Schedule schedule, CancellationToken ct)
+    /// <summary>Gets the calls per second of <see cref="CustomerRow.Latency"/>.</summary>
+    public int Rate { get; init; }
+
+    /// <summary>The cold row and the long tail need servers of their own. All other rows share theirs.</summary>
+    public async Task<List<RowRuns>> RunAsync(IReadOnlyList<CustomerRow> rows, CancellationToken ct)
     {
-        await using var comparison = new Comparison(directory, schedule, progress) { Customers = settings, BaselineProgram = BaselineProgram };
-        var warm = await comparison.MeasureAsync(systems, (system, meter) => PrepareAsync(system, meter, ct), ct);
-        foreach (var load in _loads) await load.VerifyAsync(progress, ct);
-        return rows.Contains(CustomerRow.Cold) ? [.. warm, _cold] : warm;
+        List<RowRuns> results = [];
+        var ordinary = settings with { LongTail = 0 };
+        if (rows.Except([CustomerRow.Cold, CustomerRow.LongTail]).ToArray() is [_, ..] warm)
+            results.AddRange(await MeasureWarmAsync("warm", ordinary, warm, ct));
+        if (rows.Contains(CustomerRow.Cold)) results.Add(await MeasureColdAsync(ordinary, ct));
+        if (rows.Contains(CustomerRow.LongTail)) results.AddRange(await MeasureWarmAsync("long-tail", settings, [CustomerRow.LongTail], ct));
+        return results;
     }
 
-    public void Dispose()
+    async Task<RowRuns[]> MeasureWarmAsync(string folder, CustomerSettings customers, CustomerRow[] rows, CancellationToken ct)
     {
-        foreach (var load in _loads) load.Dispose();
+        List<CustomerLoad> loads = [];
+        await using var comparison = NewComparison(folder, customers);
+        try
+        {
+            var results = await comparison.MeasureAsync(systems, PrepareAsync, ct);
+            foreach (var load in loads) await load.VerifyAsync(progress, ct);
+            return results;
+        }
+        finally
+        {
+            foreach (var load in loads) load.Dispose();
+        }
+
+        async Task<IReadOnlyList<CallLoad>> PrepareAsync(IShapeSystem system, CallMeter meter)
+        {
+            var load = new CustomerLoad(system, customers, ct);
+            loads.Add(load);
+            await load.FillAsync(ct);
+            return [.. rows.Select(row => load.Of(row, row == CustomerRow.Latency ? Rate : null))];
+        }
     }
 
-    async Task<IReadOnlyList<CallLoad>> PrepareAsync(IShapeSystem system, CallMeter meter, CancellationToken ct)
+    async Task<RowRuns> MeasureColdAsync(CustomerSettings customers, CancellationToken ct)
     {
-        var load = new CustomerLoad(system, settings, ct);
-        _loads.Add(load);
-        await load.FillAsync(ct);
-        if (rows.Contains(CustomerRow.Cold)) _cold.Add(system.Name, await meter.RunAsync(load.Of(CustomerRow.Cold), run: 1, ct));
-        return [.. rows.Where(row => row != CustomerRow.Cold).Select(row => load.Of(row, row == CustomerRow.Latency ? rate : null))];
+        var results = new RowRuns(CustomerRow.Cold.Name);
+        for (var run = 1; run <= schedule.Runs; run++)
+        {
+            await using var comparison = NewComparison($"cold-{Cells.Number(run)}", customers);
+            await comparison.RunAloneAsync(systems, async (system, meter) =>
+            {
+                using var load = new CustomerLoad(system, customers, ct);
+                await load.FillAsync(ct);
+                results.Add(system.Name, await meter.RunAsync(load.Of(CustomerRow.Cold), run, ct));
+                await load.VerifyAsync(progress, ct);
+            }, ct);
+        }
+
+        return results;
     }
+
+    Comparison NewComparison(string folder, CustomerSettings customers) =>
+        new(Path.Combine(directory, folder), schedule, progress) { Customers = customers, BaselineProgram = BaselineProgram };
 }

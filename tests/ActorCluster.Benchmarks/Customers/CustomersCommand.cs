@@ -12,7 +12,12 @@ static class CustomersCommand
     public static Command Make(BenchmarkPlace place)
     {
         string[] names = [.. CustomerRow.All.Select(row => row.Name)];
-        var rows = new Option<string>("--rows") { Description = "rows to measure", DefaultValueFactory = _ => string.Join(',', names) };
+        var rows = new Option<string>("--rows")
+        {
+            Description = "rows to measure; long-tail is not among the defaults, because it first stores gigabytes",
+            DefaultValueFactory = _ => string.Join(',', names.Except([CustomerRow.LongTail.Name])),
+        };
+        var stored = new Option<int>("--stored") { Description = "customers in the long-tail row", DefaultValueFactory = _ => 1_000_000 };
         var systems = Comparison.SystemsOption();
         var baseline = Comparison.BaselineOption();
         var mutable = new Option<bool>("--mutable") { Description = "use a state of mutable classes instead of immutable records" };
@@ -22,7 +27,7 @@ static class CustomersCommand
         var (timing, shared) = (new ScheduleOptions(), new SharedOptions());
         var command = new Command("customers", "Compares an ordinary application with Orleans on PostgreSQL.")
         {
-            rows.ListOf(names), systems, baseline, mutable, unusual, endpoints, rate.InRange(10, 100_000),
+            rows.ListOf(names), systems, baseline, mutable, unusual, endpoints, rate.InRange(10, 100_000), stored.InRange(1, 100_000_000),
         };
         timing.AddTo(command);
         shared.AddTo(command);
@@ -31,13 +36,14 @@ static class CustomersCommand
             var conditions = $"{Conditions.Of(place.Root).Text}, {DiskFileSystem.Of(directory)}";
             var schedule = timing.Read(parsed);
             var style = parsed.GetValue(unusual) ? StateStyle.Unusual : parsed.GetValue(mutable) ? StateStyle.Classes : StateStyle.Records;
-            var settings = new CustomerSettings(style, parsed.GetValue(endpoints));
+            var settings = new CustomerSettings(style, parsed.GetValue(endpoints)) { LongTail = parsed.GetValue(stored) };
             CustomerRow[] selected = [.. names.Intersect(parsed.GetValue(rows)!.Split(',')).Select(CustomerRow.Named)];
-            using var benchmark = new CustomersBenchmark(settings, selected, parsed.GetValue(rate), progress)
+            var benchmark = new CustomersBenchmark(directory, parsed.GetValue(systems)!.Split(','), settings, schedule, progress)
             {
                 BaselineProgram = parsed.GetValue(baseline)?.FullName,
+                Rate = parsed.GetValue(rate),
             };
-            var results = await benchmark.RunAsync(directory, parsed.GetValue(systems)!.Split(','), schedule, ct);
+            var results = await benchmark.RunAsync(selected, ct);
             return [.. CustomersReport.Of(ComparisonTables.Preface(conditions, schedule), settings, parsed.GetValue(rate), results)];
         }, ct));
         return command;

@@ -12,8 +12,11 @@ static class CustomersReport
     {
         var latency = rows.SingleOrDefault(row => row.Name == CustomerRow.Latency.Name);
         RowRuns[] closedLoops = [.. rows.Where(row => row != latency)];
+        string[] longTail = rows.Any(row => row.Name == CustomerRow.LongTail.Name)
+            ? [$"The long tail has {Cells.Number(settings.LongTail)} customers, and each server a heap of {CustomerSettings.LongTailHeapMiB} MiB."]
+            : [];
         yield return new(
-            [.. preface, Describe(settings)],
+            [.. preface, Describe(settings), .. longTail],
             ["Row", "Work", "ActorCluster", "Orleans", "Range of ratios", "Ratio", "Required", "Met"],
             [.. closedLoops.Select(Throughput)]);
         foreach (var table in ComparisonTables.OtherSystems(closedLoops)) yield return table;

@@ -28,6 +28,7 @@ sealed class ActorClusterShapes : IShapeSystem
         {
             AcceptsWarnings = true,
         };
+        foreach (var server in Servers) host.Customers?.LimitMemory(server);
     }
 
     public string Name { get; }

@@ -42,12 +42,10 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
         foreach (var system in Create(selected))
         {
             _running.Push(system);
-            await system.StartAsync(ct);
-            progress($"{system.Name}: {system.Processes}");
+            var meter = await StartAsync(system, ct);
 
             // A replica under 1 MiB stays in memory, so the disk needs more data than the rows have. Memory gets the same.
             if (selected.Contains("disk") && system is ActorClusterShapes nodes) await new Documents(20_000, 5_000).StoreAsync(nodes.Client, ct);
-            var meter = new CallMeter(system.Name, system.UsageAsync, schedule, progress);
             prepared.Add((meter, await prepare(system, meter)));
         }
 
@@ -57,6 +55,15 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
         return rows;
     }
 
+    /// <summary>Starts and uses each selected system, and stops it before the next one starts.</summary>
+    public async Task RunAloneAsync(string[] selected, Func<IShapeSystem, CallMeter, Task> use, CancellationToken ct)
+    {
+        foreach (var system in Create(selected))
+        {
+            await using (system) await use(system, await StartAsync(system, ct));
+        }
+    }
+
     /// <summary>Stops every system, even if stopping another one fails.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -64,10 +71,17 @@ sealed class Comparison(string directory, Schedule schedule, Action<string> prog
         await using (system) await DisposeAsync();
     }
 
+    async Task<CallMeter> StartAsync(IShapeSystem system, CancellationToken ct)
+    {
+        await system.StartAsync(ct);
+        progress($"{system.Name}: {system.Processes}");
+        return new CallMeter(system.Name, system.UsageAsync, schedule, progress);
+    }
+
     /// <summary>Creates the systems lazily, so that each chooses its ports after the previous one has bound its own.</summary>
     IEnumerable<IShapeSystem> Create(string[] selected)
     {
-        var host = new GrainHostSettings { Customers = Customers };
+        var host = new GrainHostSettings { Customers = Customers, GrainsOnDisk = Customers?.LongTail > 0 };
         if (BaselineProgram is { } program) yield return Nodes("baseline", host with { Name = Baseline, Program = program });
         if (selected.Contains("actorcluster")) yield return Nodes("actorcluster", host);
         if (selected.Contains("orleans"))

@@ -55,9 +55,11 @@ sealed class OrleansGrains : GrainSystem
             .. program, OrleansSilo.Verb, "--silo", silo.ToString(), "--gateway", _gateways[i].ToString(), "--primary",
             _silos[0].ToString(), "--database", _postgres.Connection, "--usage", _usage[i].ToString(),
             .. _customers is null ? [] : CustomerHostOptions.Arguments(_customers, WebEndpoints[i]),
+            .. _customers?.LongTail > 0 ? [OrleansSilo.Sheds] : Array.Empty<string>(),
         ]))];
         foreach (var server in _servers)
         {
+            _customers?.LimitMemory(server);
             server.Start();
             await ListensAsync(server, ct); // the other silos join through the first
         }

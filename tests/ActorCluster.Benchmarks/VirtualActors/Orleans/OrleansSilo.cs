@@ -20,6 +20,9 @@ static class OrleansSilo
     public const string Verb = "orleans-silo";
     public const string Cluster = "benchmark";
 
+    /// <summary>The flag with which a silo deactivates grains when its memory is short, as a node does by default.</summary>
+    public const string Sheds = "--sheds-activations";
+
     public static Command Make()
     {
         var silo = new Option<string>("--silo") { Required = true };
@@ -27,7 +30,8 @@ static class OrleansSilo
         var primary = new Option<string>("--primary") { Required = true };
         var database = new Option<string>("--database") { Required = true };
         var usage = new Option<string>("--usage") { Required = true };
-        var command = new Command(Verb) { silo, gateway, primary, database, usage };
+        var sheds = new Option<bool>(Sheds);
+        var command = new Command(Verb) { silo, gateway, primary, database, usage, sheds };
         var customers = new CustomerHostOptions();
         customers.AddTo(command);
         command.Hidden = true;
@@ -38,7 +42,9 @@ static class OrleansSilo
             IPEndPoint.Parse(parsed.GetValue(usage)!),
             parsed.GetValue(database)!,
             services => customers.AddServices(
-                parsed, services, (provider, style) => new OrleansCustomers(provider.GetRequiredService<IGrainFactory>(), style)),
+                parsed,
+                services.Configure<GrainCollectionOptions>(options => options.EnableActivationSheddingOnMemoryPressure = parsed.GetValue(sheds)),
+                (provider, style) => new OrleansCustomers(provider.GetRequiredService<IGrainFactory>(), style)),
             ct));
         return command;
     }
