@@ -20,7 +20,7 @@ sealed class Deactivation
         calls.HasEnded = true;
         Grain.Timers.Stop();
         _handlers.AddRange(calls.Background?.Cancel() ?? []);
-        calls.Transactions?.EndAll();
+        calls.Transactions?.EndAll(failure);
         calls.Survivor?.Log.Close();
 
         var writer = calls.Scheduler.Writer;

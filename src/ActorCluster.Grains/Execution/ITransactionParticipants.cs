@@ -28,8 +28,8 @@ abstract class TransactionQueue : Waiter
     /// <summary>Aborts an attempt if it waits here, because the running turn waits for that attempt.</summary>
     public abstract void BreakCycle(ulong attempt);
 
-    /// <summary>Aborts all attempts, because the activation ends.</summary>
-    public abstract void EndAll();
+    /// <summary>Aborts the attempt that holds the grain, because the activation ends. The calls of the others get the failure.</summary>
+    public abstract void EndAll(Protocol.Failure failure);
 }
 
 /// <summary>What one call contributes to its transaction.</summary>

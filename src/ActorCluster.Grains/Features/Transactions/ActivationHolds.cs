@@ -92,13 +92,22 @@ sealed class ActivationHolds(NodeTransactions node, CallDispatcher calls) : Tran
         node.Attempts.Abort(attempt);
     }
 
-    public override void EndAll()
+    public override void EndAll(Failure failure)
     {
         _turn?.Changes.Notifications?.ReportLoss();
-        foreach (var hold in _holder is null ? _waiting : _waiting.Append(_holder))
+        if (_holder is { } holder)
         {
-            node.Attempts.Abort(hold.Context.Attempt);
-            Forget(hold);
+            node.Attempts.Abort(holder.Context.Attempt);
+            Forget(holder);
+        }
+
+        // A waiter has used nothing of this activation, so its calls go to the next one, like those that arrive after the end.
+        foreach (var waiter in _waiting)
+        {
+            if (waiter.Phase == HoldPhase.Open)
+                foreach (var call in waiter.Queued) calls.Replies.Abort(call, failure);
+            waiter.End(HoldPhase.Open, 0);
+            Forget(waiter);
         }
 
         _waiting.Clear();
