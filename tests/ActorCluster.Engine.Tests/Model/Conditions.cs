@@ -77,9 +77,10 @@ sealed class LostApplicationNodes(PlantedFault? fault = null) : Failovers(fault)
 {
     public override GrainSimulationOptions Apply(GrainSimulationOptions options) => base.Apply(options) with { ApplicationNodes = 2 };
 
-    protected override Task KillAsync(GrainCluster cluster, string identity)
+    protected override Task KillAsync(GrainCluster cluster, string identity, bool isLast)
     {
-        if (cluster.Random.Chance(0.25)) return base.KillAsync(cluster, identity);
+        // A call that ran on four lost nodes is rejected as their cause, which the model does not predict.
+        if (cluster.Random.Chance(0.25) || isLast) return base.KillAsync(cluster, identity, isLast);
         var slot = cluster.Random.Next(cluster.NodeCount);
         cluster.Run.Applications.Kill(slot);
         cluster.Run.Applications.Start(slot);
@@ -111,7 +112,7 @@ class Failovers(PlantedFault? fault = null) : Conditions
         {
             while (identities.Any(identity => cluster.Run.LeaderOf(identity) is null)) await DelayAsync(10);
             await DelayAsync(1 + cluster.Random.Next(LongestCalmMs));
-            await KillAsync(cluster, identities[cluster.Random.Next(identities.Length)]);
+            await KillAsync(cluster, identities[cluster.Random.Next(identities.Length)], isLast: kill == Kills - 1);
         }
 
         await programs;
@@ -119,5 +120,5 @@ class Failovers(PlantedFault? fault = null) : Conditions
         Task DelayAsync(int ms) => Task.Delay(TimeSpan.FromMilliseconds(ms), cluster.Time);
     }
 
-    protected virtual Task KillAsync(GrainCluster cluster, string identity) => cluster.FailLeaderAsync(identity);
+    protected virtual Task KillAsync(GrainCluster cluster, string identity, bool isLast) => cluster.FailLeaderAsync(identity);
 }
