@@ -69,14 +69,18 @@ interface IBatchLog
 sealed record BatchRead(GrainVersionRead Grain, IReadOnlyList<bool> AreNew);
 
 /// <summary>The log of a partition that this node leads.</summary>
-sealed class LocalGrainLog(PartitionReplica replica, Activation activation) : IGrainLog, IBatchLog
+/// <param name="replica">The partition's replica.</param>
+/// <param name="activation">The activation.</param>
+/// <param name="rowVersion">The <see cref="StoredGrain.ConfirmedVersion"/> that the activation begins from.</param>
+/// <param name="rowSeenAt">The applied index at which that was read, or null if it was not.</param>
+sealed class LocalGrainLog(PartitionReplica replica, Activation activation, ulong rowVersion = 0, ulong? rowSeenAt = null) : IGrainLog, IBatchLog
 {
     // Only reads use these, and the replica runs those one at a time.
     byte[]? _row;
-    ulong _rowVersion;
+    ulong _rowVersion = rowVersion;
 
     /// <summary>The fence: the applied index at which the row had <see cref="_rowVersion"/>. Any later entry may have changed the row.</summary>
-    ulong? _rowSeenAt;
+    ulong? _rowSeenAt = rowSeenAt;
 
     public PartitionReplica Replica => replica;
 

@@ -115,7 +115,11 @@ sealed class HostLosses(NodeContext node, KindHosts hosts)
     public Failure? Admit(CallGrain request, out CrashPolicy.Claim? claim)
     {
         claim = null;
-        if (!_hasAny && !_policy.HasCrowds) return null;
+        return _hasAny || _policy.HasCrowds ? AdmitAfterLosses(request, ref claim) : null;
+    }
+
+    Failure? AdmitAfterLosses(CallGrain request, ref CrashPolicy.Claim? claim)
+    {
         var call = Work.Of(request.Kind, request.Identity, request.Call);
         lock (_records)
         {

@@ -45,7 +45,7 @@ sealed class ReplicatedActivator(
         var (kind, identity) = (activation.Kind, activation.Identity);
         activation.Survives = hosts.KeepsSurvivors(kind);
         var deadline = node.Deadlines.After(node.Options.ActivationTimeout);
-        var read = replica.ReadForUseAsync(kind, identity, machine => Read(machine.Part<GrainStatePart>(), activation), deadline);
+        var read = replica.ReadForUseAsync(kind, identity, machine => Read(machine, activation), deadline);
         context.ReenterAfter(read.AsTask(), async done =>
         {
             var ((stored, found), failure) = await done;
@@ -58,7 +58,8 @@ sealed class ReplicatedActivator(
 
             if (hosts.HasCode(kind)) failure ??= kinds.CheckStored(kind, identity, stored, found.FormerKind);
             if (failure?.Code == ErrorCode.ActivationFailed) node.FaultLog.NotActivated(kind, identity, failure);
-            var start = new Start(activation, partition.Root, stored, new LocalGrainLog(replica, activation), caller, found.FormerKind, outcomes);
+            var log = new LocalGrainLog(replica, activation, stored.ConfirmedVersion, found.AppliedIndex);
+            var start = new Start(activation, partition.Root, stored, log, caller, found.FormerKind, outcomes);
             if (failure is not null) outcomes.Failed(activation, failure);
             else if (found.Fences is { } fences) Place(start, placed => survivors.AdoptAsync(placed, fences), otherwise: () => Create(start));
             else Create(start);
@@ -103,11 +104,12 @@ sealed class ReplicatedActivator(
         });
     }
 
-    (StoredGrain, Found) Read(GrainStatePart grains, Activation activation)
+    (StoredGrain, Found) Read(PartitionStateMachine machine, Activation activation)
     {
-        var (kind, identity) = (activation.Kind, activation.Identity);
+        var (grains, kind, identity) = (machine.Part<GrainStatePart>(), activation.Kind, activation.Identity);
         var fences = activation.Survives ? grains.SurvivorFences : null;
-        return (grains.Open(kind, identity), new Found(grains.Locks.Find(kind, identity), placer.FormerKind(grains, kind, identity), fences));
+        var found = new Found(grains.Locks.Find(kind, identity), placer.FormerKind(grains, kind, identity), fences, machine.AppliedIndex);
+        return (grains.Open(kind, identity), found);
     }
 
     /// <summary>Starts a new instance of the grain.</summary>
@@ -185,7 +187,7 @@ sealed class ReplicatedActivator(
     }
 
     /// <summary>What else the partition stores for a grain. Only a grain that can outlast a leader has <paramref name="Fences"/>.</summary>
-    readonly record struct Found(Protocol.Grains.GrainLock? Locked, string? FormerKind, Protocol.Grains.SurvivorFences? Fences);
+    readonly record struct Found(Protocol.Grains.GrainLock? Locked, string? FormerKind, Protocol.Grains.SurvivorFences? Fences, ulong AppliedIndex);
 
     /// <summary>What an activation begins from, on whichever node. <paramref name="Root"/> is the root of its partition.</summary>
     sealed record Start(

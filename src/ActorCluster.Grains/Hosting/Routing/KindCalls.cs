@@ -59,13 +59,12 @@ sealed class KindCalls(string kind, NodeContext node, GrainKinds kinds, KindHost
     void Record(CallGrain request, long began, long now, Failure? failure)
     {
         _counts.End(KindStatistics.IsLongPoll(request.Call) ? null : node.Time.GetElapsedTime(began, now), failure);
-        _statistics.Record(request, began, now, failure, OtherVersionOf(request));
+        _statistics.Record(request, began, now, failure, hosts.Catalog is { IsMixed: true } catalog ? OtherVersionOf(request, catalog) : null);
     }
 
     /// <summary>Returns the application version that has run a call on another node, so that a canary's failures count against it.</summary>
-    string? OtherVersionOf(CallGrain request)
+    string? OtherVersionOf(CallGrain request, BuildCatalog catalog)
     {
-        if (hosts.Catalog is not { IsMixed: true } catalog) return null;
         if (directory.Find(kind, request.Identity) is { PlacedOn: not null } remote) return remote.PlacedVersion;
         var build = catalog.Builds.FirstOrDefault(build => build.Handles(kind, request.Call.MessageType));
         return build == catalog.Own.Build ? null : build?.Manifest.Version;

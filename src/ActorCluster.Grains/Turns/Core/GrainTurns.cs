@@ -35,6 +35,7 @@ public sealed class GrainTurns
         _grain = grain;
         _fields = GrainFields.Of(grain, grain.TakeConstructedState());
         grain.Activate(kind, identity, epoch);
+        grain.Committed = new GrainBasis(stored.State, stored.Reminders, stored.Collections ?? CollectionBasis.Unavailable);
         try
         {
             HasGeneratedState = grain.Model.Open(stored.State);
@@ -44,7 +45,6 @@ public sealed class GrainTurns
             throw new InvalidDataException($"{kind}/{identity}: {e.Message}", e);
         }
 
-        grain.Committed = new GrainBasis(stored.State, stored.Reminders, stored.Collections ?? CollectionBasis.Unavailable);
         Version = stored.Version;
         _stateVersion = stored.StateVersion;
         _indexes = KindIndexes.Of(grain.GetType(), kind, _stateVersion);
@@ -287,7 +287,8 @@ public sealed class GrainTurns
         // The state version is stored with the state, but it also describes the collections, and a new grain that so far has only effects.
         var storesState = !state.Equals(work.Basis.State) || (HasNewStateVersion && (collections is not null || createsGrain));
         if (work.UsesReserve && (storesState || effects is not null)) (effects ??= new TurnEffects()).UsesReserve = true;
-        return reply with
+        var hasOnlyReply = !storesState && effects is null && collections is null && work.Notifications is null;
+        return hasOnlyReply ? reply : reply with
         {
             NewState = storesState ? state : null,
             Collections = collections,

@@ -58,12 +58,16 @@ class JsonCodec(Type type, Type grain) : ValueCodec
     }
 
     /// <summary>Returns whether code such as an initializer may supply another value each time for a member that the bytes lack.</summary>
-    public bool HasGeneratedMembers(ByteString bytes)
+    /// <param name="bytes">The stored value.</param>
+    /// <param name="plain">A copy of the value if a plan reads and writes exactly these bytes, and otherwise null.</param>
+    public bool HasGeneratedMembers(ByteString bytes, out Decoded? plain)
     {
+        plain = null;
         try
         {
             var decoded = Decode(bytes);
             var encoded = Encode(decoded);
+            if (decoded.Plan is not null && bytes.Span.SequenceEqual(encoded.Json)) plain = encoded.Copy;
             var first = encoded.StoredMembers();
             if (bytes.Span.SequenceEqual(first) || bytes.Span.SequenceEqual(encoded.Json)) return false;
             // A second sample can only add to the proof. It finds what a converter or a setter generates.

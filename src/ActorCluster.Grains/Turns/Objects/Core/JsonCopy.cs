@@ -22,7 +22,7 @@ class JsonCopy(JsonCodec codec, object? value, ByteString bytes) : WorkingCopy(v
 
     public override ValueCodec Codec => codec;
 
-    public override bool LooksLike(ByteString other) => codec.HasPublicMembersOf(Value, other) || codec.HasGeneratedMembers(other);
+    public override bool LooksLike(ByteString other) => codec.HasPublicMembersOf(Value, other) || codec.HasGeneratedMembers(other, out _);
 
     protected override bool MatchesBytes() => EqualsOriginal() || Matches(Encode());
 

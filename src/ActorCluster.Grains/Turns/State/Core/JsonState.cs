@@ -61,7 +61,13 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
         }
     }
 
-    public override bool Open(ByteString bytes) => Codec.HasGeneratedMembers(bytes);
+    /// <summary>The check reads and writes the state, so the first turn needs to do neither.</summary>
+    public override bool Open(ByteString bytes)
+    {
+        var hasGenerated = Codec.HasGeneratedMembers(bytes, out var plain);
+        if (plain is { } state) SetSpare(bytes, new SpareState(Codec, bytes, state));
+        return hasGenerated;
+    }
 
     SpareState? SpareOf(ByteString bytes) => _spare is not null && _spare.TryGetTarget(out var spare) ? spare.Find(bytes) : null;
 
