@@ -10,7 +10,7 @@ public sealed class ProjectTemplateTests(Installation installed, ITestOutputHelp
     /// <summary>A dot, a dash and a space, which file names keep and a namespace cannot all contain.</summary>
     const string Name = "Contoso.web-shop 2";
 
-    [LongFact("TEMPLATES")]
+    [Fact]
     public async Task The_application_passes_its_test_runs_and_publishes_what_its_Dockerfile_starts()
     {
         await installed.NewAsync("actorcluster", "--name", Name, "--no-update-check");
