@@ -54,6 +54,7 @@ sealed class StoredCluster(GrowthRun run, CancellationToken ct) : IAsyncDisposab
             var began = Stopwatch.GetTimestamp();
             await _cluster.StartAndCatchUpAsync(Last, ct);
             run.Add("restart: until the node has caught up, s", Stopwatch.GetElapsedTime(began).TotalSeconds);
+            run.Add("restart: its CPU time until then, s", Last.ProcessorTime().TotalSeconds);
 
             // The node gets its leaderships back after ten seconds.
             if (run.Nodes > 1) await Task.Delay(TimeSpan.FromSeconds(20), ct);
