@@ -61,7 +61,7 @@ public static class ActorClusterSettings
         String(
             "Advertise", "--advertise", "HOST:PORT", "Listen", "address that other nodes and clients connect to, if it differs from Listen", (o, v) =>
                 o.Advertise = v),
-        String("Http", "--http", "HOST:PORT", "", "address of the HTTP API", (o, v) => o.Http = v),
+        String("Http", "--http", "HOST:PORT", "", "address of the HTTP API; only the standalone node requires it", (o, v) => o.Http = v),
         String("DynamoDb", "--dynamodb", "HOST:PORT", "none", "address of the Amazon DynamoDB-compatible endpoint", (o, v) => o.DynamoDb = v),
         String(
             "DynamoDbKeys",
