@@ -43,11 +43,21 @@ static class OrleansSilo
             parsed.GetValue(database)!,
             services => customers.AddServices(
                 parsed,
-                services.Configure<GrainCollectionOptions>(options => options.EnableActivationSheddingOnMemoryPressure = parsed.GetValue(sheds)),
+                parsed.GetValue(sheds) ? FitIntoMemory(services) : services,
                 (provider, style) => new OrleansCustomers(provider.GetRequiredService<IGrainFactory>(), style)),
             ct));
         return command;
     }
+
+    /// <summary>By default, a silo checks its memory every 5 s and caches a million directory entries. Either would exhaust the heap.</summary>
+    static IServiceCollection FitIntoMemory(IServiceCollection services) => services
+        .Configure<GrainCollectionOptions>(options =>
+        {
+            options.EnableActivationSheddingOnMemoryPressure = true;
+            options.MemoryUsagePollingPeriod = TimeSpan.FromMilliseconds(500);
+            (options.MemoryUsageLimitPercentage, options.MemoryUsageTargetPercentage) = (60, 50);
+        })
+        .Configure<GrainDirectoryOptions>(options => options.CacheSize = 100_000);
 
     static async Task<int> RunAsync(
         IPEndPoint silo, IPEndPoint gateway, IPEndPoint primary, IPEndPoint usage, string database,
