@@ -2,7 +2,8 @@
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /src
 COPY . .
-RUN dotnet publish examples/Shop -c Release --use-current-runtime --no-self-contained -o out
+# The application is precompiled together with .NET, so that a new node serves sooner.
+RUN dotnet publish examples/Shop -c Release --use-current-runtime --self-contained -p:PublishReadyToRunComposite=true -o out
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 WORKDIR /app
