@@ -3,7 +3,7 @@
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /src
 COPY . .
-# The node is precompiled together with .NET, for the build machine's architecture. That halves the CPU time of its start.
+# The node is precompiled together with .NET, for the build machine's architecture. That nearly halves the CPU time of its start.
 RUN dotnet publish src/ActorCluster.Node -c Release --use-current-runtime --self-contained -p:PublishReadyToRunComposite=true -o /out/node
 RUN dotnet publish src/ActorCluster.Cli -c Release --use-current-runtime --no-self-contained -p:PublishReadyToRun=true -o /out/actorctl
 
