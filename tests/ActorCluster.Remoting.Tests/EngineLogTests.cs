@@ -101,6 +101,28 @@ public sealed class EngineLogTests
     }
 
     [Fact]
+    public void A_host_without_a_log_does_not_silence_later_hosts()
+    {
+        var before = Log.GetLoggerFactory();
+        try
+        {
+            Log.SetLoggerFactory(new Proto.Logging.NullLoggerFactory()); // This is how a process begins.
+            using var silent = EngineLog.To(NullLoggerFactory.Instance);
+            var kept = Log.CreateLogger("Proto.Something");
+            var log = new RecordedLog();
+            using var later = EngineLog.To(log);
+
+            kept.LogWarning("for the later host");
+
+            Assert.Equal(["Warning: for the later host"], log.All);
+        }
+        finally
+        {
+            Log.SetLoggerFactory(before);
+        }
+    }
+
+    [Fact]
     public void A_host_that_ended_without_unregistering_does_not_affect_the_others()
     {
         var ended = LoggerFactory.Create(static _ => { });

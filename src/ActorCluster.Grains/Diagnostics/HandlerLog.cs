@@ -6,6 +6,7 @@ using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 using ActorCluster.Serialization;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorCluster.Grains.Diagnostics;
 
@@ -20,8 +21,8 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     /// <summary>The most distinct faults that are remembered.</summary>
     const int Capacity = 1024;
 
-    /// <summary>The log of faults that belong to no node.</summary>
-    static readonly Lazy<HandlerLog> OfProcess = new(() => new(Proto.Log.CreateLogger("ActorCluster.Grains"), TimeProvider.System, node: ""));
+    /// <summary>Limits how often the faults that belong to no node are logged.</summary>
+    static readonly HandlerLog OfProcess = new(NullLogger.Instance, TimeProvider.System, node: "");
 
     readonly Dictionary<(string Kind, string Method, string Fault), (long LoggedAt, int Suppressed)> _faults = [];
 
@@ -98,18 +99,21 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
         LogIneffective(logger, kind, $"{method}: {Reason}");
     }
 
-    public void UsedOutsideTurn(string kind, string identity, string member, Exception error)
+    public void UsedOutsideTurn(string kind, string identity, string member, Exception error) =>
+        UsedOutsideTurn(logger, kind, identity, member, error);
+
+    void UsedOutsideTurn(ILogger to, string kind, string identity, string member, Exception error)
     {
         Misuse.Note(kind, identity, member);
         GrainMetrics.Misuses.Add(1, new KeyValuePair<string, object?>("kind", kind));
         if (!IsDue(kind, member, nameof(UsedOutsideTurn), out var suppressed)) return;
         var located = ExceptionDispatchInfo.SetCurrentStackTrace(new InvalidOperationException(error.Message));
-        LogUsedOutsideTurn(logger, located, kind, Printable.Of(identity), member, suppressed);
+        LogUsedOutsideTurn(to, located, kind, Printable.Of(identity), member, suppressed);
     }
 
     /// <summary>Logs the call of an observer by code that belongs to no grain.</summary>
     public static void NotifiedOutsideGrain(string method, Exception error) =>
-        OfProcess.Value.UsedOutsideTurn("(unknown)", "(unknown)", $"the observer method {method}", error);
+        OfProcess.UsedOutsideTurn(Proto.Log.CreateLogger("ActorCluster.Grains"), "(unknown)", "(unknown)", $"the observer method {method}", error);
 
     public void AwaitedRecordedCall(string kind, string identity, string method)
     {

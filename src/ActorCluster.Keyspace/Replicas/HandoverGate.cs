@@ -32,8 +32,7 @@ sealed partial class HandoverGate
     public static readonly TimeSpan LongestWave = TimeSpan.FromMilliseconds(500);
 
     static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(10);
-    static readonly ILogger Logger = Proto.Log.CreateLogger("ActorCluster.Grains");
-
+    readonly ILogger _logger = Proto.Log.CreateLogger("ActorCluster.Grains");
     readonly ConcurrentDictionary<object, DrainedCall> _calls = new();
 
     /// <summary>The work that outlasts a change of its partition, and ends only with the node.</summary>
@@ -198,7 +197,7 @@ sealed partial class HandoverGate
     void Report(List<KeyValuePair<object, DrainedCall>> late, Wait change)
     {
         foreach (var (_, call) in late.Take(MaxLoggedCalls))
-            LogCutOff(Logger, Printable.Of(call.Method), call.Kind, Printable.Of(call.Identity), (_stop ?? change).Elapsed, late.Count);
+            LogCutOff(_logger, Printable.Of(call.Method), call.Kind, Printable.Of(call.Identity), (_stop ?? change).Elapsed, late.Count);
     }
 
     bool IsAwaitedByChange(IReadOnlyList<TurnRef> chain, TimeProvider time) =>

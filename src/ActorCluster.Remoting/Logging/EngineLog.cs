@@ -19,10 +19,11 @@ public static class EngineLog
     /// </summary>
     public static IDisposable To(ILoggerFactory loggers)
     {
-        if (loggers is NullLoggerFactory or EngineLoggerFactory) return new Registration(static () => { });
         lock (Gate)
         {
+            // Even a host without a log needs this, because Proto.Actor's types would keep loggers that no later host receives.
             if (Log.GetLoggerFactory() is Logging.NullLoggerFactory) Log.SetLoggerFactory(Engine);
+            if (loggers is NullLoggerFactory or EngineLoggerFactory) return new Registration(static () => { });
             Engine.Hosts = [.. Engine.Hosts, loggers];
         }
 

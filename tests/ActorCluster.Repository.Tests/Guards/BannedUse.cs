@@ -28,6 +28,7 @@ sealed record BannedUse(string Remedy, Func<SyntaxNode, SemanticModel, bool> Mat
             ["src/ActorCluster.Links/ClusterPort.cs"] = "Its private container holds the node's clock.",
             ["examples/"] = "An application's own services use its own clock.",
         }),
+        ["logger"] = new("A logger from before the first host discards everything. Keep it in an instance.", KeepsLogger, []),
         ["type name"] = new("A simple name does not identify a type. Use the Type, its full name or Namesakes.", UsesSimpleName, new()
         {
             ["src/ActorCluster.Calls/Namesakes.cs"] = "It is the shared implementation.",
@@ -118,6 +119,13 @@ sealed record BannedUse(string Remedy, Func<SyntaxNode, SemanticModel, bool> Mat
         return (registers || name == "CreateInstance")
             && types.SelectMany(type => type.InstanceConstructors).SelectMany(created => created.Parameters).Any(taken => IsClock(taken.Type));
     }
+
+    static bool KeepsLogger(SyntaxNode node, SemanticModel model) =>
+        MethodOf(node, model, name => name is "CreateLogger" or "GetLoggerFactory") is { } method
+        && NameOf(method.ContainingType) == "Proto.Log"
+        && node.FirstAncestorOrSelf<MemberDeclarationSyntax>() is (FieldDeclarationSyntax or PropertyDeclarationSyntax { Initializer: not null })
+            and var member
+        && member.Modifiers.Any(SyntaxKind.StaticKeyword);
 
     static bool UsesSimpleName(SyntaxNode node, SemanticModel model)
     {

@@ -63,6 +63,8 @@ public sealed class BannedUseTests
     [InlineData("clock", "app.Services.GetService(typeof(TimeProvider));")]
     [InlineData("clock", "new ServiceCollection().AddSingleton<Timed>();")]
     [InlineData(null, "new ServiceCollection().AddSingleton<Timed>(_ => new(TimeProvider.System));")]
+    [InlineData("logger", """} static object Kept = Proto.Log.CreateLogger("a"); void More() {""")]
+    [InlineData(null, "Proto.Log.CreateLogger(text);")]
     [InlineData("type name", "text = app.GetType().Name;")]
     [InlineData("type name", """text = $"event:{typeof(Timed).BaseType?.Name}";""")]
     [InlineData("type name", """_ = app.GetType() is { Name: "Timed" };""")]

@@ -212,7 +212,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         if (isHeld) led.Part.Delays = DelayReport.Held(led.Leadership.Partition.Id);
         else if (led.IsHeld is true) ReportDelays(led);
         (led.IsHeld, led.WakeAtMs) = (isHeld, null);
-        if (isHeld) EffectsLog.Held(led.Leadership.Partition.Id);
+        if (isHeld) _log.Held(led.Leadership.Partition.Id);
     }
 
     /// <summary>Starts the work that is due and schedules the next wake-up.</summary>
@@ -340,10 +340,10 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         _log.Delayed(delays, NowMs);
     }
 
-    static void Report(IContext context, DeadLetter letter, bool isSenderNotified)
+    void Report(IContext context, DeadLetter letter, bool isSenderNotified)
     {
         GrainMetrics.GivenUp.Add(1, new KeyValuePair<string, object?>("kind", letter.Kind));
-        EffectsLog.DeadLettered(letter);
+        _log.DeadLettered(letter);
         var sender = GrainStatePart.KeyOf(letter.SenderKind, letter.SenderIdentity);
         context.System.EventStream.Publish(
             new GrainMessageGivenUp(letter.Kind, letter.Identity, letter.MessageType, sender, letter.Failure.Message, isSenderNotified)

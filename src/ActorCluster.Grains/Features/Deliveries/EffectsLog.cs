@@ -14,17 +14,16 @@ sealed partial class EffectsLog
 
     const int MaxWarningsPerPeriod = 100;
 
-    static readonly ILogger Logger = Log.CreateLogger("ActorCluster.Grains");
-
+    readonly ILogger _logger = Log.CreateLogger("ActorCluster.Grains");
     readonly HashSet<(DelayReason, string, string)> _warned = [];
     long _periodEndsMs;
 
-    public static void DeadLettered(DeadLetter letter) => LogDeadLetter(
-        Logger, Printable.Of(letter.MessageType), Printable.Of($"{letter.SenderKind}/{letter.SenderIdentity}"),
+    public void DeadLettered(DeadLetter letter) => LogDeadLetter(
+        _logger, Printable.Of(letter.MessageType), Printable.Of($"{letter.SenderKind}/{letter.SenderIdentity}"),
         Printable.Of($"{letter.Kind}/{letter.Identity}"),
         letter.Id, letter.Attempts, Printable.Of(letter.Failure.Message));
 
-    public static void Held(uint partition) => LogHeld(Logger, partition);
+    public void Held(uint partition) => LogHeld(_logger, partition);
 
     public void Delayed(IEnumerable<Delay> delays, long nowMs)
     {
@@ -37,7 +36,7 @@ sealed partial class EffectsLog
         foreach (var (kind, method, retry, _, _) in delays)
         {
             if (_warned.Count < MaxWarningsPerPeriod && _warned.Add((retry.Reason, kind, method)))
-                LogDelayed(Logger, Printable.Of(method), Printable.Of(kind), TextOf(retry.Reason), Printable.Of(retry.Last.Message));
+                LogDelayed(_logger, Printable.Of(method), Printable.Of(kind), TextOf(retry.Reason), Printable.Of(retry.Last.Message));
         }
     }
 
