@@ -119,7 +119,8 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
         Action<GrainCall>? add = null) => new(identity, EffectOf(messageType), session =>
         {
             var call = new GrainCall { Session = session, MessageType = messageType, Message = message, Caller = from };
-            if (chain is not null) call.Chain.Add(chain);
+            call.Chain.Capacity = chain?.Count ?? 0;
+            for (var i = 0; i < chain?.Count; i++) call.Chain.Add(chain[i]);
             add?.Invoke(call);
             return new LinkMessage { GrainRequest = new CallGrain { Kind = kind, Identity = identity, Call = call } };
         })

@@ -60,7 +60,8 @@ sealed partial class NodeService(NodeLinks links, LinkOptions options, TimeProvi
                     if (links.Refusal(peer) is { } reason) throw new InvalidOperationException(reason);
                 }
 
-                foreach (var message in requestStream.Current.Messages) Receive(peer, message, answers);
+                var messages = requestStream.Current.Messages;
+                for (var i = 0; i < messages.Count; i++) Receive(peer, messages[i], answers);
             }
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or RpcException or InvalidOperationException)

@@ -65,8 +65,9 @@ sealed class RequestChannel(string address, SendQueue outgoing)
     {
         while (await responses.MoveNext(ct).ConfigureAwait(false))
         {
-            foreach (var response in responses.Current.Messages)
-                if (_pending.TryGetValue(response.Question, out var request)) request.Answer(response);
+            var messages = responses.Current.Messages;
+            for (var i = 0; i < messages.Count; i++)
+                if (_pending.TryGetValue(messages[i].Question, out var request)) request.Answer(messages[i]);
         }
     }
 }

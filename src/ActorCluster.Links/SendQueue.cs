@@ -66,11 +66,12 @@ sealed class SendQueue(LinkOptions options, MemoryShare? shared = null)
     public async Task WriteAsync(IAsyncStreamWriter<LinkFrame> stream, CancellationToken ct)
     {
         var frame = new LinkFrame();
+        var behindOthers = new BehindOthers();
         while (await _waiting.Reader.WaitToReadAsync(ct).ConfigureAwait(false))
         {
-            await default(BehindOthers); // Until here, this may be a sender's thread.
+            await behindOthers; // Until here, this may be a sender's thread.
             for (var turns = 0; turns < MaxYields && ThreadPool.PendingWorkItemCount > (_count > 1 ? 0 : FewWorkItems); turns++)
-                await default(BehindOthers);
+                await behindOthers;
             var (bytes, counted) = (0, 0L);
             while (bytes < options.FrameBytes && _waiting.Reader.TryRead(out var next))
             {
