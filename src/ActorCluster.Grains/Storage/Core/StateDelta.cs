@@ -19,8 +19,8 @@ static class StateDelta
         var after = command.State.Span;
         var suffix = CommonSuffixLength(before, after);
         var middle = after[..^suffix];
-        var (pieces, literals) = (new List<StatePiece>(), new List<byte>());
-        var (done, source, searches) = (0, 0, 0);
+        var pieces = command.Pieces;
+        var (done, source, searches, literalBytes) = (0, 0, 0, 0);
         for (var skipped = 0; done + skipped + AnchorBytes <= middle.Length && searches++ < MaxSearches;)
         {
             var found = Find(before, middle.Slice(done + skipped, AnchorBytes), source);
@@ -32,19 +32,23 @@ static class StateDelta
 
             var back = CommonSuffixLength(before[..found], middle.Slice(done, skipped));
             var length = back + before[found..].CommonPrefixLength(middle[(done + skipped)..]);
-            Add(middle.Slice(done, skipped - back), found - back, length);
+            Add(skipped - back, found - back, length);
             (done, source, skipped) = (done + skipped - back + length, found - back + length, 0);
         }
 
-        if (2 * (literals.Count + middle.Length - done + (12 * pieces.Count)) >= after.Length) return;
-        Add(middle[done..], before.Length - suffix, suffix);
-        command.State = ByteString.CopyFrom([.. literals]);
-        command.Pieces.Add(pieces);
-
-        void Add(ReadOnlySpan<byte> literal, int offset, int length)
+        if (2 * (literalBytes + middle.Length - done + (12 * pieces.Count)) >= after.Length)
         {
-            literals.AddRange(literal);
-            pieces.Add(new StatePiece { LiteralLength = (uint)literal.Length, CopyOffset = (uint)offset, CopyLength = (uint)length });
+            pieces.Clear();
+            return;
+        }
+
+        Add(middle.Length - done, before.Length - suffix, suffix);
+        command.State = LiteralsOf(pieces.AsSpan(), after, literalBytes);
+
+        void Add(int literal, int offset, int length)
+        {
+            literalBytes += literal;
+            pieces.Add(new StatePiece { LiteralLength = (uint)literal, CopyOffset = (uint)offset, CopyLength = (uint)length });
         }
     }
 
@@ -75,6 +79,22 @@ static class StateDelta
         }
 
         return UnsafeByteOperations.UnsafeWrap(buffer[..^after.Length]);
+    }
+
+    /// <summary>Returns the parts of a state that its pieces do not copy.</summary>
+    static ByteString LiteralsOf(ReadOnlySpan<StatePiece> pieces, ReadOnlySpan<byte> state, int length)
+    {
+        var literals = new byte[length];
+        var rest = literals.AsSpan();
+        foreach (var piece in pieces)
+        {
+            var literal = (int)piece.LiteralLength;
+            state[..literal].CopyTo(rest);
+            rest = rest[literal..];
+            state = state[(literal + (int)piece.CopyLength)..];
+        }
+
+        return UnsafeByteOperations.UnsafeWrap(literals);
     }
 
     /// <summary>Searches from the end of the previous range first, because most changes leave the order as it is.</summary>
