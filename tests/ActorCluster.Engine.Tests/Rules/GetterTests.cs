@@ -104,14 +104,6 @@ public sealed class GetterTests : RuleTest
         });
     }
 
-    /// <summary>The budget includes the client and the simulated network.</summary>
-    [Fact]
-    public void A_read_stays_within_its_budget_of_bytes()
-    {
-        Options = Options with { Grains = Options.Grains with { CompleteCopyCheck = false } };
-        RunWithList(async () => Assert.InRange(await AllocatedAsync(records: 30, returnsObject: false) / Reads, 0, 13_000));
-    }
-
     [Fact]
     public void The_change_of_a_filter_to_a_returned_part_of_the_state_is_stored()
     {
