@@ -60,7 +60,10 @@ sealed class Deactivation
     async Task CleanUpAsync()
     {
         await Task.WhenAll(_handlers).WaitAsync(Services.Options.HandlerGrace, Services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (Grain.Methods.Deactivate is { } hook) await RunHookAsync(hook.Timeout ?? Services.Options.ActivationTimeout).ConfigureAwait(false);
+        // The hook would otherwise release what was never acquired, or report fields that were never loaded.
+        var isPaired = Grain.Methods.Activate is null || Grain.HasBegunActivation;
+        if (isPaired && Grain.Methods.Deactivate is { } hook)
+            await RunHookAsync(hook.Timeout ?? Services.Options.ActivationTimeout).ConfigureAwait(false);
         if (Grain.Lease is { } lease) await lease.DisposeAsync().ConfigureAwait(false);
     }
 

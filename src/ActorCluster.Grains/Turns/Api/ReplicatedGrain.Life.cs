@@ -26,6 +26,9 @@ public abstract partial class ReplicatedGrain
     /// <summary>Whether the grain's activation accepts messages.</summary>
     internal bool IsActive { get; set; }
 
+    /// <summary>Whether <see cref="OnActivateAsync"/> has been called.</summary>
+    internal bool HasBegunActivation { get; private set; }
+
     internal GrainTimers Timers { get; } = new();
 
     /// <summary>The activation that runs the grain, or null before it has started.</summary>
@@ -50,7 +53,8 @@ public abstract partial class ReplicatedGrain
 
     /// <summary>
     /// Runs after the activation has ended. The state can be read, but changes to it are discarded. The next activation may already be running, on
-    /// this node or another one. This method is not called if the node is lost.
+    /// this node or another one. This method is not called if the node is lost, or if the activation ends before an override of
+    /// <see cref="OnActivateAsync"/> has started.
     /// </summary>
     /// <param name="reason">The reason why the activation ended.</param>
     /// <param name="ct">A token that is canceled when the node stops waiting for this method.</param>
@@ -224,6 +228,7 @@ public abstract partial class ReplicatedGrain
             work.AcceptState();
         }
 
+        HasBegunActivation = true;
         return OnActivateAsync(ct);
     }
 
