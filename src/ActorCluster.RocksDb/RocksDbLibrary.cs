@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using RocksDbSharp;
 
@@ -12,6 +13,9 @@ static class RocksDbLibrary
 
     static string Runtime => (OperatingSystem.IsWindows() ? "win-" : OperatingSystem.IsMacOS() ? "osx-" : "linux-")
         + RuntimeInformation.ProcessArchitecture.ToString().ToLowerInvariant();
+
+    [UnconditionalSuppressMessage("SingleFile", "IL3000", Justification = "The empty location is what identifies a single file.")]
+    static bool IsSingleFile => typeof(Native).Assembly.Location.Length == 0;
 
     /// <summary>Returns why the library cannot be loaded in this process, or null if it can.</summary>
     public static string? Check() => Problem.Value;
@@ -36,6 +40,8 @@ static class RocksDbLibrary
         {
             // The following lines of the message list every path that was searched.
             var cause = (e.InnerException ?? e).Message.Split('\n')[0];
+            // The binding does not search the folder into which a single file extracts its native libraries.
+            if (IsSingleFile) cause += "; a single file needs the library next to it, or must be published with IncludeAllContentForSelfExtract";
             return $"RocksDB's native library {FileName} for {Runtime} cannot be loaded from {AppContext.BaseDirectory} ({cause})";
         }
     }
