@@ -20,7 +20,7 @@ static class NodeFlags
         "LeaveTimeout", "LeaderBalanceAfter", "SplitMegabytes", "SplitRequestsPerSecond", "MergeMegabytes", "MergeAfter",
         "SnapshotMegabytesPerSecond", "PlacementInterval", "GracePeriod", "Removal", "Tick", "HeartbeatTicks", "ElectionTicksMin", "LeaseReads",
         "MaxClockDriftPercent", "LeaderPriority", "ProbeInterval", "ProbeMisses", "GossipInterval", "Quarantine", "Metrics", "RequestTimeout",
-        "GrainIdle", "MaxActivations", "BackgroundTimeout", "OriginalExceptions", "StrictJson", "AllowRepeatedCalls",
+        "GrainIdle", "MaxActivations", "BackgroundTimeout", "OriginalExceptions", "StrictJson", "StrictLifecycle", "AllowRepeatedCalls",
         "DeadLetterAfter", "DeploymentWait", "DeadLetterMegabytes", "BacklogMegabytes", "ShutdownTimeout", "OnStop",
         "StopDelay", "ExitAfterLeave", "BackupTo", "BackupInterval", "BackupRetention", "BackupTokens", "StrictWorkflows",
     ];

@@ -60,9 +60,9 @@ sealed class Deactivation
     async Task CleanUpAsync()
     {
         await Task.WhenAll(_handlers).WaitAsync(Services.Options.HandlerGrace, Services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // The hook would otherwise release what was never acquired, or report fields that were never loaded.
-        var isPaired = Grain.Methods.Activate is null || Grain.HasBegunActivation;
-        if (isPaired && Grain.Methods.Deactivate is { } hook)
+        // Skipping is a setting, because the hook may release what the constructor has acquired.
+        var isSkipped = Services.Options.StrictLifecycle && Grain.Methods.Activate is not null && !Grain.HasBegunActivation;
+        if (!isSkipped && Grain.Methods.Deactivate is { } hook)
             await RunHookAsync(hook.Timeout ?? Services.Options.ActivationTimeout).ConfigureAwait(false);
         if (Grain.Lease is { } lease) await lease.DisposeAsync().ConfigureAwait(false);
     }

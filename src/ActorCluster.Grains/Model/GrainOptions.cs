@@ -83,6 +83,12 @@ public sealed record GrainOptions
     public bool StrictJson { get; init; }
 
     /// <summary>
+    /// Gets whether <c>OnDeactivateAsync</c> is skipped if the activation ends before the grain's own <c>OnActivateAsync</c> has started, as when
+    /// its node loses the leadership. The default is false.
+    /// </summary>
+    public bool StrictLifecycle { get; init; }
+
+    /// <summary>
     /// Gets whether a handler that runs again on this node may repeat its grain calls and writes, with a warning, if it differs from its first run.
     /// By default, it fails as <c>Unknown</c> instead. <see cref="GrainKindOptions.AllowRepeatedCalls"/> takes precedence.
     /// </summary>

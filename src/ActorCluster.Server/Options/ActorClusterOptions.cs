@@ -548,6 +548,13 @@ public sealed class ActorClusterOptions
         set => Grains = Grains with { StrictJson = value };
     }
 
+    /// <inheritdoc cref="GrainOptions.StrictLifecycle"/>
+    public bool StrictLifecycle
+    {
+        get => Grains.StrictLifecycle;
+        set => Grains = Grains with { StrictLifecycle = value };
+    }
+
     /// <inheritdoc cref="GrainOptions.AllowRepeatedCalls"/>
     public bool AllowRepeatedCalls
     {
