@@ -156,6 +156,35 @@ public class ValueTests
         Assert.Equal([1, 2], dogs.Select(dog => dog.Tricks));
     }
 
+    /// <summary>Each occurrence writes another <c>Alias</c>, because evaluating <c>Next</c> changes the copy that the alias returns.</summary>
+    [Fact]
+    public void Computed_properties_do_not_separate_the_occurrences_of_an_object()
+    {
+        var desk = new Desk(new Numbers());
+        List<Desk> desks = [new(new Numbers())];
+        var office = new Holder<Desk>(new(new Numbers()));
+        object state = (desk, desk, desks, desks, office, office);
+        var copy = ((Desk, Desk, List<Desk>, List<Desk>, Holder<Desk>, Holder<Desk>))States.Read(
+            state.GetType(), States.Write(state.GetType(), state))!;
+
+        Assert.Same(copy.Item1, copy.Item2);
+        Assert.Same(copy.Item3, copy.Item4);
+        Assert.Same(copy.Item5, copy.Item6);
+        Assert.Equal(0, copy.Item1.Numbers.Last);
+    }
+
+    [Theory]
+    [InlineData("""[{"Numbers":{"Last":1}}]""", """[{"Numbers":{"Last":2}}]""")]
+    [InlineData("""[{"Numbers":{"Last":1}}]""", """[{"Numbers":{"Last":1}},{"Numbers":{"Last":1}}]""")]
+    [InlineData("""[{"Numbers":{}}]""", """[{"Numbers":{"Last":1}}]""")]
+    [InlineData("""[{"Numbers":{"Last":1}}]""", """[{"Numbers":{"Other":1}}]""")]
+    [InlineData("""[{"Numbers":{"Last":1}}]""", "[null]")]
+    public void Occurrences_whose_nested_data_differs_stay_separate(string one, string other)
+    {
+        var holders = Read<List<Holder<List<Desk?>>>>($$"""[{"~shared":1,"Value":{{one}}},{"~shared":1,"Value":{{other}}}]""");
+        Assert.NotSame(holders[0], holders[1]);
+    }
+
     [Fact]
     public void An_instance_of_an_enumeration_class_stays_the_same_instance() => Assert.Same(Status.Paid, Copy(Status.Paid));
 
@@ -216,6 +245,18 @@ public class ValueTests
     sealed class Dog : Animal
     {
         public int Tricks { get; set; }
+    }
+
+    sealed record Desk(Numbers Numbers)
+    {
+        public Numbers Alias => Numbers;
+    }
+
+    sealed class Numbers
+    {
+        public int Last { get; set; }
+
+        public int Next => ++Last;
     }
 
     sealed class Status

@@ -123,19 +123,19 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
             : null;
 
     /// <summary>
-    /// Returns the earlier occurrence of a shared value, or null. The JSON of both must be equal, because a program that does not know the numbers
+    /// Returns the earlier occurrence of a shared value, or null. The data of both must be equal, because a program that does not know the numbers
     /// may have changed one occurrence only.
     /// </summary>
     public object? FindShared(string number, JsonElement json, Type type)
     {
         if (_shared is null || !_shared.TryGetValue(number, out var earlier) || !type.IsInstanceOfType(earlier.Value)) return null;
-        if (SameJson(json, earlier.Json)) return earlier.Value;
-        if (earlier.Value.GetType() != type || catalog.For(type) is not ObjectCodec codec) return null;
-        // Whether an occurrence names its type depends on the type of the member that holds it.
-        return Array.TrueForAll(codec.Contract.Members, member =>
-            json.TryGetProperty(member.Name, out var one) == earlier.Json.TryGetProperty(member.Name, out var other) && SameJson(one, other))
-                ? earlier.Value
-                : null;
+        if (Occurrences.AreIdentical(earlier.Json, json)) return earlier.Value;
+
+        var codec = catalog.For(type);
+        var isSame = codec is ObjectCodec objects
+            ? earlier.Value.GetType() == type && Occurrences.HaveSameMembers(objects.Contract, earlier.Json, json)
+            : Occurrences.HaveSameData(codec, earlier.Json, json);
+        return isSame ? earlier.Value : null;
     }
 
     public void AddShared(string number, JsonElement json, object value) => (_shared ??= new(StringComparer.Ordinal)).TryAdd(number, (json, value));
@@ -214,9 +214,6 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
             return false;
         }
     }
-
-    static bool SameJson(JsonElement one, JsonElement other) => one.ValueKind == other.ValueKind
-        && (one.ValueKind == JsonValueKind.Undefined || JsonMarshal.GetRawUtf8Value(one).SequenceEqual(JsonMarshal.GetRawUtf8Value(other)));
 
     static Dictionary<string, JsonElement>? Index(JsonElement notes) => notes.ValueKind == JsonValueKind.Object && !FieldNote.IsAlone(notes)
         ? notes.EnumerateObject().ToDictionary(note => note.Name, note => note.Value, StringComparer.Ordinal)
