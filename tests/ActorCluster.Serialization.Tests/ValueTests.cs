@@ -174,15 +174,18 @@ public class ValueTests
     }
 
     [Theory]
-    [InlineData("""[{"Numbers":{"Last":1}}]""", """[{"Numbers":{"Last":2}}]""")]
-    [InlineData("""[{"Numbers":{"Last":1}}]""", """[{"Numbers":{"Last":1}},{"Numbers":{"Last":1}}]""")]
-    [InlineData("""[{"Numbers":{}}]""", """[{"Numbers":{"Last":1}}]""")]
-    [InlineData("""[{"Numbers":{"Last":1}}]""", """[{"Numbers":{"Other":1}}]""")]
-    [InlineData("""[{"Numbers":{"Last":1}}]""", "[null]")]
-    public void Occurrences_whose_nested_data_differs_stay_separate(string one, string other)
+    [InlineData("""[{"Numbers":{"Last":1}}]""", true)]
+    [InlineData("""[{"Numbers":{"Last":1,"Next":7},"Alias":{"Last":7}}]""", true)]
+    [InlineData("""[{"Numbers":{"Last":2}}]""", false)]
+    [InlineData("""[{"Numbers":{"Last":1}},{"Numbers":{"Last":1}}]""", false)]
+    [InlineData("""[{"Numbers":{}}]""", false)]
+    [InlineData("""[{"Numbers":{"Other":1}}]""", false)]
+    [InlineData("[null]", false)]
+    public void Occurrences_are_one_object_only_if_their_nested_data_is_equal(string second, bool isSame)
     {
-        var holders = Read<List<Holder<List<Desk?>>>>($$"""[{"~shared":1,"Value":{{one}}},{"~shared":1,"Value":{{other}}}]""");
-        Assert.NotSame(holders[0], holders[1]);
+        const string First = """[{"Numbers":{"Last":1}}]""";
+        var holders = ReadState<List<Holder<List<Desk?>>>>($$"""[{"~shared":1,"Value":{{First}}},{"~shared":1,"Value":{{second}}}]""");
+        Assert.Equal(isSame, ReferenceEquals(holders[0], holders[1]));
     }
 
     [Fact]
