@@ -7,7 +7,7 @@ name: actorcluster
 
 x-node: &node
   build: { context: .., dockerfile: deploy/Dockerfile }
-  image: actorcluster:0.7.0
+  image: actorcluster:0.8.0
   restart: on-failure
   stop_grace_period: 30s
   mem_limit: 2g   # a quarter of this must hold RocksDB and the runtime; without a limit, each node assumes it has all the machine's memory

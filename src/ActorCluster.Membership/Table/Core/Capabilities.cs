@@ -11,9 +11,9 @@ namespace ActorCluster.Membership;
 public static class Capabilities
 {
     /// <summary>
-    /// The level of this build. Levels up to 9 are released and closed, so a new kind of command or a new meaning of one needs a higher level.
+    /// The level of this build. Levels up to 10 are released and closed, so a new kind of command or a new meaning of one needs a higher level.
     /// </summary>
-    public const uint Current = PlainSurvivors;
+    public const uint Current = ContinuedRuns;
 
     /// <summary>The level that introduced <c>RenewDecision</c>. The first level was 1.</summary>
     public const uint Renewal = 2;
@@ -146,6 +146,9 @@ public static class Capabilities
 
     /// <summary>The level from which a dead letter keeps the request context of its message.</summary>
     public const uint LetterContexts = 10;
+
+    /// <summary>The level from which every retry of a handler continues its first run, also after the handler's own exception.</summary>
+    internal const uint ContinuedRuns = 11;
 
     /// <summary>The cluster's level once these are its members: what all of them understand, and never less than before.</summary>
     public static uint Of(IEnumerable<MemberRecord> members, uint before) =>
