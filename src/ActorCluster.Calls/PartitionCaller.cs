@@ -129,10 +129,7 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
                 : data is null ? await RunAsync(request, ct, turn).ConfigureAwait(false)
                 : await RunIdentifiedAsync(data, request, run!, turn, ct).ConfigureAwait(false);
             mayHaveWritten = failure is null ? answer!.GrainReply is not { WroteNothing: true } : failure.Outcome != OutcomeKind.NotExecuted;
-            if (request.IsGrainCall || data is not null) return (answer, failure);
-
-            if (mayHaveWritten && scope is not null && request is { Effect: Effect.Once, IsRepeatable: false }) turn?.Nested?.NoteUnprotectedWrite();
-            if (failure is not null) turn?.Nested?.NoteFailure(failure);
+            if (failure is not null && !request.IsGrainCall && data is null) turn?.Nested?.NoteFailure(failure);
             return (answer, failure);
         }
         finally

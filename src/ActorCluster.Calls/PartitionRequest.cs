@@ -46,9 +46,6 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>The batch that it is a part of, or null.</summary>
     internal SharedPosition? Batch { get; init; }
 
-    /// <summary>Whether a handler that runs again can make it again without a second effect, although it has no record.</summary>
-    internal bool IsRepeatable { get; init; }
-
     /// <summary>The <see cref="GrainCall.RequestedMs"/> of all attempts, unless the envelope has its own.</summary>
     internal ulong RequestedMs { get; set; }
 

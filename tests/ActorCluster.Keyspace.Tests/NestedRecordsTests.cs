@@ -99,17 +99,18 @@ public sealed class NestedRecordsTests
     {
         var records = new NestedRecords();
         records.Store(SessionOf(Request(1)), new CommandReply());
-        Assert.False(records.MayHaveEvicted(Request(1)));
+        Assert.False(IsForgotten(records, Request(1)));
 
         for (ulong request = 2; request <= 10_000; request++)
         {
-            records.Store(SessionOf(Request(request)), new CommandReply());
-            Assert.InRange(records.Bytes, 1, CapacityKib * 1024);
+            records.Store(SessionOf(new NestedRequest(Request(request)) { Slot = request }), new CommandReply());
+            Assert.InRange(records.Bytes, 1, CapacityKib * 1536);
         }
 
         Assert.Null(records.Find(Request(1)));
         Assert.NotNull(records.Find(Request(10_000)));
-        Assert.True(records.MayHaveEvicted(Request(1)));
+        Assert.True(IsForgotten(records, Request(1)));
+        Assert.False(records.MarkIfForgotten(Request(1)).MayBeForgotten);
     }
 
     [Fact]
@@ -118,7 +119,7 @@ public sealed class NestedRecordsTests
         for (ulong slot = 1; slot <= 500; slot++) _partition.Count("charge", SessionOf(InSlot(slot, run: 1)));
         var records = _partition.Machine.Nested;
         Assert.Null(records.Find(InSlot(1, run: 2)));
-        Assert.False(records.MayHaveEvicted(InSlot(1, run: 2)));
+        Assert.False(IsForgotten(records, InSlot(1, run: 2)));
         Assert.InRange(records.Bytes, CapacityKib * 1024, CapacityKib * 1536);
 
         Assert.True(_partition.Count("charge", SessionOf(InSlot(1, run: 2))).Failure.WouldRepeat);
@@ -148,6 +149,9 @@ public sealed class NestedRecordsTests
         static NestedRecord Record(ulong request, ulong version, ulong ageMs) =>
             new() { Request = Request(request), Reply = new CommandReply { Version = version }, AgeMs = ageMs };
     }
+
+    static bool IsForgotten(NestedRecords records, NestedRequest request) =>
+        records.MarkIfForgotten(new NestedRequest(request) { RetryWindowMs = KeepMs }).MayBeForgotten;
 
     static NestedRequest Request(ulong request) => new() { ParentLow = 1, Request = request, KeepMs = KeepMs };
 

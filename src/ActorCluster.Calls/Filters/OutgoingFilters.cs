@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Reflection;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 
@@ -27,21 +26,16 @@ public sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
     }
 
     /// <summary>Runs a call through the filters that apply to its kind.</summary>
-    /// <param name="kind">The grain's kind.</param>
-    /// <param name="identity">The grain's identity.</param>
-    /// <param name="method">The name of the method.</param>
-    /// <param name="message">The message to send.</param>
+    /// <param name="filtered">The call.</param>
     /// <param name="send">Sends the call with the headers that the filters set.</param>
-    public Task<TReply> RunAsync<TReply>(string kind, string identity, string method, object? message, Func<Action<GrainCall>?, Task<TReply>> send) =>
-        RunAsync(kind, identity, method, declared: null, message, send);
-
-    internal async Task<TReply> RunAsync<TReply>(
-        string kind, string identity, string method, MethodInfo? declared, object? message, Func<Action<GrainCall>?, Task<TReply>> send)
+    internal async Task<TReply> RunAsync<TReply>(FilteredSend filtered, Func<Action<GrainCall>?, Task<TReply>> send)
     {
+        var (kind, identity, method, message, _) = filtered;
         var covering = _byKind.GetOrAdd(kind, static (kind, all) => [.. all.Where(f => f.Covers(kind))], filters);
         if (BackplaneCalls.Contains(kind, message)) covering = Array.FindAll(covering, filter => BackplaneCalls.IsSingledOut(filter.Covers));
         if (covering.Length == 0) return await send(null).ConfigureAwait(false);
-        var call = new OutgoingGrainCall(kind, identity, method, message) { InterfaceMethod = declared };
+        var call = new OutgoingGrainCall(kind, identity, method, message) { InterfaceMethod = filtered.Declared };
+        Task<TReply>? sent = null;
         TReply? reply = default;
         var ended = false;
         try
@@ -70,7 +64,8 @@ public sealed class OutgoingFilters(IReadOnlyList<IOutgoingGrainFilter> filters)
                 return;
             }
 
-            reply = await send(call.Headers.Count == 0 ? null : envelope => envelope.Headers.Add(call.Headers));
+            var resumed = sent is null ? null : filtered.Resume(sent);
+            reply = await (resumed ?? (sent = send(call.Headers.Count == 0 ? null : envelope => envelope.Headers.Add(call.Headers))));
             call.Reply = reply;
             ended = true;
         }

@@ -1,6 +1,7 @@
 using ActorCluster.Calls.Queries;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
 using ActorCluster.Serialization;
 using Google.Protobuf;
@@ -55,8 +56,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     public Task<TReply> CallAsync<TReply>(GrainTarget target, IMessage message, CancellationToken ct) where TReply : IMessage<TReply>, new() =>
         FailTransactionWith(filters is null
             ? SendAsync<TReply>(target, message, null, ct)
-            : filters.RunAsync(
-                target.Kind, target.Identity, message.Descriptor.FullName, message, add => SendAsync<TReply>(target, message, add, ct)));
+            : filters.RunAsync(Describe(target, message.Descriptor.FullName, message), add => SendAsync<TReply>(target, message, add, ct)));
 
     /// <summary>Calls a typed method and returns its result. A failure is thrown.</summary>
     public Task<TReply> CallAsync<TMessage, TReply>(
@@ -118,12 +118,22 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         return filters is null
             ? SendAsync(target, method, bytes, deadline, UntypedTiming, ct)
             : new ValueTask<GrainReply>(filters.RunAsync(
-                target.Kind, target.Identity, method, message, add => SendAsync(target, method, bytes, add + deadline, UntypedTiming, ct).AsTask()));
+                Describe(target, method, message), add => SendAsync(target, method, bytes, add + deadline, UntypedTiming, ct).AsTask()));
     }
 
     Task<TReply> FilterAsync<TMessage, TReply>(
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, object? arguments, CancellationToken ct) =>
-        filters!.RunAsync(target.Kind, target.Identity, method.Name, method.Declared, arguments, add => SendAsync(target, method, message, add, ct));
+        filters!.RunAsync(Describe(target, method, arguments), add => SendAsync(target, method, message, add, ct));
+
+    FilteredSend Describe(GrainTarget target, string method, object? message) =>
+        new(target.Kind, target.Identity, method, message, profile.FailureException) { MayResend = target.IdempotencyKey.Length > 0 };
+
+    FilteredSend Describe<TMessage, TReply>(GrainTarget target, GrainMethod<TMessage, TReply> method, object? message) =>
+        new(target.Kind, target.Identity, method.Name, message, profile.FailureException)
+        {
+            Declared = method.Declared,
+            MayResend = target.IdempotencyKey.Length > 0 || method.IsReadOnly || method.IsRepeatable,
+        };
 
     Task<TReply> CallStreamAsync<TMessage, TReply>(
         GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, StreamCall call, CancellationToken ct)
@@ -156,7 +166,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         // A turn never waits, because the receiver may be waiting for that turn.
         return ReplyAsync(OneWay.Start(target, method.Name, bytes.Length, mayWait: grain is null, () => filters is null
             ? SendDetachedAsync(null)
-            : filters.RunAsync(target.Kind, target.Identity, method.Name, method.Declared, message, SendDetachedAsync)));
+            : filters.RunAsync(Describe(target, method, message), SendDetachedAsync)));
 
         // The call leaves the turn's chain and deadline, so a call back to the grain is a turn of its own.
         async Task<TReply> SendDetachedAsync(Action<GrainCall>? add)
@@ -180,8 +190,7 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
     /// <summary>Passes a one-way call to the current transaction, whose coordinator calls <see cref="SendOneWay"/> after the commit.</summary>
     Task<TReply> PostponeOneWay<TMessage, TReply>(GrainTarget target, GrainMethod<TMessage, TReply> method, TMessage message, CancellationToken ct)
     {
-        var passed = FailTransactionWith(
-            filters?.RunAsync(target.Kind, target.Identity, method.Name, method.Declared, message, PassAsync) ?? PassAsync(null));
+        var passed = FailTransactionWith(filters?.RunAsync(Describe(target, method, message), PassAsync) ?? PassAsync(null));
 
         // The caller of a void method has no task to observe.
         _ = OneWay.Start(target, method.Name, bytes: 0, mayWait: false, () => passed);
@@ -268,14 +277,18 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         var turn = profile.CurrentTurn;
         var grain = turn?.Grain ?? profile.CurrentGrain;
         var requestedMs = RequestedMsOf(turn);
+        Failure? held = null;
         if (turn is not null && scope is { Transaction: null })
         {
             // A stream does not outlast its reader's turn, and a long poll has no effect.
-            if (!timing.IsStream && method != TopicWait.Descriptor.FullName) nested = turn.Nested?.Begin(target, method, bytes, timing);
+            var run = method == TopicWait.Descriptor.FullName ? null : turn.Nested;
+            nested = timing.IsStream ? null : run?.Begin(target, method, bytes, timing);
+            if (nested is null && !timing.IsRepeatable && run?.GuardUnidentified() is { } guard) add += NestedSetter(guard);
 
             // A handler that returns without an await does not wait for this call, which is then a new call with a chain of its own.
             scope.BeginRequest();
             await turn.SliceEndedAsync().ConfigureAwait(false);
+            if (run is not null) held = await run.PassAsync().ConfigureAwait(false);
             if (!turn.IsRunning)
             {
                 timing = timing.Outliving(turn.Timeout, partitions.RequestTimeout, ct);
@@ -285,10 +298,14 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
 
             scope.EndRequest(mayHaveWritten: false);
         }
+        else if (nested is not null)
+        {
+            held = await nested.Run.PassAsync().ConfigureAwait(false);
+        }
 
         var source = new CallSource(grain, turn?.Chain, requestedMs);
         var workers = Workers is { } local && local.HasKind(target.Kind) ? local : null;
-        if (Validate(target, bytes, workers is not null, source.Chain?.Length ?? 0) is { } invalid)
+        if ((held ?? Validate(target, bytes, workers is not null, source.Chain?.Length ?? 0)) is { } invalid)
         {
             var rejection = Reject(invalid);
             nested?.End(rejection);
@@ -338,7 +355,6 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
         while (reply is null);
 
         nested?.End(reply);
-        if (timing.IsStream && reply is { Failure: null, WroteNothing: false }) turn?.Nested?.NoteUnprotectedWrite();
         if (timing.IsStream && reply.Failure is { } ofPull) turn?.Nested?.NoteFailure(ofPull);
         activity?.End(reply.Failure);
         return reply;
@@ -356,6 +372,8 @@ sealed class GrainCaller(PartitionCaller partitions, OutgoingFilters? filters, G
             if (call.AwaitedMs == 0 || remainingMs < call.AwaitedMs) call.AwaitedMs = remainingMs;
         };
     }
+
+    static Action<GrainCall> NestedSetter(NestedRequest request) => call => call.Nested = request;
 
     static Action<GrainCall>? TypeArgumentsOf(Type? generic)
     {

@@ -41,6 +41,7 @@ struct CallIds()
         {
             request.Slot = CallHashes.Combine(origin.Slot, hashes.Series + position.Count);
             request.Values = values;
+            request.RetryWindowMs = origin.RetryWindowMs;
             request.Ancestors = origin.Ancestors;
             request.ReusesSlot = origin.ReusesSlot || position.Rejections > 0;
         }

@@ -8,7 +8,7 @@ namespace ActorCluster.Calls;
 static class CallPath
 {
     const int NumbersPerCall = 2;
-    const string Rejected = "was not repeated, because it has taken effect";
+    const string Rejected = "was not repeated, because it";
 
     public static ByteString Of(NestedRequest request) =>
         PackedNumbers.Append(PackedNumbers.Append(request.Ancestors, request.Request), request.Values);
@@ -43,10 +43,16 @@ static class CallPath
     /// <summary>Returns the rejection of a call whose slot is all that remains of its record.</summary>
     public static Failure RejectionAfterEviction() => Rejection("and its partition no longer has its reply. Give the nodes more memory");
 
+    /// <summary>Returns the rejection of a retry's call that no record can vouch for.</summary>
+    public static Failure RejectionWithoutRecord() => Rejection(
+        "in an earlier run, whose reply has expired, was evicted, or belongs to a stream and was never stored. Check whether it has",
+        effect: "may have taken effect");
+
     /// <summary>Returns a rejection, whose reason continues the sentence "it has taken effect" and names a remedy.</summary>
-    public static Failure Rejection(string reason)
+    public static Failure Rejection(string reason, string effect = "has taken effect")
     {
-        var message = $"{Rejected} {reason}. If running twice is harmless, put [Repeatable] on the interface's method or set AllowRepeatedCalls";
+        var message = $"{Rejected} {effect} {reason}. "
+            + "If running twice is harmless, put [Repeatable] on the interface's method or set AllowRepeatedCalls";
         var failure = Failures.NotExecuted(ErrorCode.GrainFailed, message);
         failure.WouldRepeat = true;
         return failure;

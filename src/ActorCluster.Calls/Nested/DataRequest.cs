@@ -2,6 +2,7 @@ using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 using ActorCluster.Protocol.Links;
+using ActorCluster.Protocol.Tables;
 using Google.Protobuf;
 
 namespace ActorCluster.Calls;
@@ -62,7 +63,18 @@ sealed record DataRequest(string Name, GrainTarget Target, IMessage Values)
         RequestContext.Clear();
         var isRead = request.Effect == Effect.None;
         var call = run.Begin(Target, Name, Values.ToByteString(), new CallTiming { IsRepeatable = isRead }, request.Batch);
-        if (call is null) return await send(request).ConfigureAwait(false);
+        if (call is null)
+        {
+            var guard = isRead ? null : run.GuardUnidentified();
+            return await send(guard is null ? request : request with { Build = session => WithId(request.Build(session), guard) })
+                .ConfigureAwait(false);
+        }
+
+        if (await run.PassAsync().ConfigureAwait(false) is { } held)
+        {
+            call.End(new GrainReply { Failure = held });
+            return (null, held);
+        }
 
         var identified = request with { Build = session => WithId(request.Build(session), call.Request) };
         while (isRead)
@@ -75,6 +87,7 @@ sealed record DataRequest(string Name, GrainTarget Target, IMessage Values)
         // A record is part of a session's reference.
         var recorded = identified with { Effect = Effect.Once };
         call.WritesData = true;
+        call.WritesFurther = Values is not (KvRequest or WriteItems { Writes.Count: 1 });
         while (true)
         {
             if (run.Divergence is { } divergence) return (null, divergence);
@@ -90,8 +103,6 @@ sealed record DataRequest(string Name, GrainTarget Target, IMessage Values)
                 failure = rejection = run.Diverge(call, Name, reason).Failure;
             }
 
-            // The node of another cluster takes the caller for a client.
-            if (rejection is null && response!.NestedReport is null) run.NoteUnprotectedWrite();
             call.End(new GrainReply { Failure = rejection, Nested = response?.NestedReport });
             return (response, failure);
         }

@@ -41,6 +41,12 @@ sealed class NestedCall(NestedCalls run, NestedRequest request, ulong content, u
     /// <summary>Gets or sets whether it is the write of a <see cref="DataRequest"/>, whose reply only its partition can store.</summary>
     public bool WritesData { get; set; }
 
+    /// <summary>Gets or sets whether it is such a write, and changes more than its target.</summary>
+    public bool WritesFurther { get; set; }
+
+    /// <summary>Gets or sets whether its reply shows that neither it nor a call below it has had an effect.</summary>
+    public bool WroteNothing { get; set; }
+
     public ulong Content => content;
 
     public uint Occurrence => occurrence;

@@ -32,7 +32,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     HashSet<string>? _locks;
     int _writes;
     uint _joinedDepth;
-    bool _hasUnprotectedWrite;
+    uint _unidentified;
     bool _hasMetEarlierRun;
 
     /// <summary>Counts the reported starts of at-most-once handlers, and the calls of such methods that were not rejected.</summary>
@@ -59,11 +59,17 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Gets the position in the chain, from 1, of the outermost turn above this one that a callback has changed, or 0.</summary>
     public uint JoinedDepth => Volatile.Read(ref _joinedDepth);
 
-    /// <summary>Gets whether the handler declares that running twice is harmless, which includes all its calls.</summary>
+    /// <summary>Gets whether the handler or its kind declares that running twice is harmless, which includes all its calls.</summary>
     public bool IsRepeatable { get; init; }
 
-    /// <summary>Gets whether its calls may take effect twice, because of that declaration or a setting. Only the setting causes warnings.</summary>
-    public bool MayRepeat { get; init; }
+    /// <summary>Gets the record of a call with an idempotency key, or null.</summary>
+    public IRunRecord? Record { get; init; }
+
+    /// <inheritdoc cref="NestedRequest.RetryWindowMs"/>
+    public uint RetryWindowMs => origin.RetryWindowMs;
+
+    /// <summary>Gets the number of calls so far.</summary>
+    public int Count => _calls.Count;
 
     /// <summary>Gets whether this handler, or one that it has called at any depth, may have started although it must run at most once.</summary>
     public bool HasAtMostOnceEffect => Volatile.Read(ref _atMostOnceEffects) > 0;
@@ -76,18 +82,13 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     /// <summary>Assigns the next ID to a call, or returns null if the run has made too many.</summary>
     public NestedCall? Begin(GrainTarget target, string method, ByteString message, CallTiming timing, SharedPosition? batch = null)
     {
-        var hashes = CallHashes.Of(target, method, message, hasSlot: HasSlots && !MayRepeat && !timing.IsRepeatable);
+        var hashes = CallHashes.Of(target, method, message, hasSlot: HasSlots && !IsRepeatable && !timing.IsRepeatable);
 
         // The handler may throw before it gets a reply.
         if (timing.IsAtMostOnce) NoteAtMostOnce();
         lock (_calls)
         {
-            if (_calls.Count == MaxCalls)
-            {
-                _hasUnprotectedWrite = true;
-                return null;
-            }
-
+            if (_calls.Count == MaxCalls) return null;
             var (request, occurrence, position) = _ids.Assign(origin, hashes, batch);
             request.Follows = _unrecorded;
             if (_reads.TryGetValue(hashes.Target, out var read)) read.AddTo(request);
@@ -119,10 +120,25 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         lock (_calls) return _locks?.Contains(key) == true;
     }
 
-    /// <summary>Notes a request without a record, such as that of a lease or of a stream that writes, which every run executes again.</summary>
-    public void NoteUnprotectedWrite()
+    /// <summary>
+    /// Returns what a request without an ID must carry, such as the pull of a stream, or null if no earlier run can have made it. Its window is
+    /// longer than any record lasts, so it fails if it writes.
+    /// </summary>
+    public NestedRequest? GuardUnidentified() => origin.RetryWindowMs == 0 || IsRepeatable ? null : new NestedRequest
     {
-        lock (_calls) _hasUnprotectedWrite = true;
+        ParentHigh = origin.ParentHigh,
+        ParentLow = origin.Run,
+        Request = Interlocked.Increment(ref _unidentified),
+        Run = origin.Run,
+        RetryWindowMs = uint.MaxValue,
+    };
+
+    /// <summary>Waits until a request may be sent, and returns null, or the failure that it gets instead.</summary>
+    public async ValueTask<Failure?> PassAsync()
+    {
+        if (Record is null || await Record.BeginAsync().ConfigureAwait(false) is not { } failure) return null;
+        if (failure.Code != ErrorCode.Conflict) return new Failure(failure) { Outcome = OutcomeKind.NotExecuted };
+        return _divergence ??= Failures.Unknown(ErrorCode.GrainFailed, $"{failure.Message} meanwhile. Retry with the same key");
     }
 
     /// <summary>Notes the failure of a request that has no ID.</summary>
@@ -132,49 +148,43 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         lock (_calls) _firstSetback ??= _calls.Count;
     }
 
-    /// <summary>Marks the failure of the handler if its retry must get the first replies.</summary>
-    public void MarkIfContinued(Failure ofHandler)
+    /// <summary>Adds to the failure of the handler what its retry must know.</summary>
+    public void Describe(Failure ofHandler)
     {
         if (!HasSlots) return;
         lock (_calls)
         {
+            var firstLateCall = HandlerRetries.FirstLateCall(_calls, _firstSetback, hasCaller: chainLength > 0);
+            var lateCalls = HandlerRetries.LateCallsOf(_calls, firstLateCall, origin.ParentLow, LateCalls);
+            ofHandler.LateCalls = lateCalls.Aggregate(ByteString.Empty, (list, late) => late.AppendTo(list));
             ofHandler.ContinuesRun = _firstSetback is not null;
-            if (HandlerRetries.FirstLateCall(_firstSetback, hasCaller: chainLength > 0) is { } first) ListLateCalls(ofHandler, first);
+            ofHandler.HasRemadeCalls = _calls.Exists(HandlerRetries.MayHaveEffect) && CheckLateCalls() is null;
         }
     }
 
-    /// <summary>Gives the first replies to the retry of a handler that threw its own exception. Any of its calls may be a compensation.</summary>
-    public void MarkAsContinued(Failure ofHandler)
+    /// <summary>Returns whether a call from a position on has or may have had an effect that is not declared to be repeatable.</summary>
+    public bool HasUnrepeatableEffect(int from = 0)
     {
-        ofHandler.ContinuesRun = true;
-        lock (_calls) ListLateCalls(ofHandler, firstLateCall: 0);
-    }
-
-    /// <inheritdoc cref="HandlerRetries.HasUnrepeatableEffect"/>
-    public bool HasUnrepeatableEffect()
-    {
-        lock (_calls) return HandlerRetries.HasUnrepeatableEffect(_calls);
-    }
-
-    /// <inheritdoc cref="HandlerRetries.RepeatsEffects"/>
-    public bool IsRepeatedAfter(Failure ofHandler)
-    {
-        lock (_calls) return HandlerRetries.RepeatsEffects(ofHandler, _calls, hadSetback: _firstSetback is not null);
+        lock (_calls) return HandlerRetries.HasUnrepeatableEffect(_calls.Skip(from));
     }
 
     /// <inheritdoc cref="RunComparison.CheckLateCalls"/>
     public string? CheckLateCalls()
     {
         if (LateCalls.IsEmpty) return null;
-        lock (_calls) return RunComparison.CheckLateCalls(_calls, origin.ParentLow, LateCalls);
+        lock (_calls)
+        {
+            // A run without any effect relies on nothing that could have been undone.
+            var mayRelyOnEffect = chainLength > 0 || _calls.Exists(HandlerRetries.MayHaveEffect);
+            return mayRelyOnEffect ? RunComparison.CheckLateCalls(_calls, origin.ParentLow, LateCalls) : null;
+        }
     }
 
     /// <summary>Compares this run with the earlier ones, or returns null if there is no sign of any.</summary>
     public RunComparison? CompareRuns()
     {
         if (_divergence is { } divergence) return RunComparison.OfDivergence(divergence, origin.Ancestors);
-        lock (_calls)
-            return _hasMetEarlierRun || origin.IsRetry ? RunComparison.Of(_calls, _hasUnprotectedWrite) : null;
+        lock (_calls) return _hasMetEarlierRun || origin.IsRetry ? RunComparison.Of(_calls, mayRepeat: IsRepeatable || !HasSlots) : null;
     }
 
     /// <summary>Returns what the handler's own caller must know about the calls so far.</summary>
@@ -230,6 +240,7 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
         {
             call.Report = report;
             call.Failure = reply.Failure;
+            call.WroteNothing = reply.WroteNothing;
             var isSetback = reply.Failure is not null && HandlerRetries.IsSetback(reply.Failure);
             if (isSetback) _firstSetback ??= _calls.Count;
             if (report.Wrote) call.WriteNumber = _writes++;
@@ -264,11 +275,5 @@ sealed class NestedCalls(NestedRequest origin, int chainLength)
     {
         _ids.Release(call);
         if (call.IsAtMostOnce) Interlocked.Decrement(ref _atMostOnceEffects);
-    }
-
-    void ListLateCalls(Failure ofHandler, int firstLateCall)
-    {
-        foreach (var late in HandlerRetries.LateCallsOf(_calls, firstLateCall, origin.ParentLow, LateCalls))
-            ofHandler.LateCalls = late.AppendTo(ofHandler.LateCalls);
     }
 }

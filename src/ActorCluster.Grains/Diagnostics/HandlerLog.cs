@@ -75,18 +75,15 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
             LogStopped(logger, kind, Printable.Of(identity), method, Printable.Of(failure.Message), suppressed);
     }
 
-    /// <summary>Counts the calls of a handler that has run again, and logs those that have taken effect twice.</summary>
+    /// <summary>Counts the calls of a handler that has run again, and logs why it has failed if it differs from an earlier run.</summary>
     public void RanAgain(string kind, string identity, string method, RunComparison runs)
     {
         var tag = new KeyValuePair<string, object?>("kind", kind);
         if (runs.Replays > 0) GrainMetrics.Replayed.Add(runs.Replays, tag);
         if (runs.Repetition is { } repetition) GrainMetrics.Repeated.Add(1, tag, new("reason", repetition.ToString()));
-        if ((runs.Conflict ?? TextOf(runs.Repetition)) is not { } reason) return;
+        if (runs.Conflict is not { } reason) return;
         Recent.Add(kind, identity, method, new ExceptionDetail { Type = nameof(RanAgain), Message = reason });
-
-        // The text of a conflict can name a grain, so it would not limit the rate.
-        var fault = runs.Conflict is null ? reason : nameof(runs.Conflict);
-        if (IsDue(kind, method, fault, out var suppressed)) LogRanAgain(logger, kind, Printable.Of(identity), method, reason, suppressed);
+        if (IsDue(kind, method, nameof(RanAgain), out var suppressed)) LogRanAgain(logger, kind, Printable.Of(identity), method, reason, suppressed);
     }
 
     /// <summary>Every activation runs its hook, so only its state could show that an earlier one has made the calls.</summary>
@@ -178,20 +175,6 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
 
     /// <summary>Logs an attribute or an option of a kind that cannot take effect.</summary>
     public void Ineffective(string kind, string problem) => LogIneffective(logger, kind, problem);
-
-    static string? TextOf(Repetition? repetition) => repetition switch
-    {
-        Repetition.OtherArguments => "a grain call had other arguments, so it took effect twice. Use Send, Turn.NewGuid and Turn.RequestedAt",
-        Repetition.OtherBranch => "it omitted an earlier grain call, whose effect stays. Check and change in one call, or in a transaction",
-        Repetition.OtherReads => "it read other values before a call that had taken effect. Check and change in one call, or in a transaction",
-        Repetition.Callback => "a grain that had called back into the lost turn was called twice. Return the result instead of calling back",
-        Repetition.Evicted => "a grain call may have taken effect twice, because its partition lacked the memory to remember it",
-        Repetition.Unprotected => "a request without a record, such as that of a lock, a lease or a stream, may have taken effect twice",
-        Repetition.DividedBatch => "the grain calls of a batch that failed or deleted its state take effect again for each event. Use Send",
-        Repetition.NewRun => "it may have undone its grain calls after a failure of the cluster, so its retry makes all of them again",
-        Repetition.ReplacedTick => "its reminder has replaced one whose tick may have been interrupted after the same grain calls. Use Send",
-        _ => null,
-    };
 
     bool IsDue(string kind, string method, string fault, out int suppressed)
     {

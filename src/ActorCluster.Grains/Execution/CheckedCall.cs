@@ -32,7 +32,7 @@ abstract class CheckedCall(GrainCall call) : IIgnoreDeadLetterLogging
     public static GrainCall Strip(GrainCall call, MessageHeader headers)
     {
         if (!call.HasClaims) return call;
-        var plain = new GrainCall(call) { Caller = null, Tick = null, Transaction = null, Nested = null, Restored = null };
+        var plain = new GrainCall(call) { Caller = null, Tick = null, Transaction = null, Nested = null, Restored = null, KeyedRun = null };
         plain.Chain.Clear();
         plain.Session?.MessageKey = "";
         plain.Session?.Nested = null;

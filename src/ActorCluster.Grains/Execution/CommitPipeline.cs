@@ -118,6 +118,13 @@ sealed class CommitPipeline(Activation activation, GrainTurns turns, IGrainLog l
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
+            // A retry must find these records, so they precede the replies and the next turn.
+            for (var i = 0; i < batch.Reached; i++)
+            {
+                if (batch.Calls[i] is { Result.Failure.LateCalls: { IsEmpty: false } lateCalls, IsPrepared: true, Turn.Nested.Record: { } record })
+                    await record.EndAsync(lateCalls);
+            }
+
             var single = batch.Single;
             var records = single is null ? SessionRecords.Of(batch) : null;
             // Empty effects give the grain a new version, which keeps every other activation from acting on an outdated record.

@@ -4,6 +4,7 @@ using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
+using ActorCluster.Membership;
 using ActorCluster.Protocol.Grains;
 using ActorCluster.Protocol.Keyspace;
 
@@ -78,9 +79,12 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     public RetriedCall? Retried { get; init; }
 
     /// <summary>Gets the session under which its turn is recorded.</summary>
-    public SessionRef? RecordedSession => request.Session is { Nested: { } nested } session
-        && _turn?.Nested is ({ JoinedDepth: > 0 } or { HasAtMostOnceEffect: true }) and var run
-            ? new SessionRef(session) { Nested = NestedReplies.RecordOf(nested, run.JoinedDepth, run.HasAtMostOnceEffect) }
+    public SessionRef? RecordedSession => request.Session is { Nested: { } nested } session && _turn is not null
+        && (_turn.Nested is { JoinedDepth: > 0 } or { HasAtMostOnceEffect: true } || WritesFurther)
+            ? new SessionRef(session)
+            {
+                Nested = NestedReplies.RecordOf(nested, _turn.Nested?.JoinedDepth ?? 0, _turn.Nested?.HasAtMostOnceEffect == true, WritesFurther),
+            }
             : request.Session;
 
     /// <summary>Gets whether it must be looked up before it starts, so that a retry has no second effect outside the state.</summary>
@@ -286,6 +290,10 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     }
 
     ReplyTarget Caller => caller;
+
+    /// <inheritdoc cref="NestedRequest.WritesFurther"/>
+    bool WritesFurther =>
+        (Turn.Requests.MayHaveWritten || Result is { Effects.Messages.Count: > 0 }) && Turn.Grain.Scope.Level() >= Capabilities.ContinuedRuns;
 
     bool IsRetry => request.Call is { IsRetryInSession: true };
 

@@ -1,4 +1,3 @@
-using ActorCluster.Calls;
 using ActorCluster.Grains.Model;
 using ActorCluster.Protocol;
 
@@ -89,19 +88,13 @@ readonly struct Replies(CallDispatcher calls)
 
         if (call is { IsPrepared: true, Turn.Nested: { } nested })
         {
-            var isDivided = failure is not null && !calls.HasEnded && DeliveryFailures.IsDivided(call, failure) && nested.HasUnrepeatableEffect();
-            var runs = isDivided ? new RunComparison(Replays: 0, Repetition.DividedBatch, Conflict: null) : nested.CompareRuns();
-            if (!isDivided && failure is not null && call.Request.Origin.IsDelivery() && nested.IsRepeatedAfter(failure))
-                runs = new RunComparison(runs?.Replays ?? 0, Repetition.NewRun, Conflict: null);
-            if (call.Request.Call?.Tick is { } tick && nested.HasUnrepeatableEffect())
-            {
-                var grain = call.Turn.Grain;
-                if (failure is null && tick.FollowsInterrupted) runs = new RunComparison(runs?.Replays ?? 0, Repetition.ReplacedTick, Conflict: null);
-                if (failure is not null && HandlerRetries.IsSetback(failure))
-                    grain.InterruptedUntilMs = Math.Max(grain.InterruptedUntilMs, tick.DueMs);
-            }
+            if (failure is not null && call.Request.Call?.Tick is { } tick && nested.HasUnrepeatableEffect())
+                call.Turn.Grain.InterruptedUntilMs = Math.Max(call.Turn.Grain.InterruptedUntilMs, tick.DueMs);
 
-            if (runs is not null) log.RanAgain(Activation.Kind, Activation.Identity, call.Method, runs);
+            // A handler that has thrown has not reached all its calls, so it differs only if one of them was rejected.
+            var isComplete = call.Outcome is { Error: null } || nested.Divergence is not null;
+            if (nested.CompareRuns() is { } runs)
+                log.RanAgain(Activation.Kind, Activation.Identity, call.Method, isComplete ? runs : new(runs.Replays, null, null));
         }
 
         if (call is { Request.Origin: CallOrigin.Lifecycle, HasCommitted: true, Result.ChangesSomething: true, Turn.Requests.MayHaveWritten: true })

@@ -5,6 +5,7 @@ using ActorCluster.Grains.Turns;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Grains;
+using Google.Protobuf;
 
 namespace ActorCluster.Grains;
 
@@ -144,6 +145,9 @@ public sealed class Turn : ICallingTurn
     /// <summary>The grain calls that the handler has made, or null if it has made none that a later run could make again.</summary>
     internal NestedCalls? Nested => _nested;
 
+    /// <summary>The same, but also for a handler that has made no call, if an earlier run has made late calls.</summary>
+    internal NestedCalls? ComparedCalls => _nested ?? (_request.Call is { LateCalls.IsEmpty: false } ? BeginNestedCalls() : null);
+
     /// <summary>The call as call chains name it.</summary>
     internal TurnRef Reference => new() { Kind = Grain.Kind, Identity = Grain.Identity, Epoch = Grain.FirstEpoch.ToMessage(), Turn = Number };
 
@@ -162,7 +166,7 @@ public sealed class Turn : ICallingTurn
     NestedCalls? ICallingTurn.Nested => _nested ?? BeginNestedCalls();
 
     /// <summary>
-    /// Returns a new GUID, which is the same if the handler runs again after a failover. Use it instead of <see cref="Guid.NewGuid"/> for the
+    /// Returns a new GUID, which is the same if the handler runs again. Use it instead of <see cref="Guid.NewGuid"/> for the
     /// arguments of grain calls, so that they take effect once. It can be predicted, so it must not serve as a secret.
     /// </summary>
     public Guid NewGuid() => TurnIds.GuidOf(this, Interlocked.Increment(ref _guids));
@@ -214,9 +218,16 @@ public sealed class Turn : ICallingTurn
     {
         if (Grain.Scope.Level() < Capabilities.NestedCalls || TurnIds.OriginOfCalls(this) is not { } origin) return null;
         var call = _request.Call!;
-        var isRepeatable = _request.Handler.Traits.IsRepeatable;
-        var mayRepeat = isRepeatable || (Grain.Options.AllowRepeatedCalls ?? Grain.Scope.AllowsRepeatedCalls);
-        var calls = new NestedCalls(origin, call.Chain.Count) { LateCalls = call.LateCalls, IsRepeatable = isRepeatable, MayRepeat = mayRepeat };
+        var isRepeatable = _request.Handler.Traits.IsRepeatable || (Grain.Options.AllowRepeatedCalls ?? Grain.Scope.AllowsRepeatedCalls);
+        var isKeyed = _request.Origin == CallOrigin.KeyedCall && !isRepeatable && Grain.Scope.Level() >= Capabilities.ContinuedRuns;
+        var calls = new NestedCalls(origin, call.Chain.Count)
+        {
+            LateCalls = call.KeyedRun is { } run ? ByteString.CopyFrom([.. run.LateCalls, .. call.LateCalls]) : call.LateCalls,
+            IsRepeatable = isRepeatable,
+            Record = isKeyed && Grain.Client is { } client
+                ? new KeyedRunRecord(Grain, client.Caller, call.Session, TurnIds.KeyedRunOf(this, call, origin))
+                : null,
+        };
         Interlocked.CompareExchange(ref _nested, calls, null);
         return _nested;
     }

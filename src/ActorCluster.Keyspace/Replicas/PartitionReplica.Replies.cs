@@ -1,3 +1,5 @@
+using ActorCluster.Protocol.Keyspace;
+
 namespace ActorCluster.Keyspace.Actors;
 
 // The replies that a partition stores for retries: their size, and their expiry while nothing is written.
@@ -19,6 +21,9 @@ public sealed partial class PartitionReplica
 
     /// <summary>Gets the size that counts toward a split. Stored replies expire within minutes, whereas a partition stays.</summary>
     public long DataBytes => Math.Max(0, StateBytes - ReplyBytes);
+
+    /// <inheritdoc cref="IdempotencyTable.FindRun"/>
+    internal KeyedRun? FindRun(SessionRef keyed) => machine.Answered.FindRun(keyed);
 
     /// <summary>
     /// Advances the partition's time through the log while it stores replies that expire, unless writes have done so. It is never rejected for lack

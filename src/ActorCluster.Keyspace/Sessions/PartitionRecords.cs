@@ -21,7 +21,7 @@ sealed class PartitionRecords(KeyspaceState state, KeyspaceOptions options, Dead
     public void Attach(PartitionReplica? replica, SessionRef? session, NestedRequest? request)
     {
         if (session is null || request is null) return;
-        session.Nested = request;
+        session.Nested = replica?.Nested.MarkIfForgotten(request) ?? request;
         session.NestedCapacityKib = CapacityKib();
         if (replica is null || state.Members.Capability < Capabilities.ComparedCalls || !replica.Nested.CanRenew(request)) return;
 

@@ -10,7 +10,7 @@ namespace ActorCluster.Keyspace.Actors;
 
 /// <summary>
 /// Records the start of a handler that must run at most once. The record is an idempotency key, which is never evicted, and the run is its request.
-/// Another run therefore gets the conflict of a reused key. This class is thread-safe.
+/// Another run therefore gets the conflict of a reused key. It also records the runs of calls with a key. This class is thread-safe.
 /// </summary>
 sealed class StartService(KeyspaceState state, KeyspaceOptions options, DeadlineTokens deadlines)
 {
@@ -23,21 +23,25 @@ sealed class StartService(KeyspaceState state, KeyspaceOptions options, Deadline
         failure => new LinkMessage { KvReply = new KvReply { Failure = failure } },
         failure => failure);
 
+    /// <summary>Returns the idempotency key of a start. No caller's key contains a tab.</summary>
+    public static SessionRef SessionOf(RecordStart start) =>
+        PartitionRequest.SessionOf($"start\t{start.CallHigh:x16}{start.CallLow:x16}", start.Kind, start.Identity);
+
     async ValueTask<Failure?> RecordAsync(RecordStart start, TimeSpan timeLeft)
     {
         if ((CallLimits.CheckKey("kind", start.Kind) ?? CallLimits.CheckKey("identity", start.Identity)) is { } invalid) return invalid;
-        var admission = _dispatcher.Admit(RequestTarget.OfKey(start.Identity), level: Capabilities.ComparedCalls, needsMemory: true);
+        if (start.Keyed is { Run: null } or { Id: not ['\n', ..] }) return Failures.NotExecuted(ErrorCode.InvalidArgument, "the run is incomplete");
+
+        // The failure of a run replaces its record, so even a full node accepts it.
+        var level = start.Keyed is null ? Capabilities.ComparedCalls : Capabilities.ContinuedRuns;
+        var admission = _dispatcher.Admit(RequestTarget.OfKey(start.Identity), level: level, needsMemory: start.Keyed?.HasFailed != true);
         if (admission.IsRejected) return admission.Failure;
 
-        // No caller's idempotency key contains a tab.
-        var command = new PartitionCommand
-        {
-            Session = PartitionRequest.SessionOf($"start\t{start.CallHigh:x16}{start.CallLow:x16}", start.Kind, start.Identity),
-            RequestHash = start.Run,
-            Place = StableHash.Of(start.Identity),
-            TimeMs = admission.Replica.NowMs,
-            PassTime = new PassTime(),
-        };
+        var command = start.Keyed is { } keyed
+            ? new PartitionCommand { RecordRun = keyed }
+            : new PartitionCommand { Session = SessionOf(start), RequestHash = start.Run, PassTime = new PassTime() };
+        command.Place = StableHash.Of(start.Identity);
+        command.TimeMs = admission.Replica.NowMs;
         var deadline = _dispatcher.Deadline(options.RequestTimeout, timeLeft);
         var (reply, failure, _) = await admission.Replica.ProposeSharedAsync(command.Serialize(), deadline);
         return reply?.Failure ?? failure;

@@ -21,7 +21,7 @@ sealed class DeliveryOracle(Coverage coverage)
 
     /// <summary>The message that each number carried over the network.</summary>
     readonly Dictionary<(ulong Receiver, ulong Session, ulong Sequence), Content> _numbered = [];
-    readonly Dictionary<(string Kind, string Identity), SortedDictionary<string, (ulong DueMs, bool MaySkip)>> _reminders = [];
+    readonly Dictionary<(string Kind, string Identity), SortedDictionary<string, Reminder>> _reminders = [];
     readonly Dictionary<string, Content> _letters = new(StringComparer.Ordinal);
 
     /// <summary>The messages that were sent with an idempotency key. The partition acknowledges their duplicates without a log entry.</summary>
@@ -108,8 +108,10 @@ sealed class DeliveryOracle(Coverage coverage)
         if (effects.Tick is { } tick) Pass(turn.Kind, turn.Identity, tick);
         foreach (var change in effects.Reminders)
         {
-            if (change.Cancel) RemindersOf(turn.Kind, turn.Identity).Remove(change.Name);
-            else RemindersOf(turn.Kind, turn.Identity)[change.Name] = (change.DueMs, change.Schedule?.Missed == MissedTicks.Skip);
+            var reminders = RemindersOf(turn.Kind, turn.Identity);
+            var next = new Reminder(change.DueMs, MaySkip: change.Schedule?.Missed == MissedTicks.Skip);
+            if (change.Cancel) reminders.Remove(change.Name);
+            else reminders[change.Name] = change.AfterTick ? reminders[change.Name] with { Successor = next } : next;
         }
 
         if (effects.DeleteState) _reminders.Remove((turn.Kind, turn.Identity));
@@ -156,11 +158,12 @@ sealed class DeliveryOracle(Coverage coverage)
     void Pass(string kind, string identity, ReminderTick tick)
     {
         var reminders = RemindersOf(kind, identity);
-        if (tick.NextDueMs == 0) reminders.Remove(tick.Name);
+        if (reminders[tick.Name].Successor is { } successor) reminders[tick.Name] = successor;
+        else if (tick.NextDueMs == 0) reminders.Remove(tick.Name);
         else reminders[tick.Name] = reminders[tick.Name] with { DueMs = tick.NextDueMs };
     }
 
-    SortedDictionary<string, (ulong DueMs, bool MaySkip)> RemindersOf(string kind, string identity)
+    SortedDictionary<string, Reminder> RemindersOf(string kind, string identity)
     {
         if (!_reminders.TryGetValue((kind, identity), out var reminders)) _reminders.Add((kind, identity), reminders = new(StringComparer.Ordinal));
         return reminders;
@@ -191,4 +194,6 @@ sealed class DeliveryOracle(Coverage coverage)
 
         public override string ToString() => $"{MessageType} from {FromKind}/{FromIdentity} to {Kind}/{Identity}";
     }
+
+    sealed record Reminder(ulong DueMs, bool MaySkip, Reminder? Successor = null);
 }

@@ -20,6 +20,7 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
     readonly Dictionary<GroupId, ulong> _seen = [];
     readonly Dictionary<(string Kind, string Identity), Epoch> _writers = [];
     readonly Dictionary<(uint Root, ulong Session, ulong Sequence), ulong> _effects = [];
+    readonly Dictionary<(uint Root, ulong Session, ulong Sequence), ulong> _keysUsedMs = [];
     readonly Dictionary<(string Kind, string Identity, string Name, ulong DueMs), ulong> _ticks = [];
 
     public DeliveryOracle Deliveries { get; } = new(coverage);
@@ -77,12 +78,18 @@ sealed class GrainOracle(Coverage coverage, Func<GroupId, uint> rootOf, Action<G
         if (command.Calls.Count > 1) coverage.Count("batch committed");
         if (command.Calls.Any(call => !call.HasPartReply)) coverage.Count("batch with a failed or unchanged turn committed");
         foreach (var session in sessions)
-            Once(
-                group,
-                _effects,
-                (rootOf(group), session.SessionId, session.Sequence),
-                entry.Index,
-                $"{turn.Kind}/{turn.Identity}: call {session.SessionId}/{session.Sequence}");
+        {
+            var call = (rootOf(group), session.SessionId, session.Sequence);
+            if (session.IdempotencyKey.Length > 0)
+            {
+                // A key that has expired names a new call.
+                if (_keysUsedMs.TryGetValue(call, out var usedMs) && state.TimeMs >= usedMs + IdempotencyTable.KeptMs) _effects.Remove(call);
+                _keysUsedMs[call] = state.TimeMs;
+            }
+
+            Once(group, _effects, call, entry.Index, $"{turn.Kind}/{turn.Identity}: call {session.SessionId}/{session.Sequence}");
+        }
+
         if (turn.Effects is not { } effects) return true;
         coverage.Count("message sent", effects.Messages.Count);
         if (effects.Tick is { } tick)

@@ -325,7 +325,6 @@ public sealed class TableCaller(PartitionCaller caller) : IRangeSource
         {
             Partition = place.Partition,
             Batch = place.Batch,
-            IsRepeatable = request.ChangeCatalog is not null,
             OnlyReads = request.Prepare?.Transaction is not null,
             Remedy = refusal => refusal.Code == ErrorCode.TableUnknown && tables.Count > 0
                 ? tables.Select(table => RequestOf(place, Effect.Harmless, new TableRequest { Define = table }, []))

@@ -74,6 +74,44 @@ public sealed class AtMostOnceTests : FailoverTest
         Assert.Contains("[AtMostOnce]", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lost_message_does_not_run_again_after_its_kind_was_missing_for_15_minutes(bool hasWaitedBefore)
+    {
+        Options = Options with { Nodes = 1, Partitions = 1, Limit = TimeSpan.FromHours(1) };
+        Run(kinds => hasWaitedBefore ? kinds : AddGateways(kinds), async () =>
+        {
+            _afterPayment = () => _payments == 1 ? Delay(60_000) : Task.CompletedTask;
+            await Probe("b").Plain(Script(me => me.Send(to => Gateway(to).Pay())));
+            await Delay(2_000);
+            if (hasWaitedBefore) await Cluster.DeployAsync(0, AddGateways(Probes()));
+            while (_payments == 0) await Delay(100);
+            await Cluster.DeployAsync(0, Probes());
+            await KeepCommittingAsync(15);
+            await Cluster.DeployAsync(0, AddGateways(Probes()));
+            await SettledAsync("a");
+            Assert.Equal(1, _payments);
+            Assert.Contains("[AtMostOnce]", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void A_message_that_has_only_waited_for_its_kind_runs()
+    {
+        Options = Options with { Nodes = 1, Partitions = 1, Limit = TimeSpan.FromHours(1) };
+        Run(async () =>
+        {
+            await Probe("b").Plain(Script(me => me.Send(to => Gateway(to).Pay())));
+            await Delay(2_000);
+            await Cluster.DeployAsync(0, Probes());
+            await KeepCommittingAsync(15);
+            await Cluster.DeployAsync(0, AddGateways(Probes()));
+            await SettledAsync("a");
+            Assert.Equal((1, 0), (_payments, Cluster.DeadLetters.Count));
+        });
+    }
+
     [Fact]
     public void A_caller_that_runs_again_gets_the_first_reply() => Run(AddGateways, async () =>
     {

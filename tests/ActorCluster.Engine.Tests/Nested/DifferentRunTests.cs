@@ -7,12 +7,12 @@ using Google.Protobuf;
 
 namespace ActorCluster.Engine.Tests.Nested;
 
-/// <summary>The limits of guarantee G12: what runs twice is logged, and a first reply that may no longer be true causes no success.</summary>
+/// <summary>The limits of guarantee G12: a run that differs from an earlier one, or whose first replies are gone, causes no success.</summary>
 [Trait(Suite.Name, Suite.Full)]
 public sealed class DifferentRunTests : FailoverTest
 {
     [Fact]
-    public void Until_all_members_are_upgraded_a_call_with_other_arguments_is_a_new_call_and_is_logged()
+    public void Until_all_members_are_upgraded_a_call_with_other_arguments_is_a_new_call()
     {
         Options = Options with { Capability = Capabilities.ComparedCalls - 1 };
         Run(async () =>
@@ -24,7 +24,6 @@ public sealed class DifferentRunTests : FailoverTest
                 await CrashOnce();
             }));
             Assert.Equal((3, 1), (await SettledAsync("b"), await Probe("c").Balance()));
-            Assert.Contains("had other arguments", Faults, StringComparison.Ordinal);
         });
     }
 
@@ -138,14 +137,14 @@ public sealed class DifferentRunTests : FailoverTest
     });
 
     [Fact]
-    public void A_run_that_omits_a_call_is_logged() => Run(async () =>
+    public void A_run_that_omits_a_call_fails() => Run(async () =>
     {
-        await Probe("a").Plain(Script(async me =>
+        await AssertUnknownAsync("omitted an earlier grain call", Probe("a").Plain(Script(async me =>
         {
             if (Runs == 0) await me.Probe("b").Add(1);
             await CrashOnce();
             await me.Probe("b").Balance();
-        }));
+        })));
         Assert.Equal((2, 1), (Runs, await SettledAsync("b")));
         Assert.Contains("omitted an earlier grain call", Faults, StringComparison.Ordinal);
     });
@@ -183,14 +182,14 @@ public sealed class DifferentRunTests : FailoverTest
     });
 
     [Fact]
-    public void A_read_that_is_too_old_to_be_replayed_is_logged() => Run(async () =>
+    public void A_read_that_is_too_old_to_be_replayed_fails_its_run() => Run(async () =>
     {
-        await Probe("a").Plain(Script(async me =>
+        await AssertUnknownAsync("read other values", Probe("a").Plain(Script(async me =>
         {
             for (var i = 0; i < 9; i++) await me.Probe("b").Balance();
             await me.Probe("b").Add(1);
             await CrashOnce();
-        }));
+        })));
         Assert.Contains("read other values", Faults, StringComparison.Ordinal);
     });
 
@@ -198,21 +197,22 @@ public sealed class DifferentRunTests : FailoverTest
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void A_read_of_another_grain_is_logged_only_if_it_has_changed(bool isChanged, bool addsIndirectly) => Run(async () =>
+    public void A_read_of_another_grain_fails_its_run_only_if_it_has_changed(bool isChanged, bool addsIndirectly) => Run(async () =>
     {
         var add = Script(async me =>
         {
             await me.Probe("b").Add(1);
             if (isChanged) await me.Probe("mirror").Add(1);
         });
-        await Probe("a").Plain(Script(async me =>
+        var failure = await Record.ExceptionAsync(() => Probe("a").Plain(Script(async me =>
         {
             await me.Probe(addsIndirectly ? "b" : "mirror").Balance();
             await me.Probe("c").Plain(add);
             await CrashOnce();
-        }));
+        })));
         Assert.Equal(1, await SettledAsync("b"));
-        Assert.Equal(isChanged || addsIndirectly, Faults.Contains("read other values", StringComparison.Ordinal));
+        Assert.Equal(isChanged || addsIndirectly, failure is not null);
+        if (failure is not null) Assert.Contains("read other values", failure.Message, StringComparison.Ordinal);
     });
 
     /// <summary>This is the row <c>checkout</c> of the benchmarks, which counts every purchase.</summary>
@@ -256,44 +256,66 @@ public sealed class DifferentRunTests : FailoverTest
         Assert.Equal(["t0"], paid);
     });
 
-    [Fact]
-    public void A_stream_that_writes_runs_again_and_is_logged() => Run(async () =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_stream_that_writes_is_not_read_again(bool writesFurther) => Run(async () =>
     {
-        var add = Script(me => me.State.Cents++);
+        var add = writesFurther ? Script(me => me.Probe("b").Add(1)) : Script(me => me.State.Cents++);
+        await AssertUnknownAsync("belongs to a stream", Probe("a").Plain(Script(async me =>
+        {
+            await me.Probe(writesFurther ? "middle" : "b").Streaming(add).ToListAsync();
+            await CrashOnce();
+        })));
+        Assert.Equal(1, await SettledAsync("b"));
+    });
+
+    [Fact]
+    public void A_stream_that_only_reads_is() => Run(async () =>
+    {
+        var nothing = Script(_ => { });
         await Probe("a").Plain(Script(async me =>
         {
-            await me.Probe("b").Streaming(add).ToListAsync();
+            me.State.Cents = (await me.Probe("b").Streaming(nothing).ToListAsync()).Count;
             await CrashOnce();
         }));
-        Assert.Contains("a stream, may have taken effect twice", Faults, StringComparison.Ordinal);
+        Assert.Equal((2, 1), (Runs, await SettledAsync("a")));
     });
 
     [Theory]
     [InlineData(Trigger.Send)]
     [InlineData(Trigger.Reminder)]
-    public void The_retry_of_a_handler_that_threw_makes_new_calls_also_under_another_leader(Trigger trigger) => Run(async () =>
+    public void The_retry_of_a_repeatable_handler_that_threw_makes_new_calls_also_under_another_leader(Trigger trigger)
     {
-        List<long> replies = [];
-        var poll = Script(async me =>
+        ProbeOptions = new GrainKindOptions { AllowRepeatedCalls = true };
+        Run(async () =>
         {
-            replies.Add(await Count(me));
-            if (replies.Count == 3) await CrashOnce();
-            if (replies[^1] < 5) throw new TimeoutException();
+            List<long> replies = [];
+            var poll = Script(async me =>
+            {
+                replies.Add(await Count(me));
+                if (replies.Count == 3) await CrashOnce();
+                if (replies[^1] < 5) throw new TimeoutException();
+            });
+            var send = Script(me => me.Send(to => to.Probe("a").Plain(poll)));
+            await (trigger == Trigger.Send ? Probe("a").Plain(send) : Schedule(trigger, a => a.Plain(poll)));
+            await SettledAsync("a");
+            Assert.Equal([1, 2, 3, 3, 4, 5], replies);
         });
-        var send = Script(me => me.Send(to => to.Probe("a").Plain(poll)));
-        await (trigger == Trigger.Send ? Probe("a").Plain(send) : Schedule(trigger, a => a.Plain(poll)));
-        await SettledAsync("a");
-        Assert.Equal([1, 2, 3, 3, 4, 5], replies);
-    });
+    }
 
     [Fact]
-    public void A_new_call_with_the_same_idempotency_key_makes_new_calls() => Run(async () =>
+    public void So_does_its_retry_with_the_same_idempotency_key()
     {
-        var poll = Script(async me => me.State.Cents = await Count(me) == 2 ? 1 : throw new TimeoutException());
-        await Assert.ThrowsAnyAsync<RequestFailedException>(() => Client.Once("key").Probe("a").Plain(poll));
-        await Client.Once("key").Probe("a").Plain(poll);
-        Assert.Equal(1, await Probe("a").Balance());
-    });
+        ProbeOptions = new GrainKindOptions { AllowRepeatedCalls = true };
+        Run(async () =>
+        {
+            var poll = Script(async me => me.State.Cents = await Count(me) == 2 ? 1 : throw new TimeoutException());
+            await Assert.ThrowsAnyAsync<RequestFailedException>(() => Client.Once("key").Probe("a").Plain(poll));
+            await Client.Once("key").Probe("a").Plain(poll);
+            Assert.Equal(1, await Probe("a").Balance());
+        });
+    }
 
     [Fact]
     public void A_reminder_that_is_set_again_for_the_same_time_makes_new_calls() => Run(async () =>
@@ -323,18 +345,17 @@ public sealed class DifferentRunTests : FailoverTest
     }
 
     [Fact]
-    public void A_call_that_its_partition_has_forgotten_altogether_is_logged()
+    public void G12_Nor_is_a_call_that_its_partition_has_forgotten_altogether()
     {
         Options = Options with { TamperCommand = command => WithCapacity(command, kib: 0) };
         Run(async () =>
         {
-            await Probe("a").Plain(Script(async me =>
+            await AssertUnknownAsync("was evicted", Probe("a").Plain(Script(async me =>
             {
                 await me.Probe("b").Add(1);
                 await CrashOnce();
-            }));
-            Assert.Equal(2, await SettledAsync("b"));
-            Assert.Contains("lacked the memory", Faults, StringComparison.Ordinal);
+            })));
+            Assert.Equal(1, await SettledAsync("b"));
         });
     }
 

@@ -38,6 +38,12 @@ public abstract class FailoverTest : RuleTest
         return await Probe(identity).Balance();
     }
 
+    /// <summary>Lets time pass for the stored replies of a cluster with one partition, which only its entries do.</summary>
+    protected async Task KeepCommittingAsync(int minutes)
+    {
+        for (var i = 0; i < 4 * minutes; i++) await Task.WhenAll(Probe("clock").Add(1), Delay(15_000));
+    }
+
     /// <summary>Returns an identity that the leader of "a" does not host.</summary>
     protected async Task<string> ElsewhereAsync()
     {

@@ -22,7 +22,7 @@ static class PlantedFaults
     /// <summary>Returns the function that plants a fault in a response, given its request.</summary>
     public static Action<LinkMessage, LinkMessage> TamperResponse(this PlantedFault fault) => (_, response) =>
     {
-        if (fault == PlantedFault.RetryIsNewRun) response.GrainReply?.Failure?.ContinuesRun = false;
+        if (fault == PlantedFault.RetryIsNewRun) response.GrainReply?.Failure?.StartsOver = true;
     };
 
     static ByteString Plant(PlantedFault fault, ByteString bytes)
@@ -35,7 +35,7 @@ static class PlantedFaults
             if (fault == PlantedFault.NoRecord) session.Nested = null;
             else if (fault == PlantedFault.IdDependsOnRun) (nested.ParentLow, nested.Slot) = (nested.ParentLow ^ nested.Run, 0);
             else if (fault == PlantedFault.NoSlot) nested.Slot = 0;
-            else if (fault == PlantedFault.RecordExpiresImmediately) session.NestedCapacityKib = 0;
+            else if (fault == PlantedFault.RecordExpiresImmediately) (session.NestedCapacityKib, nested.MayBeForgotten) = (0, false);
         }
 
         return command.ToByteString();

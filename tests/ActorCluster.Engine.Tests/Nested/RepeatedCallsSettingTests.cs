@@ -12,7 +12,7 @@ public interface IScorer : IGrain
     Task Refresh();
 }
 
-/// <summary>With <c>AllowRepeatedCalls</c>, a handler that runs differently repeats its calls with a warning, as in release 0.5.0.</summary>
+/// <summary>With <c>AllowRepeatedCalls</c>, all calls of a kind count as <c>[Repeatable]</c>.</summary>
 public sealed class RepeatedCallsSettingTests : FailoverTest
 {
     [Theory]
@@ -28,7 +28,7 @@ public sealed class RepeatedCallsSettingTests : FailoverTest
             var publish = Script(PublishAsync);
             await Schedule(Trigger.Send, a => a.Plain(publish));
             Assert.Equal(repeats ? (3, 1, 0) : (1, 1, 1), (await SettledAsync("b"), await Probe("card").Balance(), Cluster.DeadLetters.Count));
-            Assert.Contains(repeats ? "so it took effect twice" : "was not repeated", Faults, StringComparison.Ordinal);
+            Assert.Equal(!repeats, Faults.Contains("was not repeated", StringComparison.Ordinal));
         });
     }
 
@@ -82,7 +82,7 @@ public sealed class RepeatedCallsSettingTests : FailoverTest
             var buy = Script(me => BuyAsync(me.Grains));
             await Probe("sender").Plain(Script(me => me.Send(to => _ = isRepeatable ? to.Scorer("a").Refresh() : to.Probe("a").Plain(buy))));
             Assert.Equal((3, 2, 1), (await SettledAsync("card"), await Probe("refunds").Balance(), await Probe("stock").Balance()));
-            Assert.Equal((0, !isRepeatable), (Cluster.DeadLetters.Count, Faults.Contains("makes all of them again", StringComparison.Ordinal)));
+            Assert.Empty(Cluster.DeadLetters);
         });
 
         async Task BuyAsync(IGrainCaller grains)

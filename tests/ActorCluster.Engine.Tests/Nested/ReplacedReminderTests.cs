@@ -1,46 +1,52 @@
 using ActorCluster.Engine.Tests.Rules;
-using ActorCluster.Membership;
 
 namespace ActorCluster.Engine.Tests.Nested;
 
-/// <summary>Each call adds to a sum and postpones the reminder that passes it on. The runtime cannot know whether the new tick repeats one.</summary>
+/// <summary>Each call adds to a sum and postpones the reminder that passes it on. The new tick is the same call as an interrupted one.</summary>
 public sealed class ReplacedReminderTests : FailoverTest
 {
-    const string Warning = "its reminder has replaced one whose tick may have been interrupted";
-
     int _records;
 
-    [Theory]
-    [InlineData(Capabilities.Current, true)]
-    [InlineData(Capabilities.ComparedCalls, false)]
-    public void The_tick_after_a_lost_leader_warns(uint level, bool warns)
-    {
-        Options = Options with { Capability = level };
-        Run(async () =>
-        {
-            await RecordThriceAsync(Script(async me =>
-            {
-                // The new leader's attempts make no call, so only its activation can suspect the first one.
-                if (Runs > 0 && _records == 1) throw new TimeoutException();
-                await me.Probe("ledger").Add(me.State.Cents);
-                await CrashOnce();
-                me.State.Cents = 0;
-            }));
-            Assert.Equal((1 + 3, warns), (await Probe("ledger").Balance(), Faults.Contains(Warning, StringComparison.Ordinal)));
-        });
-    }
-
     [Fact]
-    public void The_tick_after_a_failure_of_the_cluster_warns() => Run(async () =>
+    public void The_tick_after_a_lost_leader_does_not_book_the_sum_again() => Run(async () =>
+    {
+        await RecordThriceAsync(Script(async me =>
+        {
+            // The new leader's attempts make no call, so only its activation can suspect the first one.
+            if (Runs > 0 && _records == 1) throw new TimeoutException();
+            await me.Probe("ledger").Add(me.State.Cents);
+            await CrashOnce();
+            me.State.Cents = 0;
+        }));
+        await AssertNotBookedAgainAsync();
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Nor_does_the_tick_after_a_failure(bool isOfHandler) => Run(async () =>
     {
         await RecordThriceAsync(Script(async me =>
         {
             await me.Probe("ledger").Add(me.State.Cents);
-            await me.Grains.Probe("audit", _records == 1 ? "next-release" : ProbeGrain.KindName).Add(1);
+            if (_records == 1) await (isOfHandler ? throw new TimeoutException() : me.Grains.Probe("audit", "next-release").Add(1));
             me.State.Cents = 0;
         }));
-        Assert.Equal(1 + 3, await Probe("ledger").Balance());
-        Assert.Contains(Warning, Faults, StringComparison.Ordinal);
+        await AssertNotBookedAgainAsync();
+    });
+
+    [Fact]
+    public void A_tick_with_the_same_values_completes_on_the_first_reply_and_the_next_one_is_a_new_call() => Run(async () =>
+    {
+        var flush = Script(async me =>
+        {
+            await me.Probe("ledger").Add(100);
+            if (_records == 1) throw new TimeoutException();
+        });
+        await RecordThriceAsync(flush);
+        Assert.Equal(100, await Probe("ledger").Balance());
+        await RecordAsync(flush);
+        Assert.Equal((200, 0), (await SettledAsync("ledger"), Cluster.DeadLetters.Count));
     });
 
     [Fact]
@@ -55,7 +61,7 @@ public sealed class ReplacedReminderTests : FailoverTest
             me.State.Cents = 0;
         }));
         Assert.Equal(3, await Probe("ledger").Balance());
-        Assert.DoesNotContain(Warning, Faults, StringComparison.Ordinal);
+        Assert.Empty(Cluster.DeadLetters);
     });
 
     [Fact]
@@ -75,6 +81,12 @@ public sealed class ReplacedReminderTests : FailoverTest
         }));
         Assert.Equal((2, ""), (await SettledAsync("ledger"), Faults));
     });
+
+    async Task AssertNotBookedAgainAsync()
+    {
+        Assert.Equal(1, await Probe("ledger").Balance());
+        Assert.Contains("with other values", Assert.Single(Cluster.DeadLetters).Failure.Message, StringComparison.Ordinal);
+    }
 
     async Task RecordThriceAsync(int flush)
     {

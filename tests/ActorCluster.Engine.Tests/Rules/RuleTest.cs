@@ -60,13 +60,15 @@ public abstract class RuleTest
         _ => Probe("sender").Plain(Script(me => me.Send(to => call(to.Probe("a"))))),
     };
 
+    /// <summary>Returns a build that has only <see cref="ProbeGrain"/>.</summary>
+    protected GrainKinds Probes(TimeProvider? time = null) =>
+        new GrainKinds().Add(ProbeGrain.KindName, () => new ProbeGrain(_scripts, time ?? Cluster.Time), ProbeOptions);
+
     protected void Run(Func<Task> scenario) => Run(kinds => kinds, scenario);
 
     protected void Run(Func<GrainKinds, GrainKinds> register, Func<Task> scenario)
     {
         GrainSimulation.Run(Seed, time => register(Probes(time)), Start, Options);
-
-        GrainKinds Probes(TimeProvider time) => new GrainKinds().Add(ProbeGrain.KindName, () => new ProbeGrain(_scripts, time), ProbeOptions);
 
         Task Start(GrainCluster cluster)
         {

@@ -4,8 +4,8 @@ using Google.Protobuf;
 namespace ActorCluster.Calls;
 
 /// <summary>
-/// Decides whether the retry of a failed handler continues its run. It does after a <i>setback</i>, which is a failure that the cluster has caused,
-/// and must then repeat the <i>late calls</i>, which the run has made since.
+/// Decides what the retry of a failed handler must do. It continues the run, and must make its <i>late calls</i> again, any of which may have undone
+/// an earlier one. A <i>setback</i> is a failure that the cluster has caused.
 /// </summary>
 static class HandlerRetries
 {
@@ -36,10 +36,11 @@ static class HandlerRetries
     }
 
     /// <summary>
-    /// Returns the position of the first late call of a failed handler, or null if no retry is compared with it. Even without a setback, a caller may
-    /// catch the failure and have its own run continued. The handler then runs again, and must not omit a compensation.
+    /// Returns the position of the first late call of a failed handler. Its first effect cannot have undone another one, unless its caller has made
+    /// that one, or a setback has hidden it.
     /// </summary>
-    public static int? FirstLateCall(int? firstSetback, bool hasCaller) => firstSetback ?? (hasCaller ? 0 : null);
+    public static int FirstLateCall(List<NestedCall> calls, int? firstSetback, bool hasCaller) =>
+        hasCaller ? 0 : Math.Min(calls.FindIndex(MayHaveEffect) + 1, firstSetback ?? int.MaxValue);
 
     /// <summary>Returns the late calls that a retry must repeat: those of earlier runs, of callees, and of this run from a position on.</summary>
     public static IEnumerable<LateCall> LateCallsOf(List<NestedCall> calls, int firstLateCall, ulong parent, ByteString ofEarlierRuns)
@@ -50,21 +51,17 @@ static class HandlerRetries
     }
 
     /// <summary>Returns whether a call has or may have had an effect that is not declared to be repeatable.</summary>
-    public static bool HasUnrepeatableEffect(List<NestedCall> calls) => calls.Exists(call => !call.IsRepeatable && MayHaveEffect(call));
+    public static bool HasUnrepeatableEffect(IEnumerable<NestedCall> calls) => calls.Any(call => !call.IsRepeatable && MayHaveEffect(call));
 
-    /// <summary>Returns whether a delivery's retry makes new calls although the cluster has caused its failure, and so may repeat effects.</summary>
-    public static bool RepeatsEffects(Failure ofHandler, List<NestedCall> calls, bool hadSetback)
+    public static bool MayHaveEffect(NestedCall call)
     {
-        if (ofHandler.ContinuesRun || ofHandler.WouldRepeat || Failures.IsTransient(ofHandler.Code)) return false;
-        return (IsOfCluster(ofHandler.Cause) || hadSetback) && HasUnrepeatableEffect(calls);
+        if (call.Report is not { } report) return true;
+
+        // A callee that only forwards a call has no record of its own.
+        var hasReplayedEffect = report.WasReplayed && !call.WroteNothing;
+        return report.Wrote || report.IsRecorded || hasReplayedEffect || call.Failure?.Outcome == OutcomeKind.Unknown;
     }
 
     static bool IsOfCluster(ErrorCode code) =>
         Failures.IsTransient(code) || code is ErrorCode.Interrupted or ErrorCode.Deadlock or ErrorCode.UnknownKind;
-
-    static bool MayHaveEffect(NestedCall call)
-    {
-        if (call.Report is not { } report) return true;
-        return report.Wrote || report.IsRecorded || call.Failure?.Outcome == OutcomeKind.Unknown;
-    }
 }

@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Calls;
 
-/// <summary>A call that a handler has made after a setback, and that may therefore be a compensation.</summary>
+/// <summary>A call that a failed handler has made after another effect or a setback, and that may therefore be a compensation.</summary>
 /// <param name="Parent">The call that the handler serves.</param>
 /// <param name="Request">Its ID.</param>
 readonly record struct LateCall(ulong Parent, ulong Request)

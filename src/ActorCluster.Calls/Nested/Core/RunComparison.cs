@@ -4,7 +4,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Calls;
 
-/// <summary>Why an effect of a handler that runs again happens a second time, or may.</summary>
+/// <summary>How a handler that runs again differs from an earlier run, in a way that shows only after its calls have been made.</summary>
 enum Repetition
 {
     /// <summary>An earlier run has called the same method of the same grain with other arguments.</summary>
@@ -18,33 +18,18 @@ enum Repetition
 
     /// <summary>The callee had changed the lost turn through a callback.</summary>
     Callback,
-
-    /// <summary>The callee lacked the memory for the record.</summary>
-    Evicted,
-
-    /// <summary>The request is of a kind that has no record.</summary>
-    Unprotected,
-
-    /// <summary>A batch of events has made the call, and is delivered again as single events.</summary>
-    DividedBatch,
-
-    /// <summary>The cluster has made a delivery fail, and its retry makes new calls, because the handler may have undone the first ones.</summary>
-    NewRun,
-
-    /// <summary>Another turn has set a reminder again while its tick was interrupted, so the new tick makes new calls.</summary>
-    ReplacedTick,
 }
 
 /// <summary>How a run of a handler differs from its earlier runs.</summary>
 /// <param name="Replays">The number of its calls that got the reply of an earlier run.</param>
-/// <param name="Repetition">Why an effect has happened twice, or null.</param>
+/// <param name="Repetition">A difference that was recognized only afterward, or null.</param>
 /// <param name="Conflict">Why the replies of the earlier run may no longer be true, so that this one must not succeed, or null.</param>
 sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflict)
 {
     /// <summary>The longest list of requests that a request follows. A longer one stands for all earlier requests.</summary>
     public const int MaxFollows = 16;
 
-    public static RunComparison Of(IReadOnlyList<NestedCall> calls, bool hasUnprotectedWrite)
+    public static RunComparison Of(IReadOnlyList<NestedCall> calls, bool mayRepeat)
     {
         var replays = calls.Where(call => call.Report is { WasReplayed: true }).ToList();
         var isOvertaken = replays.Exists(replay => IsOvertaken(replay, calls)) || WasOvertaken(replays);
@@ -52,7 +37,8 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
             : isOvertaken ? "a call has changed something before a call that an earlier run had completed"
             : calls.GroupBy(call => call.Request.Target).Any(OmitsCall) ? "it omits a call of an earlier run, which may have undone another one"
             : null;
-        return new RunComparison(replays.Count, RepetitionOf(calls) ?? (hasUnprotectedWrite ? Calls.Repetition.Unprotected : null), conflict);
+        var repetition = mayRepeat ? null : RepetitionOf(calls);
+        return new RunComparison(replays.Count, repetition, conflict ?? TextOf(repetition));
     }
 
     /// <summary>
@@ -72,8 +58,10 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
     public static string? CheckLateCalls(IReadOnlyList<NestedCall> calls, ulong parent, ByteString ofEarlierRuns)
     {
         var own = LateCall.Unpack(ofEarlierRuns).Where(late => late.Parent == parent).Select(late => late.Request);
-        var omitsOne = own.Except(calls.Select(call => call.Request.Request)).Any();
-        return omitsOne ? "it omits a call that an earlier run made after a failure, which may have undone another one" : null;
+        return own.Except(calls.Select(call => call.Request.Request)).Any()
+            ? "it omits a call that an earlier run made after a failure or another effect, which it may have undone. Compensate without throwing, "
+                + "or use Send or a transaction"
+            : null;
     }
 
     /// <summary>Adds to the report for a handler's caller whether calls were replayed, and which requests they have followed.</summary>
@@ -105,15 +93,26 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
     static bool OmitsCall(IEnumerable<NestedCall> toOneGrain) =>
         EarlierCounts(toOneGrain).Any(earlier => earlier.Value > toOneGrain.Count(call => call.Request.Method == earlier.Key));
 
-    /// <summary>Returns whether a replayed call has depended on a reply that this run has not got, or may have.</summary>
+    /// <summary>Returns whether a read before a replayed call has got another reply, which may show that call's own effect.</summary>
     static bool HasOtherReads(IReadOnlyList<NestedCall> calls)
     {
-        var follows = calls.Where(call => call.Report is { WasReplayed: true }).Select(replay => replay.Report!.Follows).ToList();
-        var repeated = calls.Where(call => call is { Listing: not null, Failure: null, Report.WasReplayed: false }).ToList();
-        if (follows.Exists(listings => listings.Count > MaxFollows)) return repeated.Count > 0;
-        var first = follows.SelectMany(listings => listings).ToHashSet();
-        return repeated.Exists(call => !first.Contains(call.Listing!.Value) && first.Any(call.IsListedAs));
+        var reads = calls.Where(call => call is { Listing: not null, Failure: null, Report.WasReplayed: false }).ToList();
+        return calls.Any(replay => replay is { WroteNothing: false, Report: { WasReplayed: true, Follows: var first } } && reads.Exists(
+            read => MayChange(replay, read) && !first.Contains(read.Listing!.Value) && first.Any(read.IsListedAs)));
+
+        static bool MayChange(NestedCall write, NestedCall read) =>
+            write.Request.Target == read.Request.Target
+            || write is { WritesFurther: true } or { Report: not { IsRecorded: true, WritesFurther: false } };
     }
+
+    static string? TextOf(Repetition? repetition) => repetition switch
+    {
+        Calls.Repetition.OtherArguments => "a grain call had other arguments, so it took effect twice. Use Send, Turn.NewGuid and Turn.RequestedAt",
+        Calls.Repetition.OtherBranch => "it omitted an earlier grain call, whose effect stays. Check and change in one call, or in a transaction",
+        Calls.Repetition.OtherReads => "it read other values before a call that had taken effect. Check and change in one call, or in a transaction",
+        Calls.Repetition.Callback => "a grain that had called back into the lost turn was called twice. Return the result instead of calling back",
+        _ => null,
+    };
 
     static Repetition? RepetitionOf(IReadOnlyList<NestedCall> calls)
     {
@@ -129,8 +128,7 @@ sealed record RunComparison(int Replays, Repetition? Repetition, string? Conflic
         }
 
         if (calls.GroupBy(call => call.Request.Target).Any(OmitsCall)) return Calls.Repetition.OtherBranch;
-        if (HasOtherReads(calls)) return Calls.Repetition.OtherReads;
-        return calls.Any(call => call.Report is { MayBeEvicted: true }) ? Calls.Repetition.Evicted : null;
+        return HasOtherReads(calls) ? Calls.Repetition.OtherReads : null;
     }
 
     static IEnumerable<KeyValuePair<uint, int>> EarlierCounts(IEnumerable<NestedCall> toOneGrain) =>

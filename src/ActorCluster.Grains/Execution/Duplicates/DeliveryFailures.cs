@@ -5,8 +5,8 @@ using ActorCluster.Protocol;
 namespace ActorCluster.Grains.Execution;
 
 /// <summary>
-/// Handles a message, a reminder or a batch of events whose handler has failed. Its retry normally makes new calls, so this class marks the
-/// failure where that would duplicate an effect that the handler cannot know about.
+/// Handles a message, a reminder or a batch of events whose handler has failed. Its retry continues the same call, so this class marks the failures
+/// after which it must not be retried, may start over, or must not be divided.
 /// </summary>
 static class DeliveryFailures
 {
@@ -19,28 +19,23 @@ static class DeliveryFailures
         if (Failures.IsTransient(failure.Code) || failure.Code is ErrorCode.Conflict or ErrorCode.SessionExpired) return null;
 
         // A divergence comes from a callee that must not repeat its own calls.
-        if (nested is { MayRepeat: true, Divergence: null, HasAtMostOnceEffect: false }) return StartedOver(failure);
+        if (nested is { IsRepeatable: true, Divergence: null, HasAtMostOnceEffect: false }) return StartedOver(failure);
         if (failure.WouldRepeat) return null;
         if (nested.HasAtMostOnceEffect && (!failure.ContinuesRun || call.Handler.Traits.IsAtMostOnce))
             return Final(failure, "a retry would run an [AtMostOnce] handler again");
-        if (!IsDivided(call, failure) || !nested.HasUnrepeatableEffect()) return null;
+        if (!nested.HasUnrepeatableEffect()) return null;
 
         // The handler has returned, as after DeleteState, so the same batch would be rejected again.
-        if (call.Outcome is { Error: null })
+        var isDivided = BatchHandlers.IsDivisible(call.Request) && DeliveryLimits.IsRefusal(failure);
+        if (isDivided && call.Outcome is { Error: null })
             return Final(failure, "delivering its events one by one would repeat its grain calls, so use Send or [Repeatable], or retry the key");
-        var continued = new Failure(failure);
-        nested.MarkAsContinued(continued);
-        return continued;
+        return new Failure(failure) { ContinuesRun = true };
     }
 
-    /// <summary>Returns whether a failure makes a shard deliver the events of a batch one by one.</summary>
-    public static bool IsDivided(Invocation call, Failure failure) =>
-        BatchHandlers.IsDivisible(call.Request) && DeliveryLimits.IsRefusal(failure) && failure is { WouldRepeat: false, ContinuesRun: false };
-
-    /// <summary>Has the retry make new calls where the first replies may no longer be true, which would otherwise end in a dead letter.</summary>
-    static Failure? StartedOver(Failure failure) => failure is { WouldRepeat: true } or { ContinuesRun: true, LateCalls.IsEmpty: false }
-        ? new(failure) { WouldRepeat = false, ContinuesRun = false }
-        : null;
+    /// <summary>Has the retry make new calls, unless the cluster has caused the failure and the first replies are still true.</summary>
+    static Failure? StartedOver(Failure failure) => failure is { WouldRepeat: false, ContinuesRun: true, LateCalls.IsEmpty: true }
+        ? null
+        : new(failure) { WouldRepeat = false, ContinuesRun = false, StartsOver = true };
 
     static Failure Final(Failure failure, string why) => new(failure)
     {

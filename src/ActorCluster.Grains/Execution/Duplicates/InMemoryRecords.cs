@@ -26,7 +26,7 @@ sealed class InMemoryRecords(Func<long> nowMs)
         {
             _records.Renew(request);
             if (NestedReplies.Replay(_records, request) is { } first) return first;
-            return _records.CheckSlot(request) is { } repeat ? new GrainReply { Failure = repeat } : null;
+            return _records.CheckSlot(_records.MarkIfForgotten(request)) is { } repeat ? new GrainReply { Failure = repeat } : null;
         }
     }
 
@@ -34,8 +34,9 @@ sealed class InMemoryRecords(Func<long> nowMs)
     public GrainReply Add(Epoch activation, NestedRequest request, GrainReply reply)
     {
         request = Within(activation, request);
+        var below = reply.Nested;
         if (reply.Failure is null)
-            Store(NestedReplies.RecordOf(request, reply.Nested?.JoinedDepth ?? 0, reply.Nested?.IsAtMostOnce == true), reply);
+            Store(NestedReplies.RecordOf(request, below?.JoinedDepth ?? 0, below?.IsAtMostOnce == true, below?.Wrote == true), reply);
         return NestedReplies.Complete(_records, request, reply);
     }
 

@@ -67,6 +67,7 @@ sealed class DeliveryRequest(OutboxCommand.Deliver order, uint patienceMs)
             Round = delivery.Attempts?.FailedRuns ?? 0,
             FirstSession = delivery.Attempts?.FirstAttempt,
             LateCalls = delivery.Attempts?.LateCalls ?? ByteString.Empty,
+            EarlierRunMs = delivery.Attempts?.LastRunMs ?? 0,
             TraceParent = span?.Id ?? "",
             TraceState = span?.TraceStateString ?? "",
         };

@@ -144,6 +144,7 @@ sealed class EffectsActor(EffectsActor.Services services) : IActor
         {
             CountsRuns = services.State.Members.Capability >= Capabilities.NestedCalls,
             KeepsFirstAttempt = services.State.Members.Capability >= Capabilities.ComparedCalls,
+            ContinuesRuns = services.State.Members.Capability >= Capabilities.ContinuedRuns,
             KeepsContext = services.State.Members.Capability >= Capabilities.LetterContexts,
         };
         (led.Outbox.DeadLetters, led.Reminders.DeadLetters, led.Outbox.WallOffsetMs) = (capacity, capacity, (long)WallMs - NowMs);

@@ -56,7 +56,7 @@ sealed class EffectsCalls(EffectsActor.Services services)
         var call = new GrainCall { MessageType = reminder.MessageType, Message = reminder.Message, Tick = order.Tick, PatienceMs = HandlerMs };
         call.Round = order.Round;
         call.MayHaveRun = order.MayHaveRun;
-        if (order.Attempts is { } attempts) call.LateCalls = attempts.LateCalls;
+        if (order.Attempts is { } attempts) (call.LateCalls, call.EarlierRunMs) = (attempts.LateCalls, attempts.LastRunMs);
         if (activity is not null) GrainTracing.Inject(null)?.Invoke(call);
         var reply = await services.Grains.CallAsync(new LinkMessage
         {

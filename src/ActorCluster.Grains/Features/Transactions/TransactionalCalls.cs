@@ -4,9 +4,11 @@ using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Hosting;
 using ActorCluster.Grains.Model;
 using ActorCluster.Grains.Turns;
+using ActorCluster.Membership;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Deployments;
 using ActorCluster.Protocol.Grains;
+using ActorCluster.Protocol.Keyspace;
 
 namespace ActorCluster.Grains.Features.Transactions;
 
@@ -33,6 +35,8 @@ sealed class TransactionalCalls(NodeTransactions node, GrainKinds kinds, KindHos
     public async ValueTask<GrainReply> RunAsync(CallGrain request, bool isRemote = false)
     {
         var call = request.Call;
+        if (call.Session is { Nested: { } nested } session && node.Context.Capability >= Capabilities.ContinuedRuns)
+            session.Nested = new NestedRequest(nested) { WritesFurther = true };
         var hash = RequestReader.HashOf(request.Kind, request.Identity, call);
         var running = new Running(request, new CommitAnchor(request.Identity, call.Session, hash));
         if (CallKey.Of(call) is null) return await RetryAsync(running, isRemote).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Diagnostics;
 using ActorCluster.Grains.Execution;
 using ActorCluster.Grains.Model;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Keyspace;
 using ActorCluster.Keyspace.Actors;
 using ActorCluster.Membership;
@@ -75,8 +76,11 @@ sealed class CallRouter(
         var isReplicated = active is not null || finder.IsReplicated(request.Kind);
         attempt.Activation = active?.Pid;
         if (attempt.Activation is null && await ActivateAsync(attempt, isReplicated, admission.Term, admission.Partition) is { } rejection)
-            return rejection;
+            return await UnlessStartedAsync(attempt, rejection);
         if (Transactions.Methods.StartsOne(request)) return await RunTransactionAsync(attempt, isRemote);
+
+        // A new leader has applied its log by the time that it has an activation.
+        if (request.Call.Session is { IdempotencyKey.Length: > 0 } keyed) request.Call.KeyedRun = admission.Replica.FindRun(keyed);
 
         // The continuation of a caller in this process is application code, which must not run in a mailbox.
         attempt.ResumesElsewhere = !isRemote && request.Call.Transaction is null && node.Scheduler.HasThreads;
@@ -99,7 +103,7 @@ sealed class CallRouter(
             return needsLeader ? Fail(Failures.NotExecuted(ErrorCode.NotLeader, failure.Message)) : reply;
         }
 
-        if (!attempt.HasMoved && GrainMover.LacksCode(failure)) return await MoveAsync(attempt, reply);
+        if (!attempt.HasMoved && GrainMover.LacksCode(failure)) return await UnlessStartedAsync(attempt, await MoveAsync(attempt, reply));
 
         if (failure.Code is ErrorCode.NotLeader or ErrorCode.StaleEpoch or ErrorCode.NodeStopping)
             await ForgetAsync(attempt.Request, attempt.Activation!);
@@ -207,6 +211,19 @@ sealed class CallRouter(
         second.Start(calls: null);
         var reply = await second.ReplyAsync();
         return GrainMover.LacksCode(reply.Failure) ? Fail(GrainMover.StillMoving(request)) : reply;
+    }
+
+    /// <summary>Ends a delivery whose <c>[AtMostOnce]</c> handler has started, because that record may not outlast a deployment.</summary>
+    async ValueTask<GrainReply> UnlessStartedAsync(CallAttempt attempt, GrainReply rejection)
+    {
+        var (request, call) = (attempt.Request, attempt.Call);
+        var waits = rejection.Failure is { } failure && DeliveryLimits.AwaitsDeployment(failure);
+        if (!waits || !call.MayRunAgain || !CallOrigins.Of(call).IsDelivery()) return rejection;
+        if (TurnIds.StartOf(request.Kind, request.Identity, call) is not { } start) return rejection;
+        if (_dispatcher.ReplicaOf(RequestTarget.OfKey(request.Identity)) is not { } replica) return rejection;
+
+        var (record, _) = await replica.ReadAsync(request.Identity, machine => machine.Look(StartService.SessionOf(start), 0), attempt.Deadline);
+        return record is null ? rejection : Fail(new StartedBeforeException(call.MessageType, request.Kind, request.Identity).ToFailure());
     }
 
     Task ForgetAsync(CallGrain request, PID activation)

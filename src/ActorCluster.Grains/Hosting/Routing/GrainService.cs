@@ -116,6 +116,8 @@ sealed class GrainService(
     Failure? Check(CallGrain request, LinkPeer? from)
     {
         var call = request.Call;
+        call.KeyedRun = null;
+
         // Only the local reminder clock sends ticks.
         if (from is not null) call.Tick = null;
         if (from is { IsNode: false })

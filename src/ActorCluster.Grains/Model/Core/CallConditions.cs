@@ -23,7 +23,8 @@ static class CallConditions
         public bool HasUnloggedSession => call is { UsesNumber: false, Session: not null };
 
         /// <summary>Gets whether its handler may have run before. A message or a call with a key can be marked as a retry without that.</summary>
-        public bool MayRunAgain => call is { MayHaveRun: true } or { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true };
+        public bool MayRunAgain =>
+            call is { MayHaveRun: true } or { Repeated: true, UsesNumber: false } or { Nested.IsRetry: true } or { KeyedRun: not null };
 
         /// <summary>Gets whether its sender retries it after a transient failure. Nothing retries a plain actor message.</summary>
         public bool IsRetriedBySender => call is { Session: not null } or { Tick: not null };
@@ -39,6 +40,6 @@ static class CallConditions
 
         /// <summary>Gets whether it has a field that only a verified sender may set.</summary>
         public bool HasClaims =>
-            call.IsFromCluster || call is not { Chain.Count: 0, Session: null, Transaction: null, Nested: null, Restored: null };
+            call.IsFromCluster || call is not { Chain.Count: 0, Session: null, Transaction: null, Nested: null, Restored: null, KeyedRun: null };
     }
 }

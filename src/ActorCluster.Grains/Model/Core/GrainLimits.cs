@@ -3,6 +3,9 @@ namespace ActorCluster.Grains.Model;
 /// <summary>Defines the limits of turns, reminders, collections and topics. <c>GrainLimitsTests</c> asserts their relations.</summary>
 static class GrainLimits
 {
+    /// <summary>How long the replies to the calls of a delivery, or of a call with an idempotency key, wait for its retry.</summary>
+    public const uint FirstRepliesMs = 60 * 60 * 1000;
+
     /// <summary>The maximum length of a call chain, that is, the number of nested turns that can wait for a call.</summary>
     public const int CallChain = 32;
 

@@ -70,8 +70,10 @@ sealed class ReminderSet
     {
         var at = IndexOf(tick.Name);
         if (at < 0) return this;
+        if (All[at].Successor is { } successor) return With(successor);
         if (tick.NextDueMs == 0) return Without(at);
-        return new(All.SetItem(at, new ReminderState(All[at]) { DueMs = tick.NextDueMs, Attempts = null, FollowsInterrupted = false }), Bytes);
+        var next = new ReminderState(All[at]) { DueMs = tick.NextDueMs, Attempts = null, FollowsInterrupted = false, FirstDueMs = 0 };
+        return new(All.SetItem(at, next), Bytes);
     }
 
     /// <summary>Returns the set with the failed attempts of a tick that is due.</summary>
@@ -86,6 +88,9 @@ sealed class ReminderSet
     {
         var at = IndexOf(change.Name);
         if (change.Cancel) return at < 0 ? this : Without(at);
+        if (change.AfterTick && at >= 0)
+            return Replace(at, new ReminderState(All[at]) { Successor = new ReminderChange(change) { AfterTick = false } });
+
         var reminder = new ReminderState
         {
             Name = change.Name,
@@ -97,10 +102,21 @@ sealed class ReminderSet
             Serial = change.Serial,
             FollowsInterrupted = change.FollowsInterrupted,
         };
-        return at < 0
-            ? new(All.Insert(~at, reminder), Bytes + Cost(reminder))
-            : new(All.SetItem(at, reminder), Bytes + Cost(reminder) - Cost(All[at]));
+        if (at < 0) return new(All.Insert(~at, reminder), Bytes + Cost(reminder));
+        if (change.ContinuesTick) Continue(All[at], reminder);
+        return Replace(at, reminder);
     }
+
+    /// <summary>Gives a reminder the ID of an interrupted tick, and what its retry must know. The time limit for failures begins again.</summary>
+    static void Continue(ReminderState interrupted, ReminderState reminder)
+    {
+        reminder.FirstDueMs = interrupted.FirstDueMs > 0 ? interrupted.FirstDueMs : interrupted.DueMs;
+        reminder.Serial = interrupted.Serial;
+        if (interrupted.Attempts is { } tried)
+            reminder.Attempts = new DeliveryAttempts { FailedRuns = tried.FailedRuns, LateCalls = tried.LateCalls, LastRunMs = tried.LastRunMs };
+    }
+
+    ReminderSet Replace(int at, ReminderState reminder) => new(All.SetItem(at, reminder), Bytes + Cost(reminder) - Cost(All[at]));
 
     /// <summary>Releases the row too, which can be far larger. Threads that decode it concurrently store equal results.</summary>
     ReminderSet Decoded()
@@ -116,7 +132,9 @@ sealed class ReminderSet
 
     ReminderSet Without(int at) => All.Length == 1 ? Empty : new(All.RemoveAt(at), Bytes - Cost(All[at]));
 
-    static long Cost(ReminderState reminder) => OverheadBytes + (2L * (reminder.Name.Length + reminder.TraceParent.Length)) + reminder.Message.Length;
+    static long Cost(ReminderState reminder) =>
+        OverheadBytes + (2L * (reminder.Name.Length + reminder.TraceParent.Length)) + reminder.Message.Length
+        + (reminder.Successor?.CalculateSize() ?? 0);
 
     int IndexOf(string name)
     {

@@ -31,6 +31,7 @@ static class CommittedFailure
         Cause = ErrorCode.None,
         AwaitsDeployment = false,
         ContinuesRun = false,
+        HasRemadeCalls = false,
         Message = $"{failure.Message}; the changes before KeepChanges take effect",
     };
 

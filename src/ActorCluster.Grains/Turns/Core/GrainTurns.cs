@@ -134,11 +134,11 @@ public sealed class GrainTurns
         if (outcome.Error is { } error)
         {
             var failed = Failed(method, error);
-            turn.Nested?.MarkIfContinued(failed.Failure!);
+            turn.Nested?.Describe(failed.Failure!);
             return failed;
         }
 
-        if (turn.Nested?.CheckLateCalls() is { } omission) return RanDifferently(turn, omission, ByteString.Empty);
+        if (turn.ComparedCalls?.CheckLateCalls() is { } omission) return RanDifferently(turn, omission, ByteString.Empty);
         if (turn.Nested?.CompareRuns()?.Conflict is { } conflict) return RanDifferently(turn, conflict, ByteString.Empty);
         if (turn.Work is { DeletesState: true } && BatchHandlers.IsDivisible(turn.Request))
             return TurnResult.Of(Failures.NotExecuted(ErrorCode.Refused, "DeleteState would also discard the later events of the batch"));

@@ -35,8 +35,11 @@ static class RequestReader
                 handler = AtMostOnceHandler.Wrap(handler);
             }
 
+            var hash = HashOf(grain.Kind, grain.Identity, call);
+            if (call.KeyedRun is { } first && first.RequestHash != hash) return (null, IdempotencyTable.ReusedKey());
+
             // Without a message, the request derives one from the call.
-            var request = new GrainRequest((argument as IMessage)!, name, call.Session, HashOf(grain.Kind, grain.Identity, call))
+            var request = new GrainRequest((argument as IMessage)!, name, call.Session, hash)
             {
                 Argument = argument,
                 Handler = handler,

@@ -14,6 +14,9 @@ namespace ActorCluster.Grains.Turns;
 /// <summary>Computes the IDs that all runs of a handler share. They are idempotency keys, so no caller must be able to produce another's.</summary>
 static class TurnIds
 {
+    /// <summary>How long before its loss was noticed a run is taken to have made its calls.</summary>
+    const uint LostRunMs = 10_000;
+
     /// <summary>Computes <see cref="Turn.Id"/>.</summary>
     public static string Of(Turn turn, GrainRequest request, uint partition) => FormattableString.Invariant(Format(turn, request, partition));
 
@@ -23,19 +26,29 @@ static class TurnIds
         if (turn.Request.Call is not { Transaction: null } call || NameOf(call) is not { } name) return null;
         var (high, low) = Digest($"{turn.Grain.Kind}\n{name}\n{turn.Grain.Identity}");
         var patienceMs = Math.Max(call.PatienceMs, (uint)turn.Timeout.TotalMilliseconds);
+        var isDelivery = turn.Request.Origin.IsDelivery();
+        var isRetriedLater = isDelivery || turn.Request.Origin == CallOrigin.KeyedCall;
         var origin = new NestedRequest
         {
             ParentHigh = high,
             ParentLow = low,
             Run = RunOf(turn),
-            KeepMs = Math.Max(patienceMs, call.Nested?.KeepMs ?? 0),
+            KeepMs = Math.Max(Math.Max(patienceMs, isRetriedLater ? GrainLimits.FirstRepliesMs : 0), call.Nested?.KeepMs ?? 0),
             Follows = call.Nested?.Follows ?? ByteString.Empty,
 
             // An idempotency key marks a call as repeated without evidence, and a 0.4.0 client sets no other mark.
             IsRetry = call is { MayRunAgain: true },
         };
-        if (turn.Grain.Scope.Level() < Capabilities.ComparedCalls) return origin;
-        origin.IsOfDelivery = turn.Request.Origin.IsDelivery() || call.Nested is { IsOfDelivery: true };
+        var level = turn.Grain.Scope.Level();
+        if (level < Capabilities.ComparedCalls) return origin;
+        origin.IsOfDelivery = isDelivery || call.Nested is { IsOfDelivery: true };
+        if (level >= Capabilities.ContinuedRuns) origin.RetryWindowMs = RetryWindowOf(call, turn.Now, isDelivery ? 0 : patienceMs);
+        if (call.KeyedRun is { } first)
+        {
+            origin.Slot = first.Slot;
+            origin.Ancestors = first.Ancestors;
+            return origin;
+        }
 
         // Slots do not depend on values, so a callee also sees a difference in a call above it that has committed nothing itself. Calls that no
         // handler awaits can form an endless chain, whose path must begin again.
@@ -47,19 +60,35 @@ static class TurnIds
         return origin;
     }
 
+    /// <summary>Returns what the retries of a call with an idempotency key share.</summary>
+    public static KeyedRun KeyedRunOf(Turn turn, GrainCall call, NestedRequest origin) => call.KeyedRun ?? new KeyedRun
+    {
+        Name = NameOf(call),
+        Slot = origin.Slot,
+        Ancestors = origin.Ancestors,
+        RequestHash = turn.Request.Hash,
+        RequestedMs = (ulong)turn.RequestedAt.ToUnixTimeMilliseconds(),
+        BeganMs = (ulong)turn.Now.ToUnixTimeMilliseconds(),
+    };
+
     /// <summary>Returns the request that records the start of a turn's handler, or null if its call is never retried.</summary>
     public static RecordStart? StartOf(Turn turn)
     {
+        var start = turn.Request.Call is { } call ? StartOf(turn.Grain.Kind, turn.Grain.Identity, call) : null;
+        start?.Run = RunOf(turn);
+        return start;
+    }
+
+    /// <summary>Returns that request without a run.</summary>
+    public static RecordStart? StartOf(string kind, string identity, GrainCall call)
+    {
         // A caller that calls again with the same idempotency key means the same call.
-        var name = turn.Request.Call switch
-        {
-            { Session: { IdempotencyKey.Length: > 0 } session } => $"{Math.Max(session.Principal, Principals.Node):x}{session.IdempotencyKey}",
-            { } call => NameOf(call),
-            null => null,
-        };
+        var name = call.Session is { IdempotencyKey.Length: > 0 } session
+            ? $"{Math.Max(session.Principal, Principals.Node):x}{session.IdempotencyKey}"
+            : NameOf(call);
         if (name is null) return null;
         var (high, low) = Digest(name);
-        return new RecordStart { Kind = turn.Grain.Kind, Identity = turn.Grain.Identity, CallHigh = high, CallLow = low, Run = RunOf(turn) };
+        return new RecordStart { Kind = kind, Identity = identity, CallHigh = high, CallLow = low };
     }
 
     /// <summary>Computes <see cref="Turn.NewGuid"/>, as a UUID of version 8.</summary>
@@ -78,7 +107,7 @@ static class TurnIds
     /// <summary>Returns <see cref="Turn.RequestedAt"/> in milliseconds since 1970, or null if the call has no valid time.</summary>
     public static long? RequestedMsOf(GrainCall? call)
     {
-        var ms = call?.Tick?.DueMs ?? call?.RequestedMs ?? 0;
+        var ms = call?.Tick is { } tick ? FirstDueMsOf(tick) : call?.KeyedRun?.RequestedMs ?? call?.RequestedMs ?? 0;
         return ms > 0 && ms <= (ulong)DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? (long)ms : null;
     }
 
@@ -95,9 +124,20 @@ static class TurnIds
             return $"{partition}/{first.SessionId}/{first.Sequence}";
         }
 
-        if (request.Call?.Tick is { } tick) return $"{turn.Grain.Kind}/{turn.Grain.Identity}/{tick.Name}/{tick.DueMs}";
+        if (request.Call?.Tick is { } tick) return $"{turn.Grain.Kind}/{turn.Grain.Identity}/{tick.Name}/{FirstDueMsOf(tick)}";
         return $"{turn.Grain.Address}/{turn.Number}";
     }
+
+    /// <summary>Returns <see cref="NestedRequest.RetryWindowMs"/>. A run whose time is unknown is taken to have just been lost.</summary>
+    static uint RetryWindowOf(GrainCall call, DateTimeOffset now, uint patienceMs)
+    {
+        var earlierMs = call.KeyedRun?.BeganMs ?? call.EarlierRunMs;
+        var ageMs = earlierMs == 0 ? 0 : Math.Max(0, now.ToUnixTimeMilliseconds() - (long)earlierMs);
+        var ownMs = earlierMs > 0 || call.MayRunAgain ? ageMs + Math.Max(patienceMs, LostRunMs) : 0;
+        return (uint)Math.Clamp(ownMs, call.Nested?.RetryWindowMs ?? 0, uint.MaxValue);
+    }
+
+    static ulong FirstDueMsOf(ReminderTick tick) => tick.FirstDueMs > 0 ? tick.FirstDueMs : tick.DueMs;
 
     static ulong RunOf(Turn turn) => turn.Grain.FirstEpoch.HashWith(turn.Number);
 
@@ -105,13 +145,14 @@ static class TurnIds
 
     static string? NameOf(GrainCall call) => call switch
     {
+        { KeyedRun: { } first } => first.Name,
         { Nested: { } nested } => NameOf(nested),
         { Restored: { } first } => $"{first.SessionId:x}/{first.Sequence:x}/{first.Round + call.Round:x}/{Principals.Node:x}",
 
         // A client of release 0.4.0 does not distinguish its own attempts from a new call with the same key.
         { Session.IdempotencyKey.Length: > 0, Round: 0 } => null,
         { Session: { } session } => NameOf(call.FirstSession ?? session, call.Round, session.Principal),
-        { Tick: { } tick } => $"tick/{tick.DueMs:x}/{call.Round:x}/{tick.Name.Length:x}/{tick.Name}",
+        { Tick: { } tick } => $"tick/{FirstDueMsOf(tick):x}/{call.Round:x}/{tick.Name.Length:x}/{tick.Name}",
         _ => null,
     };
 

@@ -1,6 +1,7 @@
 using ActorCluster.Calls;
 using ActorCluster.Grains.Actors;
 using ActorCluster.Grains.Model;
+using ActorCluster.Keyspace;
 using ActorCluster.Membership;
 using ActorCluster.Protocol;
 
@@ -46,6 +47,11 @@ static class AtMostOnceHandler
     {
         // Nothing retries a call without a name.
         if (TurnIds.StartOf(turn) is not { } start || turn.Grain.Client is not { } client) return;
+
+        // The record of an earlier start may have expired. The window of any other call includes the time of its handler.
+        var runMs = turn.Request.Origin.IsDelivery() ? GrainLimits.LongestAtMostOnce.TotalMilliseconds : 0;
+        if (((ICallingTurn)turn).Nested?.RetryWindowMs + runMs > KeyspaceLimits.IdempotencyRetentionMs)
+            throw new StartedBeforeException(turn, isCertain: false);
         var failure = await client.Caller.RecordStartAsync(start, turn.Expired);
         if (failure is { Code: ErrorCode.Conflict }) throw new StartedBeforeException(turn);
         if (failure is not null) throw new GrainCallException(failure);
@@ -53,9 +59,13 @@ static class AtMostOnceHandler
 }
 
 /// <summary>An earlier run of an <see cref="AtMostOnceAttribute"/> handler has started, and has left no reply.</summary>
-sealed class StartedBeforeException(Turn turn) : Exception(
-    $"{turn.Request.MessageType} of {turn.Grain.Kind}/{turn.Grain.Identity} has [AtMostOnce] and has started before, so it does not run again. "
+sealed class StartedBeforeException(string method, string kind, string identity, bool isCertain = true) : Exception(
+    $"{method} of {kind}/{identity} has [AtMostOnce] and {(isCertain ? "has" : "may have")} started before, so it does not run again. "
         + "Find out whether its effect has happened")
 {
+    public StartedBeforeException(Turn turn, bool isCertain = true) : this(turn.Request.MessageType, turn.Grain.Kind, turn.Grain.Identity, isCertain)
+    {
+    }
+
     public Failure ToFailure() => new(Failures.Unknown(ErrorCode.GrainFailed, Message)) { WouldRepeat = true };
 }

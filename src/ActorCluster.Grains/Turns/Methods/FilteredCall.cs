@@ -6,6 +6,9 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
     readonly IncomingGrainCall _call = new(turn, request);
     readonly GrainContext? _context = SynchronizationContext.Current as GrainContext;
     Action? _undoFailedRun;
+
+    /// <summary>The exception of a run whose requests have taken effect, which no rollback undoes, or null.</summary>
+    Exception? _afterEffects;
     object? _reply;
     bool _hasReturned;
 
@@ -52,6 +55,15 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
     async Task RunHandlerAsync()
     {
         if (_hasReturned) throw new InvalidOperationException($"a filter of kind '{_call.Kind}' called next twice for {request.MessageType}");
+        if (_afterEffects is not null)
+        {
+            throw new InvalidOperationException(
+                $"a filter of kind '{_call.Kind}' called next again for {request.MessageType}, which would repeat the handler's grain calls and "
+                    + $"writes. Retry inside the handler, or mark those calls [Repeatable]. The first exception was: {_afterEffects.Message}",
+                _afterEffects);
+        }
+
+        var earlierCalls = turn.Nested?.Count ?? 0;
         var savepoint = BeginRun();
         try
         {
@@ -59,8 +71,10 @@ sealed class FilteredCall(GrainRequest request, IReadOnlyList<IIncomingGrainFilt
             _call.Reply = _reply is IBox box ? box.Content : _reply;
             _hasReturned = true;
         }
-        catch
+        catch (Exception e)
         {
+            if (turn.Nested?.HasUnrepeatableEffect(from: earlierCalls) == true) _afterEffects = e;
+
             // A filter may retry the handler. It may also await before it rethrows, which would commit the segment of a reentrant method.
             _undoFailedRun = savepoint;
             _call.DiscardArgument();

@@ -393,6 +393,8 @@ public sealed partial class PartitionStateMachine : IStateMachine, ISizedState, 
                 return new CommandReply { Found = _keys.Drop(command.DropLeased, Version) };
             case PartitionCommand.OpOneofCase.PassTime:
                 return new CommandReply();
+            case PartitionCommand.OpOneofCase.RecordRun:
+                return _answered.Record(command.RecordRun, Version);
             case PartitionCommand.OpOneofCase.ResetTime:
                 return new CommandReply { Found = SetTimeBack(command.TimeMs) };
             case PartitionCommand.OpOneofCase.OpenSession:

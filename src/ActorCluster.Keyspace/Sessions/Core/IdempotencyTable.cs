@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorCluster.Keyspace.Leases;
 using ActorCluster.Protocol;
 using ActorCluster.Protocol.Keyspace;
@@ -26,6 +27,9 @@ public sealed class IdempotencyTable
     // Time never decreases between entries, so replies expire in insertion order.
     readonly Queue<AnsweredRequest> _oldest = new();
 
+    /// <summary>The entries that hold a run. The leader looks one up for every grain call with a key, without waiting for the replica.</summary>
+    readonly ConcurrentDictionary<string, KeyedRun> _runs = new(concurrencyLevel: 1, capacity: 0, StringComparer.Ordinal);
+
     /// <summary>Gets the milliseconds elapsed since the table became nonempty, or 0 while it is empty.</summary>
     public ulong NowMs { get; private set; }
 
@@ -44,12 +48,11 @@ public sealed class IdempotencyTable
     internal CommandReply? Find(string id, ulong requestHash, ulong principal)
     {
         if (RequestOf(id, principal) is not { } answered) return null;
-        if (answered.RequestHash == requestHash) return answered.Reply;
-        return new CommandReply
-        {
-            Failure = Failures.NotExecuted(ErrorCode.Conflict, "this idempotency key was used for another request: each request needs its own"),
-        };
+        return answered.RequestHash == requestHash ? answered.Reply : new CommandReply { Failure = ReusedKey() };
     }
+
+    internal static Failure ReusedKey() =>
+        Failures.NotExecuted(ErrorCode.Conflict, "this idempotency key was used for another request: each request needs its own");
 
     /// <summary>Finds a sent message by its key. A reused key is not reported as a conflict, because an outbox would retry that forever.</summary>
     internal CommandReply? FindMessage(SessionRef session, ulong requestHash)
@@ -94,6 +97,27 @@ public sealed class IdempotencyTable
         _answered.Set(answered.Id, answered, out _);
         _oldest.Enqueue(answered);
         Bytes += Cost(answered);
+        if (answered.Run is { } run) _runs[answered.Id] = run;
+    }
+
+    /// <summary>Returns the ID under which the run of a grain call with a key is stored. No caller's key contains a tab.</summary>
+    internal static string RunIdOf(SessionRef keyed) => $"\nrun\t{Math.Max(keyed.Principal, Principals.Node):x}\t{keyed.IdempotencyKey.AsSpan(1)}";
+
+    /// <summary>Returns the run that a grain call with a key continues, or null. Any thread may call this method.</summary>
+    internal KeyedRun? FindRun(SessionRef keyed) => _runs.IsEmpty ? null : _runs.GetValueOrDefault(RunIdOf(keyed));
+
+    /// <summary>Stores a run, and begins its time again. A handler that has not seen what is stored could repeat or omit a call.</summary>
+    internal CommandReply Record(RecordRun record, ulong version)
+    {
+        if (_answered.TryGet(record.Id, out var known))
+        {
+            if (known.Run?.Name != record.Run.Name || (!record.HasFailed && !known.Run.LateCalls.Equals(record.Run.LateCalls)))
+                return new CommandReply { Failure = Failures.NotExecuted(ErrorCode.Conflict, "another call with its idempotency key has run") };
+            Bytes -= Cost(known);
+        }
+
+        Store(new AnsweredRequest { Id = record.Id, Index = version, TimeMs = NowMs, Run = record.Run });
+        return new CommandReply();
     }
 
     /// <summary>Advances time and removes replies older than <see cref="KeptMs"/>.</summary>
@@ -153,6 +177,13 @@ public sealed class IdempotencyTable
     /// <summary>The queue holds a request as it was first stored, and its reply may have been replaced since.</summary>
     void Remove(AnsweredRequest request)
     {
+        // A run that was stored again has a later place in the queue.
+        if (request.Run is not null)
+        {
+            if (!_answered.TryGet(request.Id, out var stored) || !ReferenceEquals(stored, request)) return;
+            _runs.TryRemove(request.Id, out _);
+        }
+
         _answered.Remove(request.Id, out var latest);
         Bytes -= Cost(latest ?? request);
     }
@@ -164,5 +195,6 @@ public sealed class IdempotencyTable
         foreach (var one in answered.OrderBy(a => a.TimeMs).ThenBy(a => a.Index)) Store(one); // after a merge, the indexes come from two logs
     }
 
-    static long Cost(AnsweredRequest answered) => OverheadBytes + (2L * answered.Id.Length) + (answered.Reply?.PartReply.Length ?? 0);
+    static long Cost(AnsweredRequest answered) =>
+        OverheadBytes + (2L * answered.Id.Length) + (answered.Reply?.PartReply.Length ?? (OverheadBytes + answered.Run?.CalculateSize()) ?? 0);
 }

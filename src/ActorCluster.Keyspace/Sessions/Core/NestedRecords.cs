@@ -69,8 +69,12 @@ sealed class NestedRecords
         ? record
         : null;
 
-    /// <summary>Returns why a request must not take effect, because another one has done so in its slot, or null.</summary>
-    public Failure? CheckSlot(NestedRequest? request) => RivalOf(request) is { } rival ? CallPath.RejectionBy(rival) : CheckEvicted(request);
+    /// <summary>Returns why a request must not take effect, because it or another one in its slot has or may have done so, or null.</summary>
+    public Failure? CheckSlot(NestedRequest? request)
+    {
+        if (RivalOf(request) is { } rival) return CallPath.RejectionBy(rival);
+        return request is { MayBeForgotten: true } && Find(request) is null ? CallPath.RejectionWithoutRecord() : CheckEvicted(request);
+    }
 
     /// <summary>The part of <see cref="CheckSlot"/> for a record that was evicted. Like it, it needs the thread that changes the records.</summary>
     public Failure? CheckEvicted(NestedRequest? request) =>
@@ -101,26 +105,31 @@ sealed class NestedRecords
             if (record.Run != request.Run) yield return record.Method;
     }
 
-    /// <summary>Returns whether a record was forgotten early that may have belonged to an earlier run of a request.</summary>
-    public bool MayHaveEvicted(NestedRequest request) => Volatile.Read(ref _forgottenMs) >= Volatile.Read(ref _nowMs) - request.KeepMs;
+    /// <summary>
+    /// Marks the request of a retry if its record could have expired or been forgotten. A snapshot does not say when that has last happened, so the
+    /// leader decides, and the replicas follow the mark.
+    /// </summary>
+    public NestedRequest MarkIfForgotten(NestedRequest request)
+    {
+        var windowMs = request.RetryWindowMs;
+        var mayBeGone = windowMs > request.KeepMs + MarginMs || Volatile.Read(ref _forgottenMs) >= Volatile.Read(ref _nowMs) - windowMs;
+        return windowMs > 0 && mayBeGone && Find(request) is null ? new NestedRequest(request) { MayBeForgotten = true } : request;
+    }
 
     /// <summary>Returns what a handler must know about a request that has ended.</summary>
     /// <param name="request">The request.</param>
     /// <param name="ofCallee">What the requests of the called handler have reported, or null.</param>
-    /// <param name="hasChanged">Whether the request has had an effect, in case it has no record.</param>
-    public NestedReport ReportOn(NestedRequest request, NestedReport? ofCallee = null, bool hasChanged = false)
+    public NestedReport ReportOn(NestedRequest request, NestedReport? ofCallee = null)
     {
         var report = ofCallee?.Clone() ?? new NestedReport();
         if (Find(request) is { } first)
         {
             if (first.Run == request.Run) report.Wrote = true;
-            else report = new NestedReport { WasReplayed = true, Follows = { PackedNumbers.Unpack(first.Parse().Request.Follows) } };
+            else report = ReplayOf(first.Parse().Request);
             report.IsRecorded = true;
             report.IsAtMostOnce |= first.IsAtMostOnce;
         }
 
-        var hasWritten = report.IsRecorded ? report.Wrote : hasChanged;
-        report.MayBeEvicted = request.IsRetry && hasWritten && MayHaveEvicted(request);
         report.EarlierMethods.Add(MethodsOfOtherRuns(request));
         return report;
     }
@@ -143,9 +152,8 @@ sealed class NestedRecords
         var capacity = session.NestedCapacityKib * 1024L;
         while (_recordBytes > capacity)
         {
-            if (RetireOldest() is not { } evicted || HasExpired(evicted.StoredMs, evicted.KeepMs)) continue;
-            if (evicted.Slot == 0) Volatile.Write(ref _forgottenMs, evicted.StoredMs);
-            else _evicted.Add(evicted.Slot, evicted.Run, evicted.StoredMs, evicted.KeepMs);
+            if (RetireOldest() is { Slot: not 0 } evicted && !HasExpired(evicted.StoredMs, evicted.KeepMs))
+                _evicted.Add(evicted.Slot, evicted.Run, evicted.StoredMs, evicted.KeepMs);
         }
 
         while (_evicted.Bytes > capacity / 2) Volatile.Write(ref _forgottenMs, Math.Max(_forgottenMs, _evicted.RemoveOldest().StoredMs));
@@ -188,6 +196,8 @@ sealed class NestedRecords
         var record = Parse(captured);
         if (record is { Request: { Slot: not 0 } evicted, Reply: null })
         {
+            // Any record before the oldest slot may have been forgotten.
+            if (_evicted.Oldest is null) _forgottenMs = _nowMs - (long)record.AgeMs - 1;
             _evicted.Add(evicted.Slot, evicted.Run, _nowMs - (long)record.AgeMs, evicted.KeepMs);
             return;
         }
@@ -196,6 +206,9 @@ sealed class NestedRecords
             throw new InvalidDataException("partition snapshot: the record of a nested call is incomplete or a duplicate");
         Add(new StoredRecord(record.Request, record.Reply, _nowMs - (long)record.AgeMs));
     }
+
+    static NestedReport ReplayOf(NestedRequest first) =>
+        new() { WasReplayed = true, WritesFurther = first.WritesFurther, Follows = { PackedNumbers.Unpack(first.Follows) } };
 
     /// <summary>The age is the last field, and protobuf messages concatenate.</summary>
     static ByteString WithAge(byte[] content, ulong ageMs)

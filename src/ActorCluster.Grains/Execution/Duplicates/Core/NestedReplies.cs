@@ -30,7 +30,7 @@ static class NestedReplies
 
         // The record that carries this read may have been applied while the read was waiting.
         if (reply is { Failure: null, WroteNothing: true } && records.ReplayRead(request) is { } read) return read;
-        var report = records.ReportOn(request, reply.Nested, hasChanged: reply is { Failure: null, WroteNothing: false });
+        var report = records.ReportOn(request, reply.Nested);
         if (!report.IsRecorded && !reply.WroteNothing && records.Find(Unrepeatable(request, joinedDepth: 0)) is { } unrepeatable)
         {
             // The reply may come from the session, which does not store the report.
@@ -42,10 +42,10 @@ static class NestedReplies
     }
 
     /// <summary>Returns the ID under which a call is recorded, given what its handler's own calls have done.</summary>
-    public static NestedRequest RecordOf(NestedRequest request, uint joinedDepth, bool isAtMostOnce)
+    public static NestedRequest RecordOf(NestedRequest request, uint joinedDepth, bool isAtMostOnce, bool writesFurther)
     {
         if (joinedDepth > 0) request = Unrepeatable(request, joinedDepth);
-        return isAtMostOnce ? new NestedRequest(request) { IsAtMostOnce = true } : request;
+        return isAtMostOnce || writesFurther ? new NestedRequest(request) { IsAtMostOnce = isAtMostOnce, WritesFurther = writesFurther } : request;
     }
 
     /// <summary>

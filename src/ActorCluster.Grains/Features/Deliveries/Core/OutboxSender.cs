@@ -240,7 +240,7 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
         if (failure.Outcome == OutcomeKind.Unknown) line.MayBeTaken = Math.Max(line.MayBeTaken, 1);
         var retry = line.Retry ??= new DeliveryRetry(line.First.Message.Attempts, limits);
         retry.Record(failure, (ulong)(nowMs + WallOffsetMs));
-        if (DeadLetters.CountsRuns) retry.CountFailedRun();
+        retry.NoteRun(DeadLetters, isInherited: line.First.Sequence < _scheduler.ChannelOf(line.First).NewFrom);
         line.Plan = PlanAfterFailure(line, retry);
         if (DeadLetters.KeepsFirstAttempt && line.Plan != LinePlan.Deliver) retry.KeepFirstAttempt(sessionId, line.First.Sequence);
         Backlogs.NoteFailure(line, failure);
@@ -271,9 +271,9 @@ sealed class OutboxSender(uint partition, DeliveryLimits limits, Func<string, bo
     bool ReturnsEarly(OutboxReceipt receipt, DeliveryRetry retry)
     {
         var hasWaited = (long)(retry.Attempts.LastFailedMs - retry.FirstFailedMs) >= limits.PatienceMs;
-        if (DeliveryLimits.AwaitsDeployment(retry.Last)) return hasWaited;
 
-        // The parts of a divided message would not get the first replies.
+        // Neither a message that is sent again nor the parts of a divided one would get the first replies.
+        if (DeliveryLimits.AwaitsDeployment(retry.Last)) return hasWaited && !retry.Attempts.HasEffects;
         return receipt.FailsFast && DeliveryLimits.IsRefusal(retry.Last) && !retry.Last.ContinuesRun;
     }
 

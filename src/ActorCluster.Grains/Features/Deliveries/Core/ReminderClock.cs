@@ -220,7 +220,7 @@ sealed class ReminderClock(DeliveryLimits limits)
     {
         Round = active.Round,
         Attempts = active.Retry?.Attempts ?? active.Due.Reminder.Attempts,
-        MayHaveRun = active.Retry is not null || active.Due.Id.DueMs <= _beganMs,
+        MayHaveRun = active.MayHaveRun || active.Due.Reminder.FirstDueMs > 0 || active.Due.Id.DueMs <= _beganMs,
     };
 
     void Fail(Active active, Failure failure, ulong nowMs)
@@ -228,7 +228,8 @@ sealed class ReminderClock(DeliveryLimits limits)
         var (due, grain) = (active.Due, GrainOf(active.Due));
         var retry = active.Retry ??= new DeliveryRetry(due.Reminder.Attempts, limits);
         retry.Record(failure, nowMs);
-        if (DeadLetters.CountsRuns) retry.CountFailedRun();
+        retry.NoteRun(DeadLetters, isInherited: due.Id.DueMs <= _beganMs);
+        active.MayHaveRun |= failure.Outcome == OutcomeKind.Unknown;
         var tick = new ReminderTick { Name = due.Id.Name, DueMs = due.Id.DueMs };
         var failed = new FailedTick { Grain = grain, Tick = tick, Attempts = retry.Attempts };
         if (retry.IsExhausted
@@ -292,7 +293,7 @@ sealed class ReminderClock(DeliveryLimits limits)
         var (schedule, dueMs) = (due.Reminder.Schedule, due.Id.DueMs);
         var after = schedule is { Missed: MissedTicks.All } ? dueMs : Math.Max(dueMs, nowMs);
         var nextMs = Schedules.Next(schedule, dueMs, after);
-        return new ReminderTick { Name = due.Id.Name, DueMs = dueMs, NextDueMs = nextMs, FollowsInterrupted = due.Reminder.FollowsInterrupted };
+        return new ReminderTick { Name = due.Id.Name, DueMs = dueMs, NextDueMs = nextMs, FirstDueMs = due.Reminder.FirstDueMs };
     }
 
     sealed class Active(DueReminder due)
@@ -305,6 +306,8 @@ sealed class ReminderClock(DeliveryLimits limits)
 
         /// <summary>A reminder can be set again with the same name and time, and that is another call.</summary>
         public ulong Round => due.Reminder.Serial ^ ((ulong)(Retry?.FailedRuns ?? due.Reminder.Attempts?.FailedRuns ?? 0) << 48);
+
+        public bool MayHaveRun { get; set; }
 
         public bool IsInBacklog { get; set; }
 

@@ -18,6 +18,9 @@ readonly record struct DeadLetterCapacity(bool IsSupported, long FreeBytes)
     /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.FirstAttempt"/>.</summary>
     public bool KeepsFirstAttempt { get; init; }
 
+    /// <summary>Gets whether the capability level allows <see cref="DeliveryAttempts.LastRunMs"/>.</summary>
+    public bool ContinuesRuns { get; init; }
+
     /// <summary>Gets whether the capability level allows <see cref="DeadLetter.Context"/>.</summary>
     public bool KeepsContext { get; init; }
 }
@@ -29,7 +32,11 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
 {
     const int MaxReasonLength = GrainLimits.FailureTextLength;
 
+    /// <summary>How far the stored time of the last run may lag.</summary>
+    const ulong StoredRunLagMs = 60_000;
+
     readonly DeliveryAttempts _attempts = stored?.Clone() ?? new DeliveryAttempts();
+    ulong _storedRunMs = stored?.LastRunMs ?? 0;
     uint _rejections;
     ulong _unavailableSinceMs;
     long _pauseMs;
@@ -89,9 +96,43 @@ sealed class DeliveryRetry(DeliveryAttempts? stored, DeliveryLimits limits)
             : failure.WouldRepeat || (long)nowMs - (long)_attempts.FailingSinceMs >= limits.PatienceMs;
     }
 
+    /// <summary>Notes what the last attempt means for the next one, which is the same call unless its handler may start over.</summary>
+    /// <param name="queue">What the capability level allows.</param>
+    /// <param name="isInherited">Whether an earlier leader may have attempted the delivery.</param>
+    public void NoteRun(DeadLetterCapacity queue, bool isInherited)
+    {
+        if (!queue.ContinuesRuns)
+        {
+            if (queue.CountsRuns) CountFailedRun();
+            return;
+        }
+
+        var before = (_attempts.FailedRuns, _attempts.LateCalls, _attempts.HasEffects);
+        if (Last is { StartsOver: true, Outcome: OutcomeKind.Unknown })
+        {
+            _attempts.FailedRuns++;
+            (_attempts.LateCalls, _attempts.HasEffects, _attempts.LastRunMs) = (ByteString.Empty, false, 0);
+        }
+        else
+        {
+            // A delivery that was waiting for a deployment has hardly run just before its leader was lost.
+            var wasWaiting = stored is { Count: > 0, FailingSinceMs: 0 };
+            var mayHaveRun = Last.Outcome == OutcomeKind.Unknown || (isInherited && !wasWaiting);
+            if (Last.HasRemadeCalls || (mayHaveRun && _attempts.LastRunMs == 0)) _attempts.LastRunMs = _attempts.LastFailedMs;
+            if (!Last.LateCalls.IsEmpty) _attempts.LateCalls = Last.LateCalls;
+            _attempts.HasEffects |= Last is { ContinuesRun: true, HasRemadeCalls: true };
+
+            // The parts of a divided batch would repeat those effects, even if this attempt has not reached them.
+            if (_attempts.HasEffects) Last = new Failure(Last) { ContinuesRun = true };
+        }
+
+        ShouldStore |= before != (_attempts.FailedRuns, _attempts.LateCalls, _attempts.HasEffects);
+        ShouldStore |= _attempts.LastRunMs > 0 && (_storedRunMs == 0 || _attempts.LastRunMs > _storedRunMs + StoredRunLagMs);
+        if (ShouldStore) _storedRunMs = _attempts.LastRunMs;
+    }
+
     /// <summary>
-    /// Makes the next attempt a new call if the handler has failed in the last one, because it may have undone its calls. An attempt that was only
-    /// lost, or has met a transient failure, is retried as the same call, whose nested calls then get their first replies.
+    /// Makes the next attempt a new call if the handler has failed in the last one without listing its late calls, as on a node of release 0.7.0.
     /// </summary>
     public void CountFailedRun()
     {

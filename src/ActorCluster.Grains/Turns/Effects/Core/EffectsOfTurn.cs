@@ -17,11 +17,12 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
 {
     readonly ReminderSet _before = before;
     ReminderSet _reminders = before;
+    int _undone;
 
     public TurnEffects Recorded { get; private set; } = new();
 
     /// <summary>The number of effects that handlers have recorded.</summary>
-    public int Revision => Recorded.Messages.Count + Recorded.Reminders.Count + (Recorded.DeleteState ? 1 : 0);
+    public int Revision => Recorded.Messages.Count + Recorded.Reminders.Count + _undone + (Recorded.DeleteState ? 1 : 0);
 
     public int RemindersSet => Recorded.Reminders.Count(change => !change.Cancel);
 
@@ -39,11 +40,11 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
     public Action Savepoint()
     {
         var recorded = Recorded.Clone();
-        var reminders = _reminders;
+        var (reminders, undone) = (_reminders, _undone);
         return () =>
         {
             Recorded = recorded.Clone();
-            _reminders = reminders;
+            (_reminders, _undone) = (reminders, undone);
         };
     }
 
@@ -116,7 +117,7 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
             throw new InvalidOperationException($"a grain can have at most {ReplicatedGrain.MaxReminders} reminders");
         // The due time must be in the future, so that it differs from the tick that this turn may be handling.
         dueMs = Math.Max(dueMs, Math.Max(Milliseconds(grain.Now), Recorded.Tick?.DueMs ?? 0) + 1);
-        Change(new ReminderChange
+        var change = new ReminderChange
         {
             Name = name,
             DueMs = dueMs,
@@ -124,13 +125,52 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
             Message = bytes,
             Schedule = schedule,
             TraceParent = GrainTracing.Sent,
-            FollowsInterrupted = ReplacesInterrupted(name),
-        });
+        };
+        if (Recorded.Tick?.Name == name || _before.Find(name) is not { } replaced) Change(change);
+        else if (Turn.Current?.Request.Origin == CallOrigin.Lifecycle) Renew(replaced, change);
+        else Replace(replaced, change);
     }
 
-    /// <summary>The calls of such a tick have taken effect, and those of the new reminder get other IDs, so they cannot be compared.</summary>
-    bool ReplacesInterrupted(string name) => Recorded.Tick?.Name != name && _before.Find(name) is { } replaced
-        && (replaced.FollowsInterrupted || replaced.DueMs <= grain.InterruptedUntilMs) && grain.Scope.Level() >= Capabilities.InterruptedTicks;
+    /// <summary>An activation that sets a reminder again must neither drop the tick that has caused it nor postpone a schedule.</summary>
+    void Renew(ReminderState replaced, ReminderChange change)
+    {
+        var keepsSchedule = change.Schedule is not null && change.Schedule.Equals(replaced.Schedule) && replaced.DueMs <= change.DueMs;
+        if (keepsSchedule && change.MessageType == replaced.MessageType && change.Message.Equals(replaced.Message))
+        {
+            Restore(replaced);
+        }
+        else if (replaced.DueMs <= Milliseconds(grain.Now) && grain.Scope.Level() >= Capabilities.ContinuedRuns)
+        {
+            Restore(replaced);
+            change.AfterTick = true;
+            Change(change);
+        }
+        else
+        {
+            if (keepsSchedule) change.DueMs = replaced.DueMs;
+            Replace(replaced, change);
+        }
+    }
+
+    /// <summary>The calls of an interrupted tick have taken effect, so the new reminder's tick must be the same call.</summary>
+    void Replace(ReminderState replaced, ReminderChange change)
+    {
+        var mayHaveRun = replaced.FirstDueMs > 0 || replaced.DueMs <= grain.InterruptedUntilMs;
+        change.ContinuesTick = mayHaveRun && grain.Scope.Level() >= Capabilities.ContinuedRuns;
+        if (change.ContinuesTick) Restore(replaced);
+        Change(change);
+    }
+
+    /// <summary>Undoes this turn's changes of a reminder, such as its cancellation.</summary>
+    void Restore(ReminderState reminder)
+    {
+        if (ReferenceEquals(_reminders.Find(reminder.Name), reminder)) return;
+        var others = Recorded.Reminders.Where(change => change.Name != reminder.Name).ToList();
+        _undone += Recorded.Reminders.Count - others.Count;
+        Recorded.Reminders.Clear();
+        Recorded.Reminders.Add(others);
+        _reminders = _before.After(Recorded);
+    }
 
     void Change(ReminderChange change)
     {

@@ -1,0 +1,14 @@
+using ActorCluster.Protocol;
+using Google.Protobuf;
+
+namespace ActorCluster.Calls;
+
+/// <summary>Stores what a caller's retry needs to continue a run, because that caller keeps nothing but its idempotency key.</summary>
+interface IRunRecord
+{
+    /// <summary>Waits until the run is stored, which no request may precede. The failure is <c>Conflict</c> if another run is stored.</summary>
+    Task<Failure?> BeginAsync();
+
+    /// <summary>Stores the late calls of a run that has failed.</summary>
+    Task EndAsync(ByteString lateCalls);
+}
