@@ -39,14 +39,14 @@ sealed class ProgramProcess(string assembly, string? program = null) : IDisposab
     }
 
     /// <summary>Runs a phase, and returns the records that it has printed.</summary>
-    public async Task<IEnumerable<T>> RunAsync<T>(Phase phase, bool measures)
+    public async Task<IEnumerable<T>> RunAsync<T>(Phase phase)
     {
-        var start = new ProcessStartInfo("dotnet", [assembly, _directory.FullName, _address, $"{phase}", $"{measures}"]);
+        var start = new ProcessStartInfo("dotnet", [assembly, _directory.FullName, _address, $"{phase}"]);
         start.Environment["TZ"] = phase == Phase.Restarted ? "Asia/Tokyo" : "Europe/Berlin";
         if (program is not null) start.Environment["PROGRAMS"] = program;
 
         // Only a measurement needs optimized code from the start, which takes longer to compile.
-        if (!measures) start.Environment["DOTNET_TieredCompilation"] = "1";
+        if (phase == Phase.Scenarios) start.Environment["DOTNET_TieredCompilation"] = "1";
         return (await ReadLinesAsync(start)).Select(line => JsonSerializer.Deserialize<T>(line)!);
     }
 

@@ -7,10 +7,14 @@ sealed class Report(ILookup<string, Measurement> first, ILookup<string, Measurem
 
     public static Task<Report> Current => OfThisBuild.Value;
 
-    public static Task<Report> MeasureAsync(string assembly, string? program = null) => RunAsync(assembly, program, measures: true);
+    public static async Task<Report> MeasureAsync(string assembly, string? program = null)
+    {
+        using var process = new ProgramProcess(assembly, program);
+        return new(await ReadAsync(Phase.First), await ReadAsync(Phase.Restarted));
 
-    /// <summary>Runs each program only once in each process, which is enough to find its errors.</summary>
-    public static Task<Report> CheckAsync(string assembly) => RunAsync(assembly, program: null, measures: false);
+        async Task<ILookup<string, Measurement>> ReadAsync(Phase phase) =>
+            (await process.RunAsync<Measurement>(phase)).ToLookup(measurement => measurement.Program);
+    }
 
     public string[] Errors(string program) => [.. Of(program).Select(run => run.Error).OfType<string>()];
 
@@ -21,13 +25,4 @@ sealed class Report(ILookup<string, Measurement> first, ILookup<string, Measurem
         new[] { first, restarted }.Sum(process => process[program].Where(run => run.Scale == scale).Min(run => run.Bytes)) / 1024;
 
     IEnumerable<Measurement> Of(string program) => first[program].Concat(restarted[program]);
-
-    static async Task<Report> RunAsync(string assembly, string? program, bool measures)
-    {
-        using var process = new ProgramProcess(assembly, program);
-        return new(await ReadAsync(Phase.First), await ReadAsync(Phase.Restarted));
-
-        async Task<ILookup<string, Measurement>> ReadAsync(Phase phase) =>
-            (await process.RunAsync<Measurement>(phase, measures)).ToLookup(measurement => measurement.Program);
-    }
 }

@@ -6,7 +6,7 @@ namespace Programs.Hosting;
 
 /// <summary>
 /// Runs the programs of one <see cref="Phase"/> one at a time, and prints a record per line. The arguments are the data directory, the node's
-/// address, the phase, and whether to run the rounds that measure allocations.
+/// address and the phase.
 /// </summary>
 static class ProgramHost
 {
@@ -16,7 +16,7 @@ static class ProgramHost
     static Task Main(string[] args)
     {
         var (site, phase) = (new Site(Directory: args[0], Address: args[1]), Enum.Parse<Phase>(args[2]));
-        return phase == Phase.Scenarios ? RunScenariosAsync(site) : RunProgramsAsync(site, phase == Phase.Restarted, measures: bool.Parse(args[3]));
+        return phase == Phase.Scenarios ? RunScenariosAsync(site) : RunProgramsAsync(site, phase == Phase.Restarted);
     }
 
     static async Task RunScenariosAsync(Site site)
@@ -35,7 +35,7 @@ static class ProgramHost
         }
     }
 
-    static async Task RunProgramsAsync(Site site, bool isRestarted, bool measures)
+    static async Task RunProgramsAsync(Site site, bool isRestarted)
     {
         var programs = CorrectProgram.Selected.ToList();
         var log = new WarningLog();
@@ -43,7 +43,7 @@ static class ProgramHost
         await host.StartAsync();
         Print(new Measurement(Measurement.Startup, Scale: 1, Bytes: 0, Error: null, log.Take()));
 
-        foreach (var (round, scale) in (measures ? Rounds : Rounds[..1]).Index())
+        foreach (var (round, scale) in Rounds.Index())
         {
             foreach (var program in programs.ToArray())
             {

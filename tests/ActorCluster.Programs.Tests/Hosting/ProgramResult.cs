@@ -1,7 +1,7 @@
 namespace Programs.Hosting;
 
-/// <summary>What a program has observed on one build.</summary>
-/// <param name="Program">The program's name.</param>
-/// <param name="Text">The line that is compared between builds.</param>
-/// <param name="Error">The exception that has ended the program, or null. It is reported, but not compared.</param>
+/// <summary>What a scenario has observed.</summary>
+/// <param name="Program">The scenario's name.</param>
+/// <param name="Text">The line that is compared with results.tsv.</param>
+/// <param name="Error">The exception that has ended the scenario, or null.</param>
 sealed record ProgramResult(string Program, string Text, string? Error);

@@ -1,4 +1,3 @@
-#if !BEFORE_0_6
 namespace Programs.Scenarios;
 
 public interface ITicket : IGrain
@@ -24,4 +23,3 @@ sealed class HiddenMethod : SimulatedScenario
 
     protected override Task<string> RunAsync() => ((ITicket)Client.GetGrain<ISeasonTicket>("a")).Price();
 }
-#endif

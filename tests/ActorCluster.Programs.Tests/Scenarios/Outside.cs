@@ -1,6 +1,6 @@
 namespace Programs.Scenarios;
 
-/// <summary>The systems that the steps of the running scenario call. It is static, so that no release mistakes it for a workflow's data.</summary>
+/// <summary>The systems that the steps of the running scenario call. It is static, so that it is not part of a workflow's data.</summary>
 static class Outside
 {
     static TimeProvider _time = TimeProvider.System;

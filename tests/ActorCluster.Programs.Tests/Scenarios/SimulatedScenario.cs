@@ -3,10 +3,10 @@ using ActorCluster.Simulation.Grains;
 
 namespace Programs.Scenarios;
 
-/// <summary>Runs in the simulation of its build, with the settings of production. The only faults are those that the scenario causes.</summary>
+/// <summary>Runs in the simulation, with the settings of production. The only faults are those that the scenario causes.</summary>
 abstract class SimulatedScenario : Scenario
 {
-    /// <summary>Some members of the simulation are internal, and a release cannot grant access to them afterward.</summary>
+    /// <summary>Some members of the simulation are internal, and the programs see only what an application sees.</summary>
     const BindingFlags Members = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     GrainCluster? _cluster;
@@ -16,7 +16,7 @@ abstract class SimulatedScenario : Scenario
 
     protected virtual int ApplicationNodes => 0;
 
-    /// <summary>Gets whether to set <c>AllowRepeatedCalls</c> on the builds that have that setting.</summary>
+    /// <summary>Gets whether to set <c>AllowRepeatedCalls</c>.</summary>
     protected virtual bool AllowsRepeatedCalls => false;
 
     protected GrainCluster Cluster => _cluster ?? throw new InvalidOperationException("The simulation has not started.");
@@ -31,12 +31,7 @@ abstract class SimulatedScenario : Scenario
     public sealed override Task<string> RunAsync(Site site)
     {
         var options = new GrainSimulationOptions { Nodes = Nodes, Partitions = 1, Faults = [], Limit = TimeSpan.FromMinutes(30) };
-#if !BEFORE_0_6
-        options = options with { Grains = new() { CompleteCopyCheck = false } };
-#endif
-#if !BEFORE_0_7
-        options = options with { Grains = options.Grains with { AllowRepeatedCalls = AllowsRepeatedCalls } };
-#endif
+        options = options with { Grains = new() { CompleteCopyCheck = false, AllowRepeatedCalls = AllowsRepeatedCalls } };
         Set("IsNetworkReliable", true);
         Set("RecordsCrashes", true);
         Set("ApplicationNodes", ApplicationNodes);

@@ -25,9 +25,7 @@ abstract class WorkflowScenario<TWorkflow> : SimulatedScenario where TWorkflow :
     protected override GrainKinds Register(GrainKinds kinds, TimeProvider time)
     {
         var services = new ServiceCollection();
-#if !BEFORE_0_7
         services.Configure<ActorClusterOptions>(node => node.StrictWorkflows = IsStrict);
-#endif
         return kinds.AddWorkflows(new WorkflowOptions { ReplaysAfterEveryOperation = false }, services.BuildServiceProvider(), () => new TWorkflow());
     }
 
