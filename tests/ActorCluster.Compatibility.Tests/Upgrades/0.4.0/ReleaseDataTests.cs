@@ -10,6 +10,8 @@ public sealed class Release0_5DataTests() : ReleaseDataTests("0.5.0");
 
 public sealed class Release0_6DataTests() : ReleaseDataTests("0.6.0");
 
+public sealed class Release0_7DataTests() : ReleaseDataTests("0.7.0");
+
 /// <summary>Opens the data directories and restores the continuous backup that a release wrote with Data/0.4.0/Write.cs.</summary>
 public abstract class ReleaseDataTests : IAsyncLifetime
 {
