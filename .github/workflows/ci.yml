@@ -23,7 +23,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # Tests build the last two releases.
+          fetch-depth: 0 # Tests build the last release.
       - uses: actions/setup-dotnet@v4
         with:
           dotnet-version: 10.0.x

@@ -1,4 +1,5 @@
 using ActorCluster.Compatibility.Tests.Fixture;
+using ActorCluster.Membership;
 using ActorCluster.Testing.Checkouts;
 using ActorCluster.Testing.Commands;
 using Application;
@@ -10,8 +11,6 @@ namespace ActorCluster.Compatibility.Tests;
 [Collection(nameof(ApplicationCluster))]
 public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 {
-    const uint CurrentCapability = 10;
-
     static readonly string[] BranchMethods = ["Block", "Callback", "Deposit", "Key", "Reentrant", "Stream", "Topic", "Transaction"];
     static readonly string[] LoanMethods = [.. BranchMethods, "InMemory", "KeyedTopic", "Placed", "Workflow"];
 
@@ -34,6 +33,10 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact(FullSuite.Variable)]
+    public Task A_0_7_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
+        UpgradeWithCheckoutsAsync("0.7.0", capability: 10);
+
+    [LongFact("ROLLOUTS")]
     public Task A_0_6_cluster_upgrades_node_by_node_under_load_and_then_repeats_no_checkout() =>
         UpgradeWithCheckoutsAsync("0.6.0", capability: 9);
 
@@ -117,7 +120,7 @@ public sealed class ReleaseUpgradeTests(ITestOutputHelper output) : IDisposable
 
     static Task AwaitCurrentCapabilityAsync(ApplicationCluster cluster) => Eventually.HoldsAsync(
         ApplicationCluster.Timeout,
-        async () => (await cluster.Admin.MembersAsync()).Capability >= CurrentCapability ? null : "the capability level did not rise");
+        async () => (await cluster.Admin.MembersAsync()).Capability == Capabilities.Current ? null : "the capability level did not rise");
 
     static void AssertServed(Reconciliation result, string[] methods)
     {

@@ -1,12 +1,13 @@
 using System.Security.Cryptography;
 using ActorCluster.Compatibility.Tests.Fixture;
+using ActorCluster.Membership;
 using ActorCluster.Protocol.Admin;
 using ActorCluster.Testing.Commands;
 using Xunit.Abstractions;
 
 namespace ActorCluster.Compatibility.Tests;
 
-/// <summary>A release copies the upper half of a split, and this build links the parent's files. Both must derive the same state.</summary>
+/// <summary>Nodes of a release and of this build must derive the same state from a split.</summary>
 [Collection(nameof(ApplicationCluster))]
 public sealed class SplitUpgradeTests(ITestOutputHelper output) : IDisposable
 {
@@ -17,9 +18,15 @@ public sealed class SplitUpgradeTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [LongFact("ROLLOUTS")]
-    public async Task A_0_6_cluster_on_disk_upgrades_during_splits()
+    public Task A_0_7_cluster_on_disk_upgrades_during_splits() => UpgradeAsync("0.7.0", capability: 10);
+
+    /// <summary>That release copies the upper half of a split, and this build links the parent's files.</summary>
+    [LongFact("ROLLOUTS")]
+    public Task A_0_6_cluster_on_disk_upgrades_during_splits() => UpgradeAsync("0.6.0", capability: 9);
+
+    async Task UpgradeAsync(string releaseVersion, uint capability)
     {
-        var release = await Checkout.BuildReleaseAsync("0.6.0");
+        var release = await Checkout.BuildReleaseAsync(releaseVersion);
         var compiled = await release.CompileAsync(version: 1, Folder("compiled"));
         var (released, upgraded) = (release.Install(compiled, Folder("released")), Checkout.Current.Install(compiled, Folder("upgraded")));
         string[] settings = ["--ActorCluster:GrainsOn=disk", "--ActorCluster:KeysOn=disk", "--ActorCluster:ReplicaCheckInterval=2s"];
@@ -29,6 +36,7 @@ public sealed class SplitUpgradeTests(ITestOutputHelper output) : IDisposable
         foreach (var (key, value) in values) await cluster.Client.Kv.WriteAsync(new(key, value));
         var client = await cluster.StartLoadAsync(released);
         var partitions = (await cluster.Admin.PartitionsAsync()).Partitions_.Count;
+        Assert.Equal(capability, (await cluster.Admin.MembersAsync()).Capability);
 
         // The first node returns to the release once, with the files of a split of this build. The last step has the new capability level.
         (int Node, string Program)[] steps =
@@ -40,6 +48,7 @@ public sealed class SplitUpgradeTests(ITestOutputHelper output) : IDisposable
             await AssertReplicasAgreeAsync(cluster, ++partitions);
         }
 
+        Assert.Equal(Capabilities.Current, (await cluster.Admin.MembersAsync()).Capability);
         var result = await Reconciliation.VerifyAsync(cluster, client, await client.StopLoadAsync());
         output.WriteLine(result.Summary);
         Assert.Empty(result.Failures.Select(attempt => attempt.Error));

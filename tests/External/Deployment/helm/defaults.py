@@ -8,7 +8,7 @@ from pathlib import Path
 from commands import CHART, commit_of, passed, run
 from values import ACCEPTED
 
-RELEASE = "0.6.0"
+RELEASE = "0.7.0"
 VERSION = "--kube-version=1.35.0"
 
 
