@@ -1,6 +1,6 @@
 namespace Programs;
 
-/// <summary>Compares what each scenario observes with its line in results.tsv. <c>REWRITE=1</c> records the lines of the selected scenarios.</summary>
+/// <summary>Compares what each scenario observes with its line in results.tsv. <c>REWRITE=1</c> records those lines again.</summary>
 public class ScenarioTests
 {
     const string Header = "Scenario\tResult";

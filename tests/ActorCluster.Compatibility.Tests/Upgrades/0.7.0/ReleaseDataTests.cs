@@ -104,7 +104,8 @@ public sealed class ReleaseDataTests : IAsyncLifetime
         await table.PutAllAsync(all);
         AssertSame(all, await table.ScanAsync().ToListAsync(Soon));
 
-        void AssertSame(IEnumerable<Reading<TTime>> expected, IEnumerable<Reading<TTime>?> actual) => Assert.Equal(TextsOf(expected), TextsOf(actual));
+        void AssertSame(IEnumerable<Reading<TTime>> expected, IEnumerable<Reading<TTime>?> actual) =>
+            Assert.Equal(TextsOf(expected), TextsOf(actual));
 
         IEnumerable<string> TextsOf(IEnumerable<Reading<TTime>?> readings) => readings
             .Select(reading => $"{reading?.Round} {reading?.At.ToString(format, CultureInfo.InvariantCulture)} {reading?.Number}")
