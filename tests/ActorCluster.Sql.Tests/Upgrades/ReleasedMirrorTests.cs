@@ -1,0 +1,39 @@
+using ActorCluster.Sql.Tests.Fixture;
+
+namespace ActorCluster.Sql.Tests.Upgrades;
+
+/// <summary>This build continues the databases of release 0.7.0.</summary>
+[Collection(TestServers.Name)]
+public class ReleasedMirrorTests(TestServers servers)
+{
+    const string Sponsored = "SELECT count(*) FROM member JOIN member AS sponsor ON sponsor.identity = member.sponsor";
+
+    public static TheoryData<string> Engines => TestServers.Engines;
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task A_database_with_typed_views_continues_without_a_full_load(string engine)
+    {
+        var (database, archive) = await ReleasedMirror.RestoreAsync(servers, engine, ReleasedMirror.Typed);
+        await database.ExpectAsync($"SELECT format, ({Sponsored}), (SELECT sum(points) FROM member) FROM mirror_state", "3|4|303");
+
+        var log = await database.CopyAsync(archive, options => options.TypedViews = true);
+
+        Assert.DoesNotContain(MirrorLines.FullLoad, log);
+        await database.ExpectAsync($"SELECT ({Sponsored}), sum(points), count(currency) FROM member", "5|257|5");
+        await database.ExpectAsync("SELECT identity_number, points FROM roster__members ORDER BY 1", "-12|100", "5|2", "9|1");
+    }
+
+    [Theory]
+    [MemberData(nameof(Engines))]
+    public async Task A_database_with_the_views_of_stored_values_continues(string engine)
+    {
+        var (database, archive) = await ReleasedMirror.RestoreAsync(servers, engine, ReleasedMirror.Stored);
+        await database.ExpectAsync($"SELECT format, ({Sponsored}), (SELECT count(*) FROM member) FROM mirror_state", "2|0|4");
+
+        await database.CopyAsync(archive, options => options.TypedViews = false);
+
+        await database.ExpectAsync($"SELECT ({Sponsored}), sum(points), count(currency) FROM member", "0|200|3");
+        await database.ExpectAsync("SELECT identity FROM roster__members ORDER BY 1", "-12", "5", "9");
+    }
+}
