@@ -96,7 +96,7 @@ public sealed class SqlMirror : IDisposable
     /// <param name="progress">Receives the progress whenever all rows are written, or null.</param>
     /// <param name="ct">Stops the mirror.</param>
     /// <exception cref="SqlMirrorException">
-    /// The database mirrors another cluster, has a table that the mirror did not create, or is in a folder that does not exist.
+    /// The database mirrors another cluster, has a user's table or view that is in the way, or is in a folder that does not exist.
     /// </exception>
     public async Task RunAsync(IProgress<BackupProgress>? progress, CancellationToken ct)
     {
@@ -150,7 +150,7 @@ public sealed class SqlMirror : IDisposable
         {
             if (await Task.Run(() => WriteAsync(CopyPointAsync, ct), ct)) return Status;
         }
-        catch (Exception e) when (e is DbException or OutOfMemoryException)
+        catch (Exception e) when (e is DbException or OutOfMemoryException or TimeoutException)
         {
             throw new SqlMirrorException(Describe(e));
         }
@@ -221,7 +221,7 @@ public sealed class SqlMirror : IDisposable
 
     string Describe(Exception error) => Printable.Of(error switch
     {
-        SqlMirrorException or BackupException => error.Message,
+        SqlMirrorException or BackupException or TimeoutException => error.Message,
         DbException { InnerException: { } cause } => $"{_address}: {error.Message}: {cause.Message}",
         DbException => $"{_address}: {error.Message}",
         OutOfMemoryException => $"the mirror ran out of memory with a heap limit of {GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20} MiB; "

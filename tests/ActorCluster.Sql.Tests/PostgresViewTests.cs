@@ -1,4 +1,6 @@
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Sql.Tests.Fixture;
+using Microsoft.Extensions.Time.Testing;
 using Npgsql;
 using static ActorCluster.Sql.Tests.Fixture.ScriptedArchive;
 
@@ -61,5 +63,41 @@ public class PostgresViewTests(TestServers servers)
         await transaction.CommitAsync(Soon);
         await next.UntilPointAsync(3);
         await database.ExpectAsync("SELECT points, level FROM member", "3|8");
+    }
+
+    [PostgresFact]
+    public async Task A_point_that_redefines_a_column_waits_for_the_readers_of_its_view()
+    {
+        var database = await servers.CreateAsync(TestServers.Postgres);
+        _archive.Schemas.Add(SchemaOf(new() { Name = "Cents", Names = { "Cents" } }));
+        await _archive.AddAsync(State("account", "a", """{"Cents":100}"""));
+        await database.CopyAsync(_archive.Folder);
+        await using var report = new NpgsqlConnection($"{database.To};Application Name=monthly-report");
+        await report.OpenAsync(Soon);
+        await using (var query = new NpgsqlCommand("BEGIN; SELECT * FROM account", report)) await query.ExecuteNonQueryAsync(Soon);
+
+        // The old definition would show the initial value for a row that has the new name.
+        _archive.Schemas[0] = SchemaOf(new() { Name = "Balance", Names = { "Balance" }, FormerNames = { "Cents" } });
+        await _archive.AddAsync(State("account", "a", """{"Balance":101}"""));
+        var (time, log) = (new FakeTimeProvider(Start), new MirrorLines());
+        using (var mirror = new SqlMirror(database.Options(_archive.Folder), log, time: time))
+        {
+            var copy = mirror.CopyAsync(at: null, progress: null, Soon);
+            await UntilAsync(() => log.ToString().Contains("monthly-report", StringComparison.Ordinal));
+            await database.ExpectAsync("SELECT cents, point FROM account, mirror_status", "100|1");
+            await UntilAsync(() =>
+            {
+                time.Advance(TimeSpan.FromSeconds(30));
+                return copy.IsCompleted;
+            });
+            Assert.Contains("monthly-report", (await Assert.ThrowsAsync<SqlMirrorException>(() => copy)).Message);
+        }
+
+        await report.CloseAsync();
+        await database.CopyAsync(_archive.Folder);
+        await database.ExpectAsync("SELECT cents, balance FROM account", "101|101");
+
+        static KindSchema SchemaOf(MemberSchema member) =>
+            new() { Kind = "account", State = new() { Members = { new MemberSchema(member) { Type = SchemaType.Integer, InitialJson = "0" } } } };
     }
 }

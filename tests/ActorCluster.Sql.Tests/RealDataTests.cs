@@ -95,7 +95,8 @@ public class RealDataTests(TestServers servers)
         var last = database.IsSqlite ? "23:59:59.9999999" : "23:59:59.999999";
         await database.ExpectAsync(
             "SELECT identity, at FROM bill ORDER BY at, identity",
-            "0|0001-01-01 00:00:00", $"3|2026-12-31 {last}", $"1|9999-12-31 {last}", $"2|9999-12-31 {last}");
+            "0|0001-01-01 00:00:00", $"3|2026-12-31 {last}", "1|9999-12-31 23:59:59.9999999", "2|9999-12-31 23:59:59.9999999");
+        if (!database.IsSqlite) await database.ExpectAsync("SELECT min(at)::text, max(at)::text FROM bill", "-infinity|infinity");
     }
 
     [PostgresFact]

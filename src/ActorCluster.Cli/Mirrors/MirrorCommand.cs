@@ -28,7 +28,11 @@ sealed class MirrorCommand
         HelpName = "TIME",
     };
     readonly Option<string[]> _kinds = new("--kind") { Description = "mirror only this kind; can be repeated", HelpName = "KIND" };
-    readonly Option<bool> _typed = new("--typed-views") { Description = "derive the views from the application's classes (recommended)" };
+    readonly Option<bool> _typed = new("--typed-views")
+    {
+        Description = "derive the views from the application's classes; --typed-views=false shows the stored values instead",
+        DefaultValueFactory = _ => true,
+    };
     readonly Option<string[]> _indexes = new("--index")
     {
         Description = "index a column of a view, or several that commas separate; can be repeated",

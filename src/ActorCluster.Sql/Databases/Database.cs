@@ -48,8 +48,15 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
     /// <summary>Returns whether a table, a view or an index has a name.</summary>
     public abstract Task<bool> ExistsAsync(string name, CancellationToken ct);
 
-    /// <summary>Returns the number of a view's columns, or 0 if it is missing.</summary>
-    public abstract Task<int> CountColumnsAsync(string name, CancellationToken ct);
+    /// <summary>Returns the names of a view's columns in their order, or none if it is missing.</summary>
+    public abstract Task<List<string>> ColumnsOfAsync(string name, CancellationToken ct);
+
+    /// <summary>Returns the views that read a view, directly or through others, in the order of their names.</summary>
+    public abstract Task<List<UserView>> DependentsOfAsync(string name, CancellationToken ct);
+
+    /// <summary>Returns the error of each view that cannot be queried, in a database that lets a change of one view break another.</summary>
+    public virtual Task<Dictionary<string, string>> FindBrokenViewsAsync(CancellationToken ct) =>
+        Task.FromResult(new Dictionary<string, string>(StringComparer.Ordinal));
 
     /// <summary>Changes a table or a view in the current transaction, which then blocks its readers.</summary>
     /// <returns>Null, or a description of the readers that have prevented it.</returns>
@@ -64,12 +71,10 @@ abstract class Database(DbConnection connection) : IAsyncDisposable
         TryAlterAsync(name, () => ReplaceViewAsync(name, query, ct), ct);
 
     /// <summary>Returns an expression over a key or a column of JSON, which never fails.</summary>
-    /// <param name="column">The column.</param>
-    /// <param name="hasInfinities">Whether the first and the last day of .NET are infinite times, in a database that has those.</param>
-    public abstract string ExpressionOf(ViewColumn column, bool hasInfinities);
+    public abstract string ExpressionOf(ViewColumn column);
 
     /// <summary>Returns such an expression over an expression for JSON.</summary>
-    public abstract string ExpressionOf(ColumnType type, string json, bool hasInfinities);
+    public abstract string ExpressionOf(ColumnType type, string json);
 
     /// <summary>Returns an expression for the JSON of a top-level member, which is NULL only if the member is missing.</summary>
     public abstract string MemberOf(string column, string member);

@@ -9,12 +9,23 @@ namespace ActorCluster.Sql.Databases;
 sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLock) : Database(connection)
 {
     const string InSchema = "relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())";
+    const string IdOfName = $"SELECT oid FROM pg_class WHERE relname = $1 AND {InSchema}";
+
+    /// <summary>A view depends on others through its rule of the type SELECT. It can be in any schema.</summary>
+    const string Dependents = $"""
+        WITH RECURSIVE reader (id) AS (
+          {IdOfName}
+          UNION
+          SELECT ev_class FROM reader JOIN pg_depend ON refobjid = id JOIN pg_rewrite ON pg_rewrite.oid = objid
+          WHERE refclassid = 'pg_class'::regclass AND classid = 'pg_rewrite'::regclass AND ev_type = '1')
+        SELECT id::regclass::text, coalesce(pg_get_viewdef(id), '') FROM reader WHERE id <> ({IdOfName}) ORDER BY 1
+        """;
 
     /// <summary>Describes the transactions that have used a view and are not about to end. Other users' start times are hidden.</summary>
     const string Blockers = $"""
         SELECT string_agg(DISTINCT format('process %s (%s, user %s)', pid, application_name, usename), ', ')
         FROM pg_locks JOIN pg_stat_activity USING (pid)
-        WHERE relation = (SELECT oid FROM pg_class WHERE relname = $1 AND {InSchema}) AND datname = current_database()
+        WHERE relation = ({IdOfName}) AND datname = current_database()
           AND granted AND pid <> pg_backend_pid() AND coalesce(xact_start < clock_timestamp() - interval '500ms', $2)
         """;
 
@@ -66,8 +77,14 @@ sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLo
     public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>
         (await QueryAsync($"SELECT 1 FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct)).Count > 0;
 
-    public override async Task<int> CountColumnsAsync(string name, CancellationToken ct) =>
-        await QueryAsync($"SELECT relnatts::int FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct) is [[int count]] ? count : 0;
+    public override async Task<List<string>> ColumnsOfAsync(string name, CancellationToken ct)
+    {
+        const string columns = $"SELECT attname::text FROM pg_attribute WHERE attrelid = ({IdOfName}) AND attnum > 0 ORDER BY attnum";
+        return (await QueryAsync(columns, [name], ct)).ConvertAll(row => (string)row[0]);
+    }
+
+    public override async Task<List<UserView>> DependentsOfAsync(string name, CancellationToken ct) =>
+        (await QueryAsync(Dependents, [name], ct)).ConvertAll(row => new UserView((string)row[0], (string)row[1]));
 
     /// <summary>New queries of a table or a view wait behind a statement that waits to change it, so an attempt is short or skipped.</summary>
     public override async Task<string?> TryAlterAsync(string name, Func<Task> alter, CancellationToken ct)
@@ -87,17 +104,17 @@ sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLo
         }
     }
 
-    public override string ExpressionOf(ViewColumn column, bool hasInfinities)
+    public override string ExpressionOf(ViewColumn column)
     {
         var (source, member) = column.Source;
-        if (source is ValueSource.Key or ValueSource.Identity) return ExpressionOf(column.Type, "'string'", source, source, hasInfinities);
-        if (member is null) return ExpressionOf(column.Type, source, hasInfinities);
+        if (source is ValueSource.Key or ValueSource.Identity) return ExpressionOf(column.Type, "'string'", source, source);
+        if (member is null) return ExpressionOf(column.Type, source);
         var json = MemberOf(source, member);
-        return ExpressionOf(column.Type, $"jsonb_typeof({json})", $"({source} ->> {LiteralOf(member)})", json, hasInfinities);
+        return ExpressionOf(column.Type, $"jsonb_typeof({json})", $"({source} ->> {LiteralOf(member)})", json);
     }
 
-    public override string ExpressionOf(ColumnType type, string json, bool hasInfinities) =>
-        ExpressionOf(type, $"jsonb_typeof({json})", TextOf(json), json, hasInfinities);
+    public override string ExpressionOf(ColumnType type, string json) =>
+        ExpressionOf(type, $"jsonb_typeof({json})", TextOf(json), json);
 
     public override string MemberOf(string column, string member) => $"({column} -> {LiteralOf(member)})";
 
@@ -172,12 +189,25 @@ sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLo
 
     protected override async Task ReplaceViewAsync(string name, string query, CancellationToken ct)
     {
-        // Replacing a view resets its options, such as security_invoker. The first statement only locks it, so that they cannot change.
         var view = SqlNames.Quote(name);
+        if (await QueryAsync($"{IdOfName} AND NOT pg_has_role(relowner, 'USAGE')", [name], ct) is [_])
+        {
+            throw new SqlMirrorException(
+                $"the view {name} needs a new definition, but belongs to another role; run ALTER VIEW {view} OWNER TO with the mirror's user");
+        }
+
+        // Replacing a view resets its options, such as security_invoker. The first statement only locks it, so that they cannot change.
         await ExecuteAsync($"ALTER VIEW IF EXISTS {view} ALTER identity DROP DEFAULT", [], ct);
         var options = await QueryAsync($"SELECT unnest(reloptions) FROM pg_class WHERE relname = $1 AND {InSchema}", [name], ct);
         var with = options.Count > 0 ? $"WITH ({string.Join(", ", options.Select(row => row[0]))})" : "";
-        await ExecuteAsync($"CREATE OR REPLACE VIEW {view} {with} AS {query}", [], ct);
+        try
+        {
+            await ExecuteAsync($"CREATE OR REPLACE VIEW {view} {with} AS {query}", [], ct);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InvalidTableDefinition)
+        {
+            throw new SqlMirrorException($"the view {name} needs a new definition, but has been edited: {e.MessageText}; drop or rename that view");
+        }
     }
 
     /// <summary>A first load can take longer than any timeout, such as that of a user's data source.</summary>
@@ -194,13 +224,13 @@ sealed class PostgresDatabase(NpgsqlConnection connection, PostgresLock writerLo
 
     protected override DbParameter ParameterOf(int number, object value) => new NpgsqlParameter { Value = value };
 
-    static string ExpressionOf(ColumnType column, string type, string text, string json, bool hasInfinities) => column switch
+    static string ExpressionOf(ColumnType column, string type, string text, string json) => column switch
     {
         ColumnType.Number => $"CASE WHEN {type} = 'number' OR {text} IN ('NaN', 'Infinity', '-Infinity') THEN {text}::numeric END",
         ColumnType.Integer =>
             $"CASE WHEN {text} ~ '{ValueTypes.IntegerPattern}' AND length({text}) <= {ValueTypes.LongestBytes} THEN {text}::numeric END",
         ColumnType.Text or ColumnType.Verbatim => $"CASE WHEN {type} = 'string' THEN {text} END",
-        ColumnType.Time => $"mirror_time({text}, {(hasInfinities ? "true" : "false")})",
+        ColumnType.Time => $"mirror_time({text}, true)",
         ColumnType.Date => $"mirror_date({text})",
         ColumnType.Interval => $"mirror_interval({text})",
         ColumnType.Seconds => $"extract(epoch FROM mirror_interval({text}))",

@@ -11,6 +11,7 @@ static class PostgresFunctions
     /// <summary>
     /// A time without an offset would depend on the time zone of the session. PostgreSQL would round to microseconds, which moves the last tick of
     /// a day into the next day. The first and the last day leave the years 1 to 9999 in some time zones, which many drivers cannot read.
+    /// The mirror always passes true for has_infinities, but the views and indexes in existing databases depend on that parameter.
     /// </summary>
     const string Time = $"""
         DECLARE

@@ -9,13 +9,19 @@ namespace ActorCluster.Sql.Databases;
 /// <summary>A SQLite file. Its write-ahead log lets queries read the last point while the next one is written.</summary>
 sealed class SqliteDatabase(SqliteConnection connection, string path) : Database(connection)
 {
-    const int TooBig = 18, Constraint = 19;
+    const int InvalidSql = 1, TooBig = 18, Constraint = 19;
 
     /// <summary>How long a statement waits for another writer. A follower then reports the lock, and retries.</summary>
     const int LockedSeconds = 3;
 
     /// <summary>SQLite compares times as text, so they have the format of datetime(), and a fraction without trailing zeros.</summary>
     const string TimeFormat = "yyyy-MM-dd HH:mm:ss.FFF";
+
+    const string UserViews = """
+        SELECT name, sql FROM sqlite_master
+        WHERE type = 'view' AND name NOT IN (SELECT name FROM mirror_kinds WHERE grains_table IS NOT NULL UNION SELECT view_name FROM mirror_columns)
+        ORDER BY name
+        """;
 
     /// <summary>The errors with which Linux, macOS and Windows report that a file is locked.</summary>
     static readonly int[] SharingViolations = [11, 35, unchecked((int)0x80070020)];
@@ -68,10 +74,39 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
     public override async Task<bool> ExistsAsync(string name, CancellationToken ct) =>
         (await QueryAsync("SELECT 1 FROM sqlite_master WHERE name = $1 COLLATE NOCASE", [name], ct)).Count > 0;
 
-    public override async Task<int> CountColumnsAsync(string name, CancellationToken ct) =>
-        (await QueryAsync("SELECT 1 FROM pragma_table_info($1)", [name], ct)).Count;
+    public override async Task<List<string>> ColumnsOfAsync(string name, CancellationToken ct) =>
+        (await QueryAsync("SELECT name FROM pragma_table_info($1) ORDER BY cid", [name], ct)).ConvertAll(row => (string)row[0]);
 
-    public override string ExpressionOf(ViewColumn column, bool hasInfinities)
+    /// <summary>SQLite records no dependencies, so only the definitions show them.</summary>
+    public override async Task<List<UserView>> DependentsOfAsync(string name, CancellationToken ct)
+    {
+        var views = await ListUserViewsAsync(ct);
+        List<string> readers = [name];
+        for (var i = 0; i < readers.Count; i++)
+            readers.AddRange([.. views.Where(view => !readers.Contains(view.Name) && view.Reads(readers[i])).Select(view => view.Name)]);
+        return views.FindAll(view => readers.IndexOf(view.Name) > 0);
+    }
+
+    /// <summary>SQLite resolves the names in a view with each query, so a new column can make one ambiguous.</summary>
+    public override async Task<Dictionary<string, string>> FindBrokenViewsAsync(CancellationToken ct)
+    {
+        var broken = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var view in await ListUserViewsAsync(ct))
+        {
+            try
+            {
+                await QueryAsync($"EXPLAIN SELECT * FROM {SqlNames.Quote(view.Name)}", [], ct);
+            }
+            catch (SqliteException e) when (e.SqliteErrorCode == InvalidSql)
+            {
+                broken[view.Name] = e.Message;
+            }
+        }
+
+        return broken;
+    }
+
+    public override string ExpressionOf(ViewColumn column)
     {
         var (source, member) = column.Source;
         if (source is ValueSource.Key or ValueSource.Identity) return ExpressionOf(column.Type, "'text'", source, source);
@@ -86,7 +121,7 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
         return $"(SELECT {expression} FROM json_each({source}) WHERE key = {LiteralOf(member)})";
     }
 
-    public override string ExpressionOf(ColumnType type, string json, bool hasInfinities) =>
+    public override string ExpressionOf(ColumnType type, string json) =>
         ExpressionOf(type, $"json_type({json})", $"json_extract({json}, '$')", json);
 
     public override string MemberOf(string column, string member)
@@ -127,8 +162,13 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
         if (_lock is not null) await _lock.DisposeAsync();
     }
 
-    protected override Task ReplaceViewAsync(string name, string query, CancellationToken ct) =>
-        ExecuteAsync($"DROP VIEW IF EXISTS {SqlNames.Quote(name)}; CREATE VIEW {SqlNames.Quote(name)} AS {query}", [], ct);
+    protected override async Task ReplaceViewAsync(string name, string query, CancellationToken ct)
+    {
+        // Dropping a view also drops the triggers that users have put on it.
+        var triggers = await QueryAsync("SELECT sql FROM sqlite_master WHERE type = 'trigger' AND tbl_name = $1 COLLATE NOCASE", [name], ct);
+        await ExecuteAsync($"DROP VIEW IF EXISTS {SqlNames.Quote(name)}; CREATE VIEW {SqlNames.Quote(name)} AS {query}", [], ct);
+        foreach (var trigger in triggers) await ExecuteAsync((string)trigger[0], [], ct);
+    }
 
     protected override async Task<bool> IsMarkedAsync(string table, CancellationToken ct) =>
         (await QueryAsync("SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = $1 AND instr(sql, $2)", [table, Mark], ct)).Count > 0;
@@ -182,6 +222,9 @@ sealed class SqliteDatabase(SqliteConnection connection, string path) : Database
         var changedAt = grain.ChangedAt?.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
         return [row.Identity, changedAt, grain.Version, grain.StateVersion, json];
     }
+
+    async Task<List<UserView>> ListUserViewsAsync(CancellationToken ct) =>
+        (await QueryAsync(UserViews, [], ct)).ConvertAll(row => new UserView((string)row[0], (string)row[1]));
 
     /// <summary>Executes one prepared statement for each set of values.</summary>
     async Task RepeatAsync(string sql, IEnumerable<object?[]> rows, CancellationToken ct)

@@ -32,6 +32,14 @@ static partial class MirrorLog
     [LoggerMessage(Level = LogLevel.Warning, Message = "The rows keep arriving, but {Reason}")]
     public static partial void ViewsBlocked(ILogger logger, string reason);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The next point waits, because {Reason}")]
+    public static partial void PointBlocked(ILogger logger, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The column {View}.identity now has hyphens, like every Guid; identity_text has none. Check your queries and views: {Dependents}")]
+    public static partial void Hyphenated(ILogger logger, string view, string dependents);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The mirror keeps its last point and retries: {Error}")]
     public static partial void Failed(ILogger logger, string error);
 

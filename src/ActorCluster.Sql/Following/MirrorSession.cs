@@ -18,10 +18,14 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
 {
     static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>A point that waits for readers keeps its rows, which can take long to write. It ends, because a reader may wait for it too.</summary>
+    static readonly TimeSpan ReadersTimeout = TimeSpan.FromMinutes(1), ReadersInterval = TimeSpan.FromSeconds(1);
+
     readonly PointFinder _points = new(archive, time);
     readonly HashSet<(string Kind, string Note)> _loggedNotes = [];
     readonly HashSet<(string Index, string Reason)> _loggedIndexes = [];
     readonly ViewIndexes _indexes = new(database, views);
+    readonly ViewWriter _views = new(database);
     Catalog _catalog = new(database, views.IsTyped);
     bool _hasCurrentIndexes;
 
@@ -37,14 +41,19 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
     /// <summary>Gets why some views lack their new columns and since when, or null.</summary>
     public (string Reason, DateTimeOffset Since)? BlockedViews { get; private set; }
 
+    /// <summary>Gets whether the database was written with other settings or in an earlier format, so that the next point replaces it.</summary>
+    bool IsConverting => State.Point > 0 && State.Settings != formats.Fingerprint;
+
     public async Task OpenAsync(CancellationToken ct)
     {
-        State = await MirrorState.OpenAsync(database, views.IsTyped, ct);
+        State = await MirrorState.OpenAsync(database, ct);
         await _catalog.LoadAsync(ct);
 
-        // An idle cluster writes no point that would bring back a dropped view.
+        // An idle cluster writes no point that would bring back a dropped view. A conversion must leave the views to its own transaction.
+        if (IsConverting) return;
         await database.ExecuteAsync(database.Begin, [], ct);
         await _catalog.SaveAsync(ct);
+        await UpdateViewsAsync(ct);
         await database.ExecuteAsync("COMMIT", [], ct);
     }
 
@@ -89,7 +98,7 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
     /// <summary>Gives views the columns that their readers have prevented so far, and then their indexes.</summary>
     public async Task CompleteViewsAsync(CancellationToken ct)
     {
-        var reason = await _catalog.CompleteViewsAsync(ct) is { } text ? Printable.Of(text) : null;
+        var reason = await _views.CompleteAsync(ct) is { } text ? Printable.Of(text) : null;
         if (reason is not null && reason != BlockedViews?.Reason) MirrorLog.ViewsBlocked(logger, reason);
         BlockedViews = reason is null ? null : (reason, BlockedViews?.Since ?? time.GetUtcNow());
         if (reason is null && !_hasCurrentIndexes) _hasCurrentIndexes = await _indexes.UpdateAsync(_catalog.Kinds, LogNoIndex, ct);
@@ -113,7 +122,7 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
     {
         var to = await MirrorPoint.ReadAsync(archive, target, _written, ct);
         var whyAll = State.Point == 0 ? "the database is empty"
-            : State.Settings != next.Settings ? "the settings have changed"
+            : IsConverting ? "the database was written with other settings, or in an earlier format"
             : applied is null ? $"the archive no longer has point {State.Point}"
             : applied.Number > target.Number ? "the database has a later point"
             : null;
@@ -167,13 +176,42 @@ sealed class MirrorSession(Database database, Archive archive, ValueFormats form
         _isInTransaction = true;
         var writer = new PointWriter(database, _catalog, formats);
         await write(writer);
+        var hyphenated = await _catalog.SaveAsync(ct);
+        await (IsConverting ? ConvertViewsAsync(ct) : UpdateViewsAsync(ct));
         next = next with { RejectedRows = (long)(await database.QueryAsync("SELECT count(*) FROM mirror_rejected", [], ct))[0][0] };
         await next.SaveAsync(database, State, ct);
         await database.ExecuteAsync("COMMIT", [], ct);
         _isInTransaction = false;
         if (next.RejectedRows > State.RejectedRows) MirrorLog.Rejected(logger, next.RejectedRows);
+        foreach (var (view, dependents) in hyphenated)
+            MirrorLog.Hyphenated(logger, view.Name, Printable.Of(string.Join(", ", dependents.Select(each => each.Name).DefaultIfEmpty("none"))));
         (State, _written, _hasCurrentIndexes) = (next, to, false);
         return writer.Changes;
+    }
+
+    /// <exception cref="SqlMirrorException">A user's view would no longer work.</exception>
+    async Task ConvertViewsAsync(CancellationToken ct)
+    {
+        var before = await database.FindBrokenViewsAsync(ct);
+        await UpdateViewsAsync(ct);
+        var broken = (await database.FindBrokenViewsAsync(ct)).Where(view => !before.ContainsKey(view.Key)).ToList();
+        if (broken.Count == 0) return;
+        throw new SqlMirrorException(
+            $"new columns of the mirror would break these views: {string.Join("; ", broken.Select(view => $"{view.Key} ({view.Value})"))}. "
+            + "Nothing was changed. Name each column that they select together with its table, or drop them");
+    }
+
+    /// <exception cref="TimeoutException">Readers keep a view locked that would misread the point.</exception>
+    async Task UpdateViewsAsync(CancellationToken ct)
+    {
+        var began = time.GetTimestamp();
+        for (string? logged = null; await _views.TryUpdateAsync(_catalog.Kinds, ct) is { } reason; logged = reason)
+        {
+            if (time.GetElapsedTime(began) >= ReadersTimeout) throw new TimeoutException(reason);
+            if (reason != logged) MirrorLog.PointBlocked(logger, Printable.Of(reason));
+            await Task.Delay(ReadersInterval, time, ct);
+            await database.KeepLockAsync(ct);
+        }
     }
 
     async Task RollBackAsync(CancellationToken ct)

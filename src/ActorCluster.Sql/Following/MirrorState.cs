@@ -12,24 +12,21 @@ namespace ActorCluster.Sql.Following;
 /// <param name="RejectedRows">The number of rows in mirror_rejected.</param>
 sealed record MirrorState(string ClusterId, long Point, string PointHash, string Settings, long PointMs, long CurrentMs, long RejectedRows)
 {
-    /// <summary>Release 0.6.0 knows only the first format. It would replace typed views with others that give different results.</summary>
-    const long Format = 2, TypedFormat = 3;
+    /// <summary>A database of the earlier format gets the current one with the point that converts its views.</summary>
+    const long Format = 3, StoredViewsFormat = 2;
 
     /// <summary>Reads the row. In a new database, it first creates the mirror's own tables.</summary>
-    /// <exception cref="SqlMirrorException">Another program or a later release has created them, or the views must remain typed.</exception>
-    public static async Task<MirrorState> OpenAsync(Database database, bool isTyped, CancellationToken ct)
+    /// <exception cref="SqlMirrorException">Another program or a later release has created them.</exception>
+    public static async Task<MirrorState> OpenAsync(Database database, CancellationToken ct)
     {
         if (!await database.ExistsAsync("mirror_state", ct)) await CreateAsync(database, ct);
         await database.RequireOwnTableAsync("mirror_state", ct);
-        if (await database.QueryAsync("SELECT format FROM mirror_state", [], ct) is not [[long format and (Format or TypedFormat)]])
+        if (await database.QueryAsync("SELECT format FROM mirror_state", [], ct) is not [[Format or StoredViewsFormat]])
             throw new SqlMirrorException("mirror_state does not have one row of a known format; use a newer version, or an empty database");
-        if (format == TypedFormat && !isTyped)
-            throw new SqlMirrorException("the database has typed views; set the option --typed-views (TypedViews), or use an empty database");
         foreach (var table in (string[])["mirror_kinds", "mirror_columns", "mirror_rejected"]) await database.RequireOwnTableAsync(table, ct);
         await database.ExecuteAsync(database.Begin, [], ct);
         await EnsureTableAsync(database, "mirror_schemas", $"kind text NOT NULL PRIMARY KEY, definition {database.Types.Bytes} NOT NULL", ct);
         await EnsureTableAsync(database, "mirror_views", "name text NOT NULL PRIMARY KEY, query_hash text NOT NULL, noted_fields text NOT NULL", ct);
-        if (isTyped && format == Format) await database.ExecuteAsync("UPDATE mirror_state SET format = $1", [TypedFormat], ct);
         await database.PrepareAsync(ct);
         await database.ExecuteAsync("COMMIT", [], ct);
         return await ReadAsync(database, ct);
@@ -45,9 +42,10 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
     {
         var changed = await database.ExecuteAsync("""
             UPDATE mirror_state
-            SET cluster_id = $1, point = $2, point_hash = $3, settings = $4, point_ms = $5, current_ms = $6, rejected_rows = $7, error = NULL
+            SET cluster_id = $1, point = $2, point_hash = $3, settings = $4, point_ms = $5, current_ms = $6, rejected_rows = $7, error = NULL,
+              format = $10
             WHERE point_hash = $8 AND settings = $9
-            """, [ClusterId, Point, PointHash, Settings, PointMs, CurrentMs, RejectedRows, before.PointHash, before.Settings], ct);
+            """, [ClusterId, Point, PointHash, Settings, PointMs, CurrentMs, RejectedRows, before.PointHash, before.Settings, Format], ct);
         if (changed != 1) throw new IOException("another follower has written to the database");
     }
 
@@ -58,7 +56,7 @@ sealed record MirrorState(string ClusterId, long Point, string PointHash, string
         return new((string)row[0], (long)row[1], (string)row[2], (string)row[3], (long)row[4], (long)row[5], (long)row[6]);
     }
 
-    /// <summary>Creates a table that a database of release 0.6.0 lacks, and which that release ignores.</summary>
+    /// <summary>Creates a table that a database of release 0.6.0 lacks.</summary>
     static async Task EnsureTableAsync(Database database, string name, string columns, CancellationToken ct)
     {
         if (await database.ExistsAsync(name, ct)) await database.RequireOwnTableAsync(name, ct);

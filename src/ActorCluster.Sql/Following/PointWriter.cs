@@ -35,7 +35,6 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
         await WriteAsync(changes.OfRecordsAsync(progress, ct), replaces: from is not null, ct);
         await WriteAsync(changes.OfTransactionsAsync(ct), replaces: true, ct);
         if (from is null) RejectMisspelledKinds();
-        await catalog.SaveAsync(ct);
     }
 
     /// <summary>Writes some rejected rows again. They are chosen at random, so that those that fail again do not hide the others.</summary>
@@ -48,7 +47,6 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
             row => new GrainName(StorableText.Original((string)row[0]), StorableText.Original((string)row[1])),
             row => ByteString.CopyFrom((byte[])row[2]));
         await WriteAsync(new PointChanges(point, point, IsSelected).OfRowsAsync(keys, ct), replaces: true, ct);
-        await catalog.SaveAsync(ct);
     }
 
     /// <summary>Unlike dropping or truncating a table, this keeps what users have built on it, and lets them read the old rows meanwhile.</summary>
@@ -60,7 +58,7 @@ sealed class PointWriter(Database database, Catalog catalog, ValueFormats format
             if (kind.HasGrains) await database.ExecuteAsync($"DELETE FROM {SqlNames.Quote(kind.Grains)}", [], ct);
             if (kind.HasEntries) await database.ExecuteAsync($"DELETE FROM {SqlNames.Quote(kind.Entries)}", [], ct);
             kind.Notes.Clear();
-            (kind.MayNeedCorrections, kind.MayHaveOtherVersions) = (true, false);
+            kind.MayHaveOtherVersions = false;
         }
 
         foreach (var kind in formats.NamedKinds.Select(KindOf))

@@ -6,7 +6,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Sql.Schema;
 
-/// <summary>Creates the tables and views of kinds, and keeps their names in the database. It is invalid after a transaction has failed.</summary>
+/// <summary>Creates the tables of kinds, and stores the names and columns of views. It is invalid after a transaction has failed.</summary>
 /// <param name="database">The database.</param>
 /// <param name="isTyped">Whether the views follow the schemas.</param>
 sealed class Catalog(Database database, bool isTyped)
@@ -17,9 +17,7 @@ sealed class Catalog(Database database, bool isTyped)
     static readonly string[] ReservedPrefixes = ["mirror_", "sqlite_", "pg_"];
 
     readonly Dictionary<string, MirroredKind> _kinds = new(StringComparer.Ordinal);
-    readonly List<(MirroredKind Kind, View View)> _blocked = [];
     readonly Dictionary<string, KindSchema> _schemas = new(StringComparer.Ordinal);
-    readonly ViewQueries _queries = new(database, isTyped);
 
     public IEnumerable<MirroredKind> Kinds => _kinds.Values;
 
@@ -61,7 +59,7 @@ sealed class Catalog(Database database, bool isTyped)
         foreach (var kind in Kinds) Describe(kind);
     }
 
-    /// <summary>Stores the schema of a kind, which holds until a point has another. Typed views exist from then on, even without rows.</summary>
+    /// <summary>Stores the schema of a kind, which holds until a point has another. Its views exist from then on, even without rows.</summary>
     public async Task DeclareAsync(KindSchema schema, CancellationToken ct)
     {
         var name = StorableText.Of(schema.Kind);
@@ -73,7 +71,6 @@ sealed class Catalog(Database database, bool isTyped)
             if (_kinds.TryGetValue(name, out var known))
             {
                 Describe(known);
-                known.MayNeedCorrections = true;
                 known.MayHaveOtherVersions |= known.HasGrains && before?.StateVersion != schema.StateVersion;
             }
         }
@@ -130,22 +127,24 @@ sealed class Catalog(Database database, bool isTyped)
         kind.HasEntries = true;
     }
 
-    /// <summary>
-    /// Extends the views, creates those that are missing, and stores what has changed. Replacing a view blocks its readers, so this is the last
-    /// step of a point. A view that a reader keeps locked is left to <see cref="CompleteViewsAsync"/>, so that the rows need not wait.
-    /// </summary>
-    public async Task SaveAsync(CancellationToken ct)
+    /// <summary>Extends the columns of the views, and stores what has changed. <see cref="ViewWriter"/> then changes the views themselves.</summary>
+    /// <returns>The existing views whose identities get hyphens, each with the users' views that depend on it.</returns>
+    /// <exception cref="SqlMirrorException">One of those would silently give other results.</exception>
+    public async Task<List<(View View, List<UserView> Dependents)>> SaveAsync(CancellationToken ct)
     {
-        var status = $"SELECT cluster_id, point, {database.StatusColumns}, rejected_rows, error FROM mirror_state";
-        if (!await database.ExistsAsync("mirror_status", ct)) await database.TryReplaceViewAsync("mirror_status", status, ct);
-        _blocked.Clear();
-        var notes = new SchemaNotes(database, _queries);
+        List<(View, List<UserView>)> hyphenated = [];
+        var notes = new SchemaNotes(database);
         foreach (var kind in _kinds.Values)
         {
-            foreach (var view in kind.Views) await SaveColumnsAsync(kind, view, ct);
-            if (isTyped) await notes.NoteGapsAsync(kind, ct);
-            else if (kind.MayNeedCorrections && _schemas.TryGetValue(kind.Kind, out var schema)) await notes.NoteCorrectionsAsync(kind, schema, ct);
-            kind.MayNeedCorrections = false;
+            foreach (var view in kind.Views)
+            {
+                // A view gets the column with the tables' spelling together with the hyphens.
+                var changed = await SaveColumnsAsync(kind, view, ct);
+                if (view.WasCreated && changed.Exists(column => column is { Source.Column: ValueSource.Identity, Type: ColumnType.Verbatim }))
+                    hyphenated.Add((view, await RequireDependentsAcceptHyphensAsync(kind, view, ct)));
+            }
+
+            await notes.NoteGapsAsync(kind, ct);
             var current = (kind.HasGrains, kind.HasEntries, Notes: string.Join('\n', kind.Notes));
             if (kind.Stored == current) continue;
             await database.ExecuteAsync(
@@ -155,27 +154,7 @@ sealed class Catalog(Database database, bool isTyped)
             kind.Stored = current;
         }
 
-        foreach (var kind in _kinds.Values)
-        {
-            foreach (var view in kind.Views) await SaveViewAsync(kind, view, ct);
-        }
-    }
-
-    /// <summary>Retries the views that are outdated, each in a transaction of its own, so that one cannot delay the readers of another.</summary>
-    /// <returns>Null, or what still prevents it.</returns>
-    public async Task<string?> CompleteViewsAsync(CancellationToken ct)
-    {
-        List<string> problems = [];
-        foreach (var (kind, view) in _blocked.ToList())
-        {
-            await database.ExecuteAsync(database.Begin, [], ct);
-            var blockers = await TryReplaceAsync(kind, view, ct);
-            await database.ExecuteAsync("COMMIT", [], ct);
-            if (blockers is null) _blocked.Remove((kind, view));
-            else problems.Add($"the view {view.Name} gets its new columns when these transactions end: {blockers}");
-        }
-
-        return problems.Count > 0 ? string.Join("; ", problems) : null;
+        return hyphenated;
     }
 
     void Describe(MirroredKind kind)
@@ -188,10 +167,9 @@ sealed class Catalog(Database database, bool isTyped)
         if (isTyped && _schemas.TryGetValue(kind.Kind, out var schema)) view.Declare(schema);
     }
 
-    async Task SaveColumnsAsync(MirroredKind kind, View view, CancellationToken ct)
+    async Task<List<ViewColumn>> SaveColumnsAsync(MirroredKind kind, View view, CancellationToken ct)
     {
         var changed = view.Extend(database.Types.HasRichTypes);
-        kind.MayNeedCorrections |= changed.Count > 0;
         if (view.IsIncomplete)
             kind.Note($"some members have no column in {view.Name}, because there are more than {View.MaxColumns} or their names are too long");
         foreach (var mixed in view.Mixed)
@@ -213,39 +191,17 @@ sealed class Catalog(Database database, bool isTyped)
                 """, values, ct);
         }
 
-        if (view.NotedFields.Count != view.Stored.NotedFields) await StoreAsync(view, view.Stored.QueryHash, ct);
+        return changed;
     }
 
-    async Task SaveViewAsync(MirroredKind kind, View view, CancellationToken ct)
+    async Task<List<UserView>> RequireDependentsAcceptHyphensAsync(MirroredKind kind, View view, CancellationToken ct)
     {
-        if (!view.WasCreated) await database.RequireFreeAsync(view.Name, ct);
-        view.WasCreated = true;
-        var (present, needed) = (await database.CountColumnsAsync(view.Name, ct), view.FixedColumns.Length + view.Columns.Count);
-
-        // PostgreSQL cannot drop the columns that a user has appended to the view.
-        if (present > needed && !isTyped) return;
-        if (present == needed && view.Stored.QueryHash == ViewQueries.HashOf(_queries.QueryOf(kind, view))) return;
-
-        // Each wait also blocks the readers of the views that this transaction has replaced, so it waits in vain only once.
-        var isHopeless = present > 0 && _blocked.Count > 0;
-        if (isHopeless || await TryReplaceAsync(kind, view, ct) is not null) _blocked.Add((kind, view));
-    }
-
-    async Task<string?> TryReplaceAsync(MirroredKind kind, View view, CancellationToken ct)
-    {
-        var query = _queries.QueryOf(kind, view);
-        var blockers = await database.TryReplaceViewAsync(view.Name, query, ct);
-        if (blockers is null) await StoreAsync(view, ViewQueries.HashOf(query), ct);
-        return blockers;
-    }
-
-    async Task StoreAsync(View view, string queryHash, CancellationToken ct)
-    {
-        await database.ExecuteAsync("""
-            INSERT INTO mirror_views VALUES ($1, $2, $3)
-            ON CONFLICT (name) DO UPDATE SET query_hash = excluded.query_hash, noted_fields = excluded.noted_fields
-            """, [view.Name, queryHash, JsonSerializer.Serialize(view.NotedFields)], ct);
-        view.Stored = (queryHash, view.NotedFields.Count);
+        var dependents = await database.DependentsOfAsync(view.Name, ct);
+        var affected = dependents.FindAll(dependent => dependent.ExpectsKeysWithoutHyphens(kind));
+        return affected.Count == 0 ? dependents : throw new SqlMirrorException(
+            $"{view.Name}.identity must get the hyphens of a Guid, but these views expect it without them, and would give wrong results: "
+            + $"{string.Join(", ", affected.Select(dependent => dependent.Name))}. Nothing was changed. "
+            + "Write replace(identity, '-', '') for identity in them, or drop them and create them with identity_text after the conversion");
     }
 
     bool IsTaken(string name)

@@ -33,9 +33,6 @@ sealed class MirroredKind(string kind, string name)
     /// <summary>Gets or sets whether the view has been given the columns of a workflow.</summary>
     public bool HasWorkflowColumns { get; set; }
 
-    /// <summary>Gets or sets whether the rows have yet to be compared with the schema, which the views do not follow.</summary>
-    public bool MayNeedCorrections { get; set; }
-
     /// <summary>Gets or sets whether a state can have another version than the schema, which the views follow.</summary>
     public bool MayHaveOtherVersions { get; set; }
 

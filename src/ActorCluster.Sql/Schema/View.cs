@@ -49,6 +49,8 @@ sealed class View(string name, string? collection)
 
     public List<ViewColumn> Columns { get; } = [];
 
+    public IEnumerable<string> ColumnNames => FixedColumns.Concat(Columns.Select(column => column.Name));
+
     /// <summary>Gets or sets whether the mirror has ever created the view, so that it owns the name.</summary>
     public bool WasCreated { get; set; }
 

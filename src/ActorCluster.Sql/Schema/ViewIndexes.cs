@@ -11,7 +11,7 @@ sealed class ViewIndexes(Database database, ViewSettings settings)
 {
     public const string Prefix = "mirror_index_";
 
-    readonly ViewQueries _queries = new(database, settings.IsTyped);
+    readonly ViewQueries _queries = new(database);
 
     /// <summary>The reasons for which the database has rejected indexes, by name. They are tried again at the next start.</summary>
     readonly Dictionary<string, string> _rejected = new(StringComparer.Ordinal);

@@ -8,17 +8,15 @@ using ActorCluster.Sql.Values;
 namespace ActorCluster.Sql.Schema;
 
 /// <summary>Writes the SQL of views. Each column is a deterministic expression over one row, so that an index can have the same one.</summary>
-/// <param name="database">The dialect.</param>
-/// <param name="isTyped">Whether the views follow the schemas.</param>
-sealed class ViewQueries(Database database, bool isTyped)
+sealed class ViewQueries(Database database)
 {
     /// <summary>Returns a short text that changes with a definition.</summary>
     public static string HashOf(string sql) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(sql)), 0, 8);
 
-    public string QueryOf(MirroredKind kind, View view)
+    /// <summary>Returns the query of a view, or that of a number of its first columns.</summary>
+    public string QueryOf(MirroredKind kind, View view, int count = int.MaxValue)
     {
-        var columns = view.FixedColumns.Concat(view.Columns.Select(column => column.Name))
-            .Select(name => $"{ExpressionOf(view, name)} AS {SqlNames.Quote(name)}");
+        var columns = view.ColumnNames.Take(count).Select(name => $"{ExpressionOf(view, name)} AS {SqlNames.Quote(name)}");
         return $"SELECT\n  {string.Join(",\n  ", columns)}\nFROM {SqlNames.Quote(kind.TableOf(view))}{FilterOf(view)}";
     }
 
@@ -35,7 +33,7 @@ sealed class ViewQueries(Database database, bool isTyped)
             return found.Source.Column;
 
         var member = view.Schema?.Find(found.Source, view.NotedFields);
-        if (member is null && found.Type is not (ColumnType.Name or ColumnType.Identity)) return database.ExpressionOf(found, isTyped);
+        if (member is null && found.Type is not (ColumnType.Name or ColumnType.Identity)) return database.ExpressionOf(found);
         var json = member is null ? StoredJsonOf(found.Source) : JsonOf(view, view.Schema!, member);
         return found.Type switch
         {
@@ -43,24 +41,24 @@ sealed class ViewQueries(Database database, bool isTyped)
             ColumnType.Name => EnumIn(json, member?.EnumMembers ?? [], known => known.Name, otherwise: database.TextOf(json)),
             ColumnType.Text => TextIn(json, member!),
             ColumnType.Identity => IdentityIn(database.TextOf(json), member?.ReferencedKey ?? SchemaKey.Text),
-            _ => database.ExpressionOf(found.Type, json, isTyped),
+            _ => database.ExpressionOf(found.Type, json),
         };
     }
 
     /// <summary>Returns an expression for a member's text in the spelling that the grain would write, whichever an earlier type has stored.</summary>
-    public string TextIn(string json, MemberSchema member)
+    string TextIn(string json, MemberSchema member)
     {
-        var text = database.ExpressionOf(ColumnType.Text, json, isTyped);
+        var text = database.ExpressionOf(ColumnType.Text, json);
         return member.Type == SchemaType.Guid ? $"CAST(lower({text}) AS text)"
             : member.Type == SchemaType.Text ? EnumIn(json, member.EnumMembers, known => known.Text, otherwise: text)
             : text;
     }
 
     /// <summary>Returns an expression for the JSON at a location, which is NULL if a row has none there.</summary>
-    public string StoredJsonOf(ValueSource source) => source.Member is null ? source.Column : database.MemberOf(source.Column, source.Member);
+    string StoredJsonOf(ValueSource source) => source.Member is null ? source.Column : database.MemberOf(source.Column, source.Member);
 
     /// <summary>Returns an expression for the JSON that the grain would read for a member, which is NULL if only its code can know that.</summary>
-    public string JsonOf(View view, ViewSchema schema, MemberSchema member)
+    string JsonOf(View view, ViewSchema schema, MemberSchema member)
     {
         if (member.Name.Length == 0) return view.JsonColumn;
         var noted = view.NotedFields.Where(note => ViewSchema.Reads(member, note.Field) && !member.Names.Contains(note.Property));

@@ -45,8 +45,8 @@ sealed class ValueFormats
             new SortedDictionary<string, string>(options.ProtobufTypes, StringComparer.Ordinal),
             FilesOf(options.ProtobufFiles).Select(file => file.SerializedData.ToBase64()).Order(StringComparer.Ordinal),
 
-            // Typed views need the notes of all rows, which release 0.6.0 did not collect. Without them, the fingerprint is that release's.
-            .. options.TypedViews ? [nameof(options.TypedViews)] : Array.Empty<object>(),
+            // No database of format 2 has either text, so a full load converts it. Typed views need the notes of all rows.
+            options.TypedViews ? "TypedViews" : "StoredViews",
         ]);
         Fingerprint = Convert.ToHexStringLower(SHA256.HashData(settings));
     }

@@ -43,8 +43,6 @@ sealed class MirrorScaling(BenchmarkPlace place, string directory, MirrorTargets
     const int TextBytes = 1_000;
     const string Kind = "note";
 
-    public bool TypedViews { get; init; }
-
     public async Task<Report> MeasureAsync(IEnumerable<int> sizes, string conditions, CancellationToken ct)
     {
         await using var node = await ArchiveScaling.StartNodeAsync(Path.Combine(directory, "node"), new GrainKinds().Add<MirroredNoteGrain>(Kind));
@@ -121,7 +119,7 @@ sealed class MirrorScaling(BenchmarkPlace place, string directory, MirrorTargets
             ? null
             : size / (await BareCopyAsync(await targets.CreateAsync(engine, ct), size, ct)).TotalSeconds;
 
-        using var mirror = new SqlMirror(new SqlMirrorOptions { From = folder, To = await targets.CreateAsync(engine, ct), TypedViews = TypedViews });
+        using var mirror = new SqlMirror(new SqlMirrorOptions { From = folder, To = await targets.CreateAsync(engine, ct) });
         var rate = size / (await TimeAsync(() => mirror.CopyAsync(at: null, progress: null, ct))).TotalSeconds;
         var pointsMs = new List<double>();
         while (pointsMs.Count < Points)
@@ -145,7 +143,7 @@ sealed class MirrorScaling(BenchmarkPlace place, string directory, MirrorTargets
         var here = new DirectoryInfo(place.Here);
         var program = Path.Combine(place.Root, "src", "ActorCluster.Cli", "bin", here.Parent!.Name, here.Name, "actorctl.dll");
         var unused = ServerProcess.FreeEndpoints(1)[0];
-        string[] arguments = [program, "mirror", archive, "--to", database, $"--typed-views={TypedViews}"];
+        string[] arguments = [program, "mirror", archive, "--to", database];
         using var follower = new ServerProcess("actorctl", unused, $"{archive}.log", "dotnet", arguments);
         follower.Start();
         while (!follower.LogTail().Any(line => line.Contains("Loaded point", StringComparison.Ordinal)))

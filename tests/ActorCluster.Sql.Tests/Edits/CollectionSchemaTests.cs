@@ -55,7 +55,7 @@ public class CollectionSchemaTests(TestServers servers)
         Assert.Equal(["members", "upgrades", "waiting"], schema.Collections.Select(values => values.Collection));
         foreach (var database in await servers.CreateEachAsync())
         {
-            await database.CopyAsync(cluster.Archive, options => options.TypedViews = true);
+            await database.CopyAsync(cluster.Archive);
             await database.ExpectAsync("SELECT identity_number, points FROM roster ORDER BY 1", "-12|0", "9|0");
             await database.ExpectAsync("SELECT points, currency, key = sponsor FROM roster__members ORDER BY key", "100|EUR|1", "1|EUR|0");
             await database.ExpectAsync("SELECT position, currency FROM roster__waiting WHERE identity_number < 0 ORDER BY 1", "0|EUR", "1|NULL");

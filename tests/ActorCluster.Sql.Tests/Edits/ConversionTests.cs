@@ -71,13 +71,7 @@ public class ConversionTests(TestServers servers)
         var answer = await cluster.Grain("patient", 0).Read();
         foreach (var database in await servers.CreateEachAsync())
         {
-            var log = await database.CopyAsync(cluster.Archive);
-            Assert.Contains("would correct these columns: identity, sponsor, care", log, StringComparison.Ordinal);
-        }
-
-        foreach (var database in await servers.CreateEachAsync())
-        {
-            await database.CopyAsync(cluster.Archive, options => options.TypedViews = true);
+            await database.CopyAsync(cluster.Archive);
             await database.ExpectAsync("SELECT sponsor, care_name, follow_up_name FROM patient", answer, answer);
             await database.ExpectAsync("SELECT DISTINCT care, follow_up FROM patient", "Doctor|in pharmacy");
             await database.ExpectAsync("SELECT count(*) FROM patient JOIN patient AS other ON other.identity = patient.sponsor", "2");
@@ -94,7 +88,7 @@ public class ConversionTests(TestServers servers)
         var databases = await servers.CreateEachAsync();
         foreach (var database in databases)
         {
-            var log = await database.CopyAsync(cluster.Archive, options => options.TypedViews = true);
+            var log = await database.CopyAsync(cluster.Archive);
             Assert.Contains("the class has code that can give them other values: email, language", log, StringComparison.Ordinal);
         }
 
@@ -104,7 +98,7 @@ public class ConversionTests(TestServers servers)
         await cluster.BackedUpAsync();
         foreach (var database in databases)
         {
-            await database.CopyAsync(cluster.Archive, options => options.TypedViews = true);
+            await database.CopyAsync(cluster.Archive);
             await database.ExpectAsync("SELECT email, language FROM patient", await cluster.Grain("patient", 0).Read());
         }
     }

@@ -33,7 +33,7 @@ public class EditHistoryTests(TestServers servers)
 
             // A new database has not seen the earlier versions.
             TestDatabase[] databases = version % 3 == 0 ? [.. followers, .. await servers.CreateEachAsync()] : followers;
-            foreach (var database in databases) await database.CopyAsync(cluster.Archive, options => options.TypedViews = true);
+            foreach (var database in databases) await database.CopyAsync(cluster.Archive);
             foreach (var (seed, versions) in classes.Index())
             {
                 var answers = await Task.WhenAll(Enumerable.Range(0, grains).Select(n => cluster.Grain($"s{seed}", n).Read()));

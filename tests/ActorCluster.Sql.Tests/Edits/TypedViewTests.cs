@@ -1,5 +1,6 @@
 using ActorCluster.Cli;
 using ActorCluster.Grains;
+using ActorCluster.Protocol.Deployments;
 using ActorCluster.Sql.Tests.Fixture;
 
 namespace ActorCluster.Sql.Tests.Edits;
@@ -10,16 +11,61 @@ public class TypedViewTests(TestServers servers)
 {
     const string Sponsored = "SELECT count(*) FROM member JOIN member AS sponsor ON sponsor.identity = member.sponsor";
 
+    [Fact]
+    public async Task With_default_settings_a_Guid_joins_the_grain_that_has_it_as_its_key()
+    {
+        await using var cluster = await StartAsync(hasApplicationNodes: false, grains: 3);
+        foreach (var database in await servers.CreateEachAsync())
+        {
+            await database.CopyAsync(cluster.Archive);
+            await database.ExpectAsync(Sponsored, "3");
+        }
+
+        foreach (var database in await servers.CreateEachAsync())
+        {
+            string[] command = ["mirror", cluster.Archive, "--to", database.To, "--at", "0s ago"];
+            foreach (var (options, joined) in new (string[], string)[] { ([], "3"), (["--typed-views=false"], "0"), (["--typed-views"], "3") })
+            {
+                await Commands.SucceedsAsync([.. command, .. options]);
+                await database.ExpectAsync(Sponsored, joined);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task The_first_schema_of_a_kind_also_waits_until_no_view_of_a_user_is_in_its_way()
+    {
+        const string key = "0123456789abcdef0123456789abcdef", sale = """{"Customer":"01234567-89ab-cdef-0123-456789abcdef"}""";
+        const string joined = "SELECT count(*) FROM sale JOIN customer ON customer.identity = sale.customer";
+        foreach (var database in await servers.CreateEachAsync())
+        {
+            var archive = new ScriptedArchive(servers.NewFolder()) { Schemas = { new() { Kind = "sale", Key = SchemaKey.Guid } } };
+            await archive.AddAsync(ScriptedArchive.State("customer", key, "{}"), ScriptedArchive.State("sale", key, sale));
+            await database.CopyAsync(archive.Folder);
+            await database.QueryAsync($"CREATE VIEW best AS SELECT 1 AS one FROM customer WHERE identity = '{key}'");
+            archive.Schemas.Add(new() { Kind = "customer", Key = SchemaKey.Guid });
+            await archive.AddPointAsync();
+
+            var error = await Assert.ThrowsAsync<SqlMirrorException>(() => database.CopyAsync(archive.Folder));
+
+            Assert.Contains("wrong results: best. ", error.Message);
+            await database.ExpectAsync("SELECT one FROM best", "1");
+            await database.QueryAsync("DROP VIEW best");
+            await database.CopyAsync(archive.Folder);
+            await database.ExpectAsync(joined, "1");
+        }
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_option_corrects_the_columns_that_the_log_names(bool hasApplicationNodes)
+    public async Task The_views_follow_the_classes_unless_the_option_is_false(bool hasApplicationNodes)
     {
         await using var cluster = await StartAsync(hasApplicationNodes, grains: 3);
         var databases = await servers.CreateEachAsync();
         foreach (var database in databases)
         {
-            await database.CopyAsync(cluster.Archive);
+            await database.CopyAsync(cluster.Archive, options => options.TypedViews = false);
             await database.QueryAsync("CREATE VIEW report AS SELECT identity, points, tier, zip_number FROM member");
         }
 
@@ -28,26 +74,21 @@ public class TypedViewTests(TestServers servers)
         await cluster.BackedUpAsync();
         foreach (var database in databases)
         {
-            var log = await database.CopyAsync(cluster.Archive);
+            await database.CopyAsync(cluster.Archive, options => options.TypedViews = false);
             await database.ExpectAsync($"SELECT ({Sponsored}), sum(points), count(currency) FROM member", "0|300|1");
-            var named = log.Split('\n').Last(line => line.Contains("--typed-views", StringComparison.Ordinal)).Split(": ")[^1].Split(", ");
-            Assert.Superset(new HashSet<string> { "identity", "points", "points_number", "is_blocked", "currency" }, named.ToHashSet());
-            Assert.Equal(!database.IsSqlite, named.Contains("left"));
-            Assert.Empty(named.Intersect(["sponsor", "tier", "token"]));
         }
 
         var added = await servers.CreateEachAsync();
         foreach (var database in databases.Concat(added))
         {
-            await database.CopyAsync(cluster.Archive, options => options.TypedViews = true);
+            await database.CopyAsync(cluster.Archive);
             await database.ExpectAsync(Sponsored, "4");
             await database.ExpectAsync("SELECT count(*), sum(points) FROM member WHERE NOT is_blocked AND currency = 'EUR'", "4|301");
             await database.ExpectAsync("SELECT zip, tier FROM member WHERE tier_name = 'Gold'", "10111|1");
             await database.ExpectAsync("SELECT count(token), sum(wealth_number), sum(quoted_number), min(roles ->> 0) FROM member", "1|0|28|a");
             await database.ExpectAsync("SELECT count(*) FROM member JOIN member_grains AS stored ON stored.identity = identity_text", "4");
-            await database.ExpectAsync("SELECT kind FROM mirror_kinds WHERE notes LIKE '%typed-views%' OR notes LIKE '%points%'");
+            await database.ExpectAsync("SELECT kind FROM mirror_kinds WHERE notes LIKE '%points%'");
             if (!database.IsSqlite) await database.ExpectAsync("SELECT DISTINCT \"left\"::text FROM member", "-infinity");
-            Assert.Contains("--typed-views", (await Assert.ThrowsAsync<SqlMirrorException>(() => database.CopyAsync(cluster.Archive))).Message);
         }
 
         foreach (var database in databases) await database.ExpectAsync("SELECT sum(points), max(zip_number) FROM report", "301|10112");
@@ -94,7 +135,7 @@ public class TypedViewTests(TestServers servers)
         var databases = await servers.CreateEachAsync();
         foreach (var database in databases)
         {
-            Assert.Contains("actorctl grain migrate", await database.CopyAsync(cluster.Archive, options => options.TypedViews = true));
+            Assert.Contains("actorctl grain migrate", await database.CopyAsync(cluster.Archive));
             await database.ExpectAsync(query, "40|1|5");
         }
 
@@ -112,7 +153,7 @@ public class TypedViewTests(TestServers servers)
         await cluster.BackedUpAsync();
         foreach (var database in databases)
         {
-            await database.CopyAsync(cluster.Archive, options => options.TypedViews = true);
+            await database.CopyAsync(cluster.Archive);
             await database.ExpectAsync(query, "40|40|390005");
             await database.ExpectAsync("SELECT notes FROM mirror_kinds WHERE kind = 'member'", "");
         }

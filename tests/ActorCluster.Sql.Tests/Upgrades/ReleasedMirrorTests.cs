@@ -17,7 +17,7 @@ public class ReleasedMirrorTests(TestServers servers)
         var (database, archive) = await ReleasedMirror.RestoreAsync(servers, engine, ReleasedMirror.Typed);
         await database.ExpectAsync($"SELECT format, ({Sponsored}), (SELECT sum(points) FROM member) FROM mirror_state", "3|4|303");
 
-        var log = await database.CopyAsync(archive, options => options.TypedViews = true);
+        var log = await database.CopyAsync(archive);
 
         Assert.DoesNotContain(MirrorLines.FullLoad, log);
         await database.ExpectAsync($"SELECT ({Sponsored}), sum(points), count(currency) FROM member", "5|257|5");
@@ -26,7 +26,7 @@ public class ReleasedMirrorTests(TestServers servers)
 
     [Theory]
     [MemberData(nameof(Engines))]
-    public async Task A_database_with_the_views_of_stored_values_continues(string engine)
+    public async Task A_database_with_the_views_of_stored_values_keeps_them_if_the_option_is_false(string engine)
     {
         var (database, archive) = await ReleasedMirror.RestoreAsync(servers, engine, ReleasedMirror.Stored);
         await database.ExpectAsync($"SELECT format, ({Sponsored}), (SELECT count(*) FROM member) FROM mirror_state", "2|0|4");
