@@ -79,6 +79,13 @@ public sealed class PartitionCaller(NodeLinks links, ILeaders leaders, CallOptio
     /// <returns>The response or the failure.</returns>
     public ValueTask<(LinkMessage? Answer, Failure? Failure)> CallAsync(PartitionRequest request, CancellationToken ct)
     {
+        if (request.WritesKey && CallScope.Current?.Transaction is { } transaction)
+        {
+            var rejection = TransactionFailures.KeyWrite(request.Key);
+            transaction.Fail(rejection);
+            return new((null, rejection));
+        }
+
         if (!ct.CanBeCanceled)
         {
             ct = links.Deadlines.After(options.RequestTimeout);

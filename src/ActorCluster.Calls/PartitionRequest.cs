@@ -36,6 +36,9 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
     /// <summary>Whether it changes nothing that an application can see, although it must go to the leader.</summary>
     internal bool OnlyReads { get; init; }
 
+    /// <summary>Whether it changes a key for good, unlike the requests of a lock or a lease, which end with their holder.</summary>
+    internal bool WritesKey { get; init; }
+
     /// <summary>The kind of the grain that it calls, or null if it is another request.</summary>
     internal string? GrainKind { get; init; }
 
@@ -95,6 +98,7 @@ public sealed record PartitionRequest(string Key, Effect Effect, Func<SessionRef
         })
         {
             OnlyReads = effect == Effect.Harmless,
+            WritesKey = request is { Put.Lease.Length: 0, Turn: null } or { Add: not null } or { Delete: not null } or { Extend: not null },
         };
     }
 

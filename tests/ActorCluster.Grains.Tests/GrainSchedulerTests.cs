@@ -8,6 +8,9 @@ public interface IBasket : IGrain
 {
     Task Plain(int script);
 
+    [GrainTimeout(3)]
+    Task Hurried(int script);
+
     [Reentrant]
     Task Interleaved(int script);
 
@@ -28,7 +31,7 @@ public interface IBasket : IGrain
     Task<int> Stored();
 }
 
-/// <summary>Tests the tasks that a grain starts, with and without <see cref="UseGrainSchedulerAttribute"/>.</summary>
+/// <summary>Tests the tasks that a grain starts, in its scheduler and with the opt-out.</summary>
 public sealed class GrainSchedulerTests
 {
     const int Items = 200;
@@ -89,17 +92,15 @@ public sealed class GrainSchedulerTests
     [Theory]
     [InlineData("scheduled")]
     [InlineData("exempt")]
-    public async Task Code_can_block_on_a_task_that_it_has_started(string kind)
+    public async Task Code_can_block_on_what_does_not_need_its_thread(string kind)
     {
         await using var cluster = await StartAsync();
         await BasketOf(cluster, kind).Plain(Script(async grain =>
         {
-            Assert.Equal(1, Task.Factory.StartNew(() => 1).Result);
-            Assert.True(Task.Factory.StartNew(() => grain.State.All = [1]).Wait(TestCluster.Patience));
-            await Task.Yield();
-            Assert.Equal(3, Task.Delay(1).ContinueWith(_ => 2).ContinueWith(two => two.Result + 1).Result);
-            Assert.Equal(7, grain.Item(1).Price().ContinueWith(price => price.Result).Result);
-            Assert.Equal(0, Task.WaitAny(Task.Factory.StartNew(() => 1)));
+            grain.State.All = [Task.Factory.StartNew(() => 1).Result];
+            Assert.Equal(2, Task.Run(() => 2).Result);
+            Assert.Equal(7, grain.Item(1).Price().Result);
+            Assert.Equal(3, LibraryAsync().Result);
 
             using var items = new BlockingCollection<int>();
             var consumer = Task.Factory.StartNew(() => (items.Take(), Thread.CurrentThread.IsThreadPoolThread), TaskCreationOptions.LongRunning);
@@ -109,16 +110,65 @@ public sealed class GrainSchedulerTests
         }));
 
         Assert.Equal(1, await BasketOf(cluster, kind).Stored());
+
+        static async Task<int> LibraryAsync()
+        {
+            await Task.Delay(1).ConfigureAwait(false);
+            return 3;
+        }
     }
 
-    /// <summary>This program needs two concurrent threads, which is why the scheduler cannot be the default.</summary>
-    [Theory]
-    [InlineData("ordinary")]
-    [InlineData("exempt")]
-    public async Task Without_the_scheduler_a_task_runs_in_parallel_with_its_handler(string kind)
+    [Fact]
+    public async Task A_task_does_not_run_in_the_middle_of_a_statement_that_blocks()
     {
         await using var cluster = await StartAsync();
-        await BasketOf(cluster, kind).Plain(Script(async _ =>
+        await BasketOf(cluster, "scheduled").Plain(Script(async grain =>
+        {
+            var ten = Task.Factory.StartNew(() => grain.State.All = [.. grain.State.All, .. new int[10]]);
+            grain.State.All = [.. grain.State.All, SlowRead()];
+            await ten;
+        }));
+
+        Assert.Equal(11, await BasketOf(cluster, "scheduled").Stored());
+
+        static int SlowRead()
+        {
+            using var response = new ManualResetEvent(false);
+            return response.WaitOne(300) ? 0 : 1;
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_call_that_blocks_on_its_own_code_fails_with_the_remedy(bool isAsyncMethod)
+    {
+        await using var cluster = await StartAsync();
+        var basket = BasketOf(cluster, "scheduled");
+
+#pragma warning disable // This is a mistake that the compiler reports too.
+        var failure = await Assert.ThrowsAsync<GrainCallException>(() => basket.Hurried(Script(grain =>
+        {
+            grain.State.All = [isAsyncMethod ? OwnAsync().Result : Task.Delay(1).ContinueWith(_ => 1).Result];
+            return Task.CompletedTask;
+        })));
+#pragma warning restore
+
+        Assert.Matches("Use await instead of .*Task.Run", failure.Message);
+        Assert.Equal(0, await basket.Stored());
+
+        static async Task<int> OwnAsync()
+        {
+            await Task.Yield();
+            return 1;
+        }
+    }
+
+    [Fact]
+    public async Task Without_the_scheduler_a_task_runs_in_parallel_with_its_handler()
+    {
+        await using var cluster = await StartAsync();
+        await BasketOf(cluster, "exempt").Plain(Script(async _ =>
         {
             Assert.Same(TaskScheduler.Default, TaskScheduler.Current);
             using var items = new BlockingCollection<int>();
@@ -188,8 +238,7 @@ public sealed class GrainSchedulerTests
     }
 
     Task<TestCluster> StartAsync() => TestCluster.StartAsync(1, 1, 1, () => new GrainKinds()
-        .Add("ordinary", () => new Basket(_scripts))
-        .Add("scheduled", () => new ScheduledBasket(_scripts))
+        .Add("scheduled", () => new Basket(_scripts))
         .Add("filtered", () => new FilteredBasket(_scripts))
         .Add("exempt", () => new ExemptBasket(_scripts)));
 
@@ -204,7 +253,7 @@ public sealed class GrainSchedulerTests
 
         public new GrainClient Grains => base.Grains;
 
-        public IBasket Item(int id) => Grains.GetGrain<IBasket>($"item-{id}", "ordinary");
+        public IBasket Item(int id) => Grains.GetGrain<IBasket>($"item-{id}", "scheduled");
 
         public Task StartTick(Func<Task> tick) => Task.FromResult(StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, tick));
 
@@ -215,6 +264,8 @@ public sealed class GrainSchedulerTests
         });
 
         public Task Plain(int script) => scripts[script](this);
+
+        public Task Hurried(int script) => scripts[script](this);
 
         public Task Interleaved(int script) => scripts[script](this);
 
@@ -247,13 +298,10 @@ public sealed class GrainSchedulerTests
         public Task<int> Stored() => Task.FromResult(State.All.Length);
     }
 
-    [UseGrainScheduler]
-    class ScheduledBasket(List<Func<Basket, Task>> scripts) : Basket(scripts);
-
     [UseGrainScheduler(false)]
-    sealed class ExemptBasket(List<Func<Basket, Task>> scripts) : ScheduledBasket(scripts);
+    sealed class ExemptBasket(List<Func<Basket, Task>> scripts) : Basket(scripts);
 
-    sealed class FilteredBasket(List<Func<Basket, Task>> scripts) : ScheduledBasket(scripts), IIncomingGrainFilter
+    sealed class FilteredBasket(List<Func<Basket, Task>> scripts) : Basket(scripts), IIncomingGrainFilter
     {
         public async Task InvokeAsync(IncomingGrainCall call, Func<Task> next)
         {

@@ -17,7 +17,7 @@ public sealed class ReachedObjectsTests
             items, items.ToDictionary(item => item.Id), items.ToImmutableList(), new LinkedList<Item>(items), items.Chunk(50).ToArray(),
             () => items.Count,
         ];
-        Assert.All(inputs, input => Assert.InRange(Visits(input, SearchLimit.Bounded, isComplete: false), 64, 256));
+        Assert.All(inputs, input => Assert.InRange(Visits(input, new SearchLimit(256, 64), isComplete: false), 64, 256));
         Assert.All(inputs, input => Assert.InRange(Visits(input, SearchLimit.Complete, isComplete: true), size, 3 * size));
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Threading.Tasks.Dataflow;
 using ActorCluster.Grains.Actors;
 
 namespace ActorCluster.Grains.Tests;
@@ -147,26 +148,27 @@ public sealed class StrayCallbackTests : IDisposable
     }
 
     [Fact]
-    public async Task The_timer_of_a_reentrant_call_can_read_the_state()
+    public async Task A_dataflow_block_that_changes_the_state_after_the_reply_gets_an_exception()
     {
-        await using var cluster = await StartAsync("reading");
-        var subscriber = cluster.Nodes[0].Runtime.Grains.GetGrain<ISubscriber>("a", "reading");
-        await subscriber.Count();
-        var read = NewSignal<int>();
-        await subscriber.RunInterleaved(Script(async grain =>
+        await using var cluster = await StartAsync("block");
+        var subscriber = cluster.Nodes[0].Runtime.Grains.GetGrain<ISubscriber>("a", "block");
+        var replied = NewSignal<bool>();
+        ActionBlock<int> block = null!;
+        await subscriber.Run(Script(grain =>
         {
-            using var timer = new Timer(_ => Tick(), null, 0, Timeout.Infinite);
-            await read.Task;
-
-            void Tick()
+            block = new ActionBlock<int>(async count =>
             {
-                var count = -1;
-                Record.Exception(() => count = grain.State.Count);
-                read.SetResult(count);
-            }
+                await replied.Task;
+                grain.State.Count += count;
+            });
+            return block.SendAsync(1);
         }));
 
-        Assert.Equal(1, await read.Task);
+        replied.SetResult(true);
+        block.Complete();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => block.Completion.WaitAsync(TestCluster.Soon()));
+        Assert.Contains("outside of a turn", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

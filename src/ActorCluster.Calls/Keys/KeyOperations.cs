@@ -144,7 +144,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     internal async Task<bool?> ExtendLockAsync(string name, ulong token, TimeSpan ttl, CancellationToken ct)
     {
         var extend = new KvExtend { Key = name, TtlMs = Milliseconds(ttl), Condition = KeyCondition.HasVersion(token).Message };
-        var (answer, failure) = await caller.CallInTimeAsync(PartitionRequest.Of(name, new KvRequest { Extend = extend }), ct).ConfigureAwait(false);
+        var (answer, failure) = await caller.CallInTimeAsync(OfLock(name, new KvRequest { Extend = extend }), ct).ConfigureAwait(false);
         return failure is null ? answer!.KvReply.Found : failure.Code == ErrorCode.PreconditionFailed ? false : null;
     }
 
@@ -154,7 +154,7 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     internal async Task ReleaseAsync(string name, ulong token)
     {
         var release = new KvRequest { Delete = new KvDelete { Key = name, Condition = KeyCondition.HasVersion(token).Message } };
-        await caller.CallInTimeAsync(PartitionRequest.Of(name, release), CancellationToken.None).ConfigureAwait(false);
+        await caller.CallInTimeAsync(OfLock(name, release), CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>Waits until a key is absent and this caller is first in line, and then puts the key.</summary>
@@ -209,6 +209,8 @@ public abstract class KeyOperations(PartitionCaller caller, PartitionCaller wait
     }
 
     Task WhenJoinedAsync(CancellationToken ct) => AwaitJoin?.Invoke(ct) ?? Task.CompletedTask;
+
+    static PartitionRequest OfLock(string name, KvRequest request) => PartitionRequest.Of(name, request) with { WritesKey = false };
 
     static string KeyOf(KvRequest request) => request.Put?.Key ?? request.Delete?.Key ?? request.Add?.Key ?? request.Extend.Key;
 }

@@ -13,6 +13,9 @@ static class TransactionFailures
 
     public static Failure OtherCluster() => Invalid("a transaction can use only the client or the node that started it");
 
+    public static Failure KeyWrite(string key) => Invalid(
+        $"the key '{key}' cannot be written inside a transaction, whose abort would not undo that; write it afterward, or use a table item");
+
     public static Failure IdempotencyKey() =>
         Invalid("an idempotency key cannot be used on a transaction block or inside a transaction; use it to call a [Transaction] method");
 

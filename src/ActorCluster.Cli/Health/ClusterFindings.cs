@@ -142,7 +142,7 @@ static class ClusterFindings
         "grain_misuse" => "fix the callback or task that the node's log names, so that it calls the grain instead",
         "grain_crashes" => "fix the code that the warning names, deploy it, then retry its dead letters",
         "application_impaired" => "repair or replace that application node; end a drain with actorctl undrain",
-        "kinds_contested" => "stop the nodes of the application that does not belong here, and set ClaimsKinds in the other",
+        "kinds_contested" => "stop the nodes of the application that does not belong here, and leave ClaimsKinds on in the other",
         "diskless_majority" => "add nodes that have a data directory, then drain those that use memory:",
         "dead_letters" => "find the cause with actorctl dead-letters list and show, fix it, then retry or discard them",
         "dead_letter_queue_full" => "free capacity with actorctl dead-letters retry or discard",

@@ -112,40 +112,23 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     public static void NotifiedOutsideGrain(string method, Exception error) =>
         OfProcess.UsedOutsideTurn(Proto.Log.CreateLogger("ActorCluster.Grains"), "(unknown)", "(unknown)", $"the observer method {method}", error);
 
-    public void AwaitedRecordedCall(string kind, string identity, string method)
+    /// <summary>Reports a change to stored data that code outside the turns has made through a reference, so that no call can fail.</summary>
+    public void ChangedBetweenTurns(string kind, string identity, string holder)
     {
-        if (IsDue(kind, method, nameof(AwaitedRecordedCall), out var suppressed))
-            LogAwaitedRecordedCall(logger, kind, Printable.Of(identity), method, suppressed);
+        Misuse.Note(kind, identity, $"stored data in {holder}");
+        GrainMetrics.Misuses.Add(1, new KeyValuePair<string, object?>("kind", kind));
+        if (IsDue(kind, holder, nameof(ChangedBetweenTurns), out var suppressed))
+            LogChangedBetweenTurns(logger, kind, Printable.Of(identity), holder, suppressed);
     }
 
-    public void ChangeDiscarded(string kind, string identity, string method)
+    public void SearchIsSlow(string kind, string holder, int objects)
     {
-        if (IsDue(kind, method, nameof(ChangeDiscarded), out var suppressed))
-            LogChangeDiscarded(logger, kind, Printable.Of(identity), method, suppressed);
-    }
-
-    /// <summary>Logs a change to a grain's own object that an earlier turn has stored. The grain may store it again, so no call fails.</summary>
-    public void KeptObjectChanged(string kind, string identity, string holder, bool isStoredElsewhere)
-    {
-        if (!IsDue(kind, holder, nameof(KeptObjectChanged), out var suppressed)) return;
-        if (isStoredElsewhere) LogStoredElsewhere(logger, kind, Printable.Of(identity), holder, suppressed);
-        else LogLentObjectChanged(logger, kind, Printable.Of(identity), holder, suppressed);
-    }
-
-    public void GeneratedNotStored(string kind, string identity, string member)
-    {
-        if (IsDue(kind, member, nameof(GeneratedNotStored), out var suppressed))
-            LogGeneratedNotStored(logger, kind, Printable.Of(identity), member, suppressed);
+        if (IsDue(kind, holder, nameof(SearchIsSlow), out _)) LogSearchIsSlow(logger, kind, objects, holder);
     }
 
     public void CancellationCallbackThrew(Exception error)
     {
         if (IsDue("", "", nameof(CancellationCallbackThrew), out var suppressed)) LogCancellationCallbackThrew(logger, error, suppressed);
-    }
-
-    public void KeyIgnored(string kind, string method, string reason)
-    {
-        if (IsDue(kind, method, nameof(KeyIgnored), out var suppressed)) LogKeyIgnored(logger, kind, method, reason, suppressed);
     }
 
     /// <summary>Logs a grain whose identity is not the one that <c>GetGrain</c> derives from the same key.</summary>
@@ -222,48 +205,21 @@ sealed partial class HandlerLog(ILogger logger, TimeProvider time, string node)
     static partial void LogUsedOutsideTurn(ILogger logger, Exception error, string grainKind, string grainIdentity, string member, int suppressed);
 
     [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Grain {GrainKind}/{GrainIdentity} awaits the result of {Method} in the lambda of Send, Remind or StartTimer. The call is "
-            + "recorded, but code after that await never runs. Make the call without awaiting it "
-            + "({Suppressed} similar entries were suppressed)")]
-    static partial void LogAwaitedRecordedCall(ILogger logger, string grainKind, string grainIdentity, string method, int suppressed);
-
-    [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "Grain {GrainKind}/{GrainIdentity} changed its State or its reminders in {Method}, and the change is discarded. "
-            + "Make the change in another call instead ({Suppressed} similar entries were suppressed)")]
-    static partial void LogChangeDiscarded(ILogger logger, string grainKind, string grainIdentity, string method, int suppressed);
+        Message = "Grain {GrainKind}/{GrainIdentity} changed stored data in {Holder} outside of a turn, and the change is discarded. "
+            + "Make the change in a call of the grain instead ({Suppressed} similar entries were suppressed)")]
+    static partial void LogChangedBetweenTurns(ILogger logger, string grainKind, string grainIdentity, string holder, int suppressed);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Grain {GrainKind}/{GrainIdentity} changed an object in {Holder} that an earlier turn has stored, and the change is not stored "
-            + "until the object is assigned again. If that is intended, store a copy, or mark the field [NonSerialized] "
-            + "({Suppressed} similar entries were suppressed)")]
-    static partial void LogLentObjectChanged(ILogger logger, string grainKind, string grainIdentity, string holder, int suppressed);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Grain {GrainKind}/{GrainIdentity} changed an object in {Holder} and stored it in another place. The object is the copy of an "
-            + "earlier turn, so its original does not get that change. Read the stored object again, or store a clone "
-            + "({Suppressed} similar entries were suppressed)")]
-    static partial void LogStoredElsewhere(ILogger logger, string grainKind, string grainIdentity, string holder, int suppressed);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Grain {GrainKind}/{GrainIdentity} has read collection values that were stored without {Member}, whose initializer generates "
-            + "a value. Not all were stored in time, so a later read can return other values. Read them in smaller ranges first, or use a "
-            + "constant initializer ({Suppressed} similar entries were suppressed)")]
-    static partial void LogGeneratedNotStored(ILogger logger, string grainKind, string grainIdentity, string member, int suppressed);
+        Message = "The turns of kind {GrainKind} are slow, because each searches {Objects} objects in {Holder} for old copies of stored data. "
+            + "If it holds no part of State or of a collection, mark the field [NonSerialized], or inject it as a singleton")]
+    static partial void LogSearchIsSlow(ILogger logger, string grainKind, int objects, string holder);
 
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "A callback that a grain registered on its cancellation token threw an exception ({Suppressed} similar entries were suppressed)")]
     static partial void LogCancellationCallbackThrew(ILogger logger, Exception error, int suppressed);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Kind {GrainKind} gives {Method} an idempotency key that has no effect: {Reason} ({Suppressed} similar entries were suppressed)")]
-    static partial void LogKeyIgnored(ILogger logger, string grainKind, string method, string reason, int suppressed);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

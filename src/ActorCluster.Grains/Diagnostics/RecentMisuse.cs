@@ -12,7 +12,7 @@ sealed class RecentMisuse(TimeProvider time)
 
     public NodeCondition Condition => new("grain_misuse", _ => _last is { } last && time.GetElapsedTime(last.At) < WarnsFor
         ? $"code has used {last.Member} of {last.Kind}/{Printable.Of(last.Identity)} outside of a turn, where changes are lost. "
-            + "The log has its stack trace"
+            + "The log says where"
         : null);
 
     public void Note(string kind, string identity, string member) => _last = new(kind, identity, member, time.GetTimestamp());

@@ -12,6 +12,9 @@ enum Lateness
 
     /// <summary><see cref="GrainOptions.HandlerGrace"/> has also elapsed since the deadline.</summary>
     Overdue,
+
+    /// <summary>Its deadline is near, and its handler blocks while its own code waits to run.</summary>
+    Blocked,
 }
 
 /// <summary>The deadline of a call that has its turn, with the tokens that its handler sees. It is safe to use from any thread.</summary>
@@ -23,6 +26,9 @@ sealed class CallDeadline : ITurnTokens
 
     /// <summary>The timer of a shared token stays until it is due, and the .NET runtime scans all timers several times a second.</summary>
     const int LongestSharedMs = 10_000;
+
+    /// <summary>The time before the deadline at which a blocked handler fails, so that its caller still learns why.</summary>
+    const int BlockedLeadMs = 500;
 
     readonly CallDispatcher _calls;
     readonly Invocation _call;
@@ -91,6 +97,13 @@ sealed class CallDeadline : ITurnTokens
     {
         var expiresMs = Services.NowMs + (long)Services.Options.RequestTimeout.TotalMilliseconds;
         _cancellation = caller.UnsafeRegister(_ => Cancel(expiresMs), null);
+    }
+
+    public void NoteBlocked()
+    {
+        var nowMs = Services.NowMs;
+        var leftMs = Math.Min(Volatile.Read(ref _expiresMs) - nowMs, _call.RemainingMs(nowMs) ?? long.MaxValue);
+        if (leftMs <= BlockedLeadMs) _calls.ReportLate(_call, Lateness.Blocked);
     }
 
     /// <summary>Cancels both tokens and stops the timer, because the activation has ended.</summary>

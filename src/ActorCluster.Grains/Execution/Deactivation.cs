@@ -60,7 +60,6 @@ sealed class Deactivation
     async Task CleanUpAsync()
     {
         await Task.WhenAll(_handlers).WaitAsync(Services.Options.HandlerGrace, Services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // Skipping is a setting, because the hook may release what the constructor has acquired.
         var isSkipped = Services.Options.StrictLifecycle && Grain.Methods.Activate is not null && !Grain.HasBegunActivation;
         if (!isSkipped && Grain.Methods.Deactivate is { } hook)
             await RunHookAsync(hook.Timeout ?? Services.Options.ActivationTimeout).ConfigureAwait(false);

@@ -122,7 +122,7 @@ sealed class Invocation(GrainRequest request, ReplyTarget caller, long expiresMs
     /// <summary>Gets whether a majority must confirm the activation before a turn without changes replies.</summary>
     public bool NeedsConfirmation { get; init; }
 
-    /// <summary>Gets whether its changes are logged as a mistake instead of being committed.</summary>
+    /// <summary>Gets whether a change fails it, because nothing of it is committed.</summary>
     public bool DiscardsChanges { get; init; }
 
     public GrainTimer? Timer { get; init; }

@@ -8,6 +8,9 @@ namespace ActorCluster.Grains.Execution;
 /// <summary>Handles the calls of an activation that are canceled or miss their deadline. It runs in the mailbox.</summary>
 sealed class LateCalls(CallDispatcher calls)
 {
+    const string Blocked = "it blocked until its deadline, while one of its own tasks waited for its thread. Use await instead of .Result or "
+        + ".Wait(), or start the task with Task.Run";
+
     readonly Activation _activation = calls.Activation;
     readonly TimeSpan _grace = calls.Services.Options.HandlerGrace;
 
@@ -25,6 +28,10 @@ sealed class LateCalls(CallDispatcher calls)
         {
             var item = calls.Runner.Context.RunningItem;
             if (item > 0) calls.PostAfter(_grace, () => EndIfStillBlocked(item));
+        }
+        else if (lateness == Lateness.Blocked)
+        {
+            if (call.TryMove(CallPhase.Running, CallPhase.Abandoned)) EndStuck(call, Blocked);
         }
         else if (lateness == Lateness.Overdue && call.Phase == CallPhase.Running)
         {
@@ -70,10 +77,10 @@ sealed class LateCalls(CallDispatcher calls)
     }
 
     /// <summary>Replaces an activation whose code does not return.</summary>
-    void EndStuck(Invocation? call)
+    void EndStuck(Invocation? call, string? cause = null)
     {
         var method = call?.Method ?? "a task that outlived its turn";
-        var reason = $"{method} was stuck: it still ran {_grace.TotalSeconds:0.#} s after its deadline";
+        var reason = $"{method} was stuck: {cause ?? $"it still ran {_grace.TotalSeconds:0.#} s after its deadline"}";
         var failure = Failures.NotExecuted(ErrorCode.GrainFailed, $"{_activation.Kind}/{_activation.Identity}: {reason}");
         calls.Services.FaultLog.Stuck(_activation.Kind, _activation.Identity, method);
         calls.Scheduler.Writer?.TryDiscard();

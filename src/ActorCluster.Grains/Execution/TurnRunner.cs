@@ -52,7 +52,7 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
         {
             if (turns.SharedObjects is not { } shared) code();
             else if (shared.RunOutsideTurns(code))
-                services.FaultLog.ChangeDiscarded(Grain.Kind, Grain.Identity, $"a task that outlived {call.Handler.Key}");
+                services.FaultLog.ChangedBetweenTurns(Grain.Kind, Grain.Identity, $"a task that outlived {call.Handler.Key}");
         }));
 
     /// <summary>Runs turns until one has to wait, or until the batch is complete.</summary>
@@ -265,13 +265,15 @@ sealed class TurnRunner(GrainTurns turns, CommitPipeline commits, ExecutionServi
     {
         var reply = ReplyOf(call, work);
         if (!call.DiscardsChanges) return Complete(work, call.Request.MessageType, reply, call.Request);
-        if (work.HasChanged()) services.FaultLog.ChangeDiscarded(Grain.Kind, Grain.Identity, call.Method);
-        return reply;
+        if (reply.Failure is not null || !work.HasChanged()) return reply;
+        return turns.Failed(
+            call.Method, new InvalidOperationException($"{call.Method} changed State, which it cannot store. Make the change in a call instead."));
     }
 
     TurnResult EndSegment(Invocation call, Segments segments, UnitOfWork work)
     {
         var hasReturned = call.Outcome is not null;
+        if (segments.DeletesState && !work.DeletesState) work.ContinueDeletion();
         segments.DeletesState |= work.DeletesState;
         if (segments.DeletesState) work.Effects.Recorded.DeleteState = hasReturned;
         if (hasReturned) segments.Claim.Release();

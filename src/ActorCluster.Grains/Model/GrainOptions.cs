@@ -78,27 +78,30 @@ public sealed record GrainOptions
 
     /// <summary>
     /// Gets whether JSON from HTTP, gRPC or actorctl is rejected if it lacks a constructor parameter of a non-nullable value type that has no
-    /// default. Otherwise, the parameter is zero or false, as in ASP.NET Core. The default is false.
+    /// default, or such a property without an initializer. With false, the missing value is zero, as in System.Text.Json.
     /// </summary>
-    public bool StrictJson { get; init; }
+    public bool StrictJson { get; init; } = true;
 
     /// <summary>
     /// Gets whether <c>OnDeactivateAsync</c> is skipped if the activation ends before the grain's own <c>OnActivateAsync</c> has started, as when
-    /// its node loses the leadership. The default is false.
+    /// its node loses the leadership. With false, it always runs.
     /// </summary>
-    public bool StrictLifecycle { get; init; }
+    public bool StrictLifecycle { get; init; } = true;
 
     /// <summary>
-    /// Gets whether a handler that runs again on this node may repeat its grain calls and writes, with a warning, if it differs from its first run.
-    /// By default, it fails as <c>Unknown</c> instead. <see cref="GrainKindOptions.AllowRepeatedCalls"/> takes precedence.
+    /// Gets whether all calls that the handlers of this node make count as <c>[Repeatable]</c>, so that they can take effect twice.
+    /// <see cref="GrainKindOptions.AllowRepeatedCalls"/> takes precedence.
     /// </summary>
     public bool AllowRepeatedCalls { get; init; }
 
     /// <summary>
-    /// Gets whether every turn searches all that a grain's fields refer to for old copies of stored data, instead of a bounded part. With the
-    /// default, null, it does so in <c>GrainTest</c>, in simulations, on a test node and in the Development environment.
+    /// Gets whether every turn searches all that a grain's fields and scoped services refer to for old copies of stored data, and fails if it has
+    /// changed one. With false, nothing is searched, and such a change is lost.
     /// </summary>
-    public bool? CompleteCopyCheck { get; init; }
+    public bool CompleteCopyCheck { get; init; } = true;
+
+    /// <summary>Gets whether a getter that is known to only read gets a copy all the same, so that a wrong proof fails in tests.</summary>
+    internal bool? VerifiesGetters { get; init; }
 
     /// <summary>Gets whether in-memory grains outlast a leader. A unit test turns it off, because there a new term stands for a lost node.</summary>
     internal bool KeepsSurvivors { get; init; } = true;

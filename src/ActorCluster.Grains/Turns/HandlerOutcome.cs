@@ -31,8 +31,9 @@ readonly record struct HandlerOutcome(object? Reply, Exception? Error)
     /// <summary>Runs a handler that cannot await.</summary>
     public static HandlerOutcome OfSynchronous(Turn turn) => OfAsync(turn, null).AsTask().GetAwaiter().GetResult();
 
-    /// <summary>The iterator of a stream outlives the handlers of its steps, so it has its own scheduler.</summary>
-    static bool NeedsScheduler(Turn turn) => turn.Grain.Methods.UsesScheduler && turn.Request.Handler.Shape is not { IsStream: true };
+    /// <summary>The iterator of a stream outlives the handlers of its steps, so it has its own scheduler. A pure getter starts no task.</summary>
+    static bool NeedsScheduler(Turn turn) => turn.Grain.Methods.UsesScheduler
+        && turn.Request.Handler is { Shape: not { IsStream: true } } handler && (!handler.IsGetter || turn.Grain.Filters.Count > 0);
 
     static ValueTask<object?> InvokeAsync(Turn turn, Activity? trace) => turn.InvokeAsync(turn.Request.Handler, turn.Request.Argument, trace);
 

@@ -11,4 +11,7 @@ interface ITurnTokens
 
     /// <inheritdoc cref="Calls.ICallingTurn.AwaitedMs"/>
     uint AwaitedMs { get; }
+
+    /// <summary>Notes that the handler blocks while its own code waits to run.</summary>
+    void NoteBlocked();
 }

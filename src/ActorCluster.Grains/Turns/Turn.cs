@@ -186,6 +186,9 @@ public sealed class Turn : ICallingTurn
     /// <summary>Holds the reply of a read until another turn has committed what it shows. The caller holds the <see cref="WorkLock"/>.</summary>
     internal void ReplyAfter(Task commit) => (AwaitedCommits ??= []).Add(commit);
 
+    /// <inheritdoc cref="ITurnTokens.NoteBlocked"/>
+    internal void NoteBlocked() => _tokens?.NoteBlocked();
+
     internal void CountBlocks(int change) => Interlocked.Add(ref _blocks, change);
 
     /// <summary>Gives the handler its work. Work that may end with the current slice is confined to the current thread.</summary>

@@ -1,5 +1,6 @@
 using ActorCluster.Client.Hosting;
 using ActorCluster.Grains;
+using ActorCluster.Grains.Turns;
 using ActorCluster.Hosting;
 using ActorCluster.Raft.Storage;
 using ActorCluster.Rehearsals;
@@ -45,7 +46,12 @@ public static class ActorClusterServices
             var replicated = new GrainKinds();
             kinds?.Invoke(replicated);
             var added = provider.GetRequiredService<ProtoActorOptions>().Kinds;
-            return new HostedKinds(provider, provider.GetServices<GrainClass>(), replicated, [.. plainKinds, .. added]);
+            var singletons = services.Where(service => service.Lifetime == ServiceLifetime.Singleton).Select(service => service.ServiceType);
+            return new HostedKinds(provider, provider.GetServices<GrainClass>(), replicated, [.. plainKinds, .. added])
+            {
+                // The node creates each grain's logger itself.
+                SharedServices = new SharedServices(singletons.Append(typeof(ILogger))),
+            };
         });
         if (plainKinds.Count > 0) ProtoActorServices.AddMessagesOf(services, options.Method.Module.Assembly);
         HostStartLogger.AddTo(services);
@@ -121,7 +127,7 @@ public static class ActorClusterServices
 
         var isDevelopment = provider.GetService<IHostEnvironment>()?.IsDevelopment() == true;
         if (isDevelopment || provider.GetService<TestNode>() is not null)
-            options.Grains = options.Grains with { CompleteCopyCheck = options.Grains.CompleteCopyCheck ?? true };
+            options.Grains = options.Grains with { VerifiesGetters = true };
 
         var kinds = provider.GetRequiredService<HostedKinds>();
         var readiness = provider.GetRequiredService<ApplicationReadiness>();

@@ -30,6 +30,8 @@ sealed partial class HostedKinds(IServiceProvider services, IEnumerable<GrainCla
     readonly ILogger _log = services.GetRequiredService<ILoggerFactory>().CreateLogger<HostedKinds>();
     Task? _adding;
 
+    public required SharedServices SharedServices { get; init; }
+
     public GrainKinds Replicated => replicated;
 
     public IReadOnlyList<ClusterKind> Plain => _plain;
@@ -163,6 +165,7 @@ sealed partial class HostedKinds(IServiceProvider services, IEnumerable<GrainCla
             var grain = (ReplicatedGrain)lease.Grain;
             lease.Name.Read = () => (grain.Kind, grain.Identity);
             grain.Lease = lease;
+            grain.SharedServices = SharedServices;
             return grain;
         }
     }

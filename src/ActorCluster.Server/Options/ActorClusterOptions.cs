@@ -195,9 +195,9 @@ public sealed class ActorClusterOptions
 
     /// <summary>
     /// Gets or sets whether the application claims its kinds. The cluster then rejects an application node that has one of them and belongs to
-    /// another <see cref="Application"/>.
+    /// another <see cref="Application"/>. With false, other applications may host the same kinds.
     /// </summary>
-    public bool ClaimsKinds { get; set; }
+    public bool ClaimsKinds { get; set; } = true;
 
     /// <summary>Gets or sets the failure zone of this node. Nodes in one zone (rack, data center) may fail together.</summary>
     public string Zone

@@ -81,7 +81,7 @@ sealed class GrainNode : IDisposable
         _lookup = new ReplicatedIdentityLookup(_state, options, time);
         _lookup.Use(_system);
         Grains = new GrainClient(SimCaller.Make(_links, _state, new CallOptions(), time, random), OutgoingFilters.Of(kinds.OutgoingFilters));
-        options = options with { CompleteCopyCheck = options.CompleteCopyCheck ?? true };
+        options = options with { VerifiesGetters = options.VerifiesGetters ?? true };
         var scheduler = new CodeScheduler(application?.ScheduleCode ?? soon, waits);
         if (application is not null) scheduler = scheduler with { IsBehind = application.IsBehind, PausedMs = application.PausedMs };
         var node = new NodeContext(_state, _links, options, _time, name) { Scheduler = scheduler };

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace ActorCluster.Engine.Tests.Copies;
 
-/// <summary>A call allocates nothing for the data that it leaves alone, whether the search for old copies is bounded or complete.</summary>
+/// <summary>A call allocates nothing for the data that it leaves alone, although it searches that data for old copies.</summary>
 [Collection(nameof(CountsAllocations))]
 [Trait(Suite.Name, Suite.Full)]
 public sealed class FieldCostTests(ITestOutputHelper output) : WorkshopTest
@@ -23,17 +23,12 @@ public sealed class FieldCostTests(ITestOutputHelper output) : WorkshopTest
         ["service"] = (2000, size => new PriceService(Catalog(size))),
     };
 
-    public static TheoryData<bool> Modes => [false, true];
-
-    public static IEnumerable<object[]> InputsAndModes =>
-        from input in Inputs.Keys
-        from isComplete in (bool[])[false, true]
-        select new object[] { input, isComplete };
+    public static TheoryData<string> InputNames => [.. Inputs.Keys];
 
     [Theory]
-    [MemberData(nameof(InputsAndModes))]
-    public void An_activation_and_its_calls_do_not_pay_for_a_large_field(string input, bool isComplete) =>
-        HasBudget(isComplete, Inputs[input].Size, async size =>
+    [MemberData(nameof(InputNames))]
+    public void An_activation_and_its_calls_do_not_pay_for_a_large_field(string input) =>
+        HasBudget(Inputs[input].Size, async size =>
         {
             var shared = Inputs[input].Create(size);
             await Call(me => me.Kept = shared);
@@ -46,25 +41,22 @@ public sealed class FieldCostTests(ITestOutputHelper output) : WorkshopTest
             });
         });
 
-    [Theory]
-    [MemberData(nameof(Modes))]
-    public void Reassigning_an_immutable_set_costs_only_its_new_nodes(bool isComplete) => HasBudget(isComplete, 50_000, size =>
+    [Fact]
+    public void Reassigning_an_immutable_set_costs_only_its_new_nodes() => HasBudget(50_000, size =>
     {
         var seen = Enumerable.Range(0, size).ToImmutableHashSet();
         return BytesOf(() => Call(me => me.Kept = seen = seen.Add(--me.State.Messages)));
     });
 
-    [Theory]
-    [MemberData(nameof(Modes))]
-    public void Reassigning_an_immutable_list_of_records_costs_only_its_new_nodes(bool isComplete) => HasBudget(isComplete, 2000, size =>
+    [Fact]
+    public void Reassigning_an_immutable_list_of_records_costs_only_its_new_nodes() => HasBudget(2000, size =>
     {
         var products = Products(size).ToImmutableList();
         return BytesOf(() => Call(me => me.Kept = products = products.Add(new Product("new", me.State.Messages++))));
     });
 
-    [Theory]
-    [MemberData(nameof(Modes))]
-    public void A_timer_does_not_pay_for_what_it_captures(bool isComplete) => HasBudget(isComplete, 2000, async size =>
+    [Fact]
+    public void A_timer_does_not_pay_for_what_it_captures() => HasBudget(2000, async size =>
     {
         var catalog = Catalog(size);
         IDisposable? timer = null;
@@ -76,9 +68,8 @@ public sealed class FieldCostTests(ITestOutputHelper output) : WorkshopTest
         return bytes;
     });
 
-    [Theory]
-    [MemberData(nameof(Modes))]
-    public void A_call_next_to_a_suspended_method_does_not_pay_for_a_large_field(bool isComplete) => HasBudget(isComplete, 2000, async size =>
+    [Fact]
+    public void A_call_next_to_a_suspended_method_does_not_pay_for_a_large_field() => HasBudget(2000, async size =>
     {
         var released = new TaskCompletionSource();
         await Call(me => me.Kept = Catalog(size));
@@ -97,7 +88,7 @@ public sealed class FieldCostTests(ITestOutputHelper output) : WorkshopTest
     [Theory]
     [InlineData(20_000)]
     [InlineData(200_000)]
-    public void An_item_of_a_long_stream_does_not_pay_for_a_large_variable(int size) => InWorkshop(isComplete: false, async () =>
+    public void An_item_of_a_long_stream_does_not_pay_for_a_large_variable(int size) => InWorkshop(async () =>
     {
         var small = await BytesPerItem(1);
         var large = await BytesPerItem(size);
@@ -119,9 +110,8 @@ public sealed class FieldCostTests(ITestOutputHelper output) : WorkshopTest
         }
     });
 
-    [Theory]
-    [MemberData(nameof(Modes))]
-    public void A_read_does_not_pay_for_a_cache_of_stored_values(bool isComplete) => HasBudget(isComplete, 300, async size =>
+    [Fact]
+    public void A_read_does_not_pay_for_a_cache_of_stored_values() => HasBudget(300, async size =>
     {
         await Call(me => Enumerable.Range(0, size).ToList().ForEach(i => me.Jobs[i] = me.Cache[i] = new Job()));
         return await BytesOf(() => Read(me => Assert.False(me.Jobs[0].IsDone)));
@@ -145,7 +135,7 @@ public sealed class FieldCostTests(ITestOutputHelper output) : WorkshopTest
         return least;
     }
 
-    void HasBudget(bool isComplete, int size, Func<int, Task<long>> measure) => InWorkshop(isComplete, async () =>
+    void HasBudget(int size, Func<int, Task<long>> measure) => InWorkshop(async () =>
     {
         long[] bytes = [await measure(1), await measure(size), await measure(10 * size)];
         output.WriteLine($"{string.Join(", ", bytes)} bytes");

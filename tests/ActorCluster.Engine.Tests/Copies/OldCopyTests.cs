@@ -50,12 +50,12 @@ public sealed class OldCopyTests : WorkshopTest
     [InlineData("copied to a collection", true)]
     [InlineData("moved", false)]
     [InlineData("replaced", false)]
-    public void A_changed_copy_that_is_stored_while_its_original_remains_gets_a_warning(string use, bool warns) => InWorkshop(async () =>
+    public void A_changed_copy_that_is_stored_while_its_original_remains_fails_its_call(string use, bool fails) => InWorkshop(async () =>
     {
         var identity = $"elsewhere-{use.Replace(' ', '-')}";
         await Call(me => (me.State.ById[1], me.State.ById[2]) = (new Job(), new Job()), identity);
         await Call(me => me.Kept = me.State.ById[1], identity);
-        await Call(
+        var change = Call(
             me =>
             {
                 var job = (Job)me.Kept!;
@@ -65,7 +65,8 @@ public sealed class OldCopyTests : WorkshopTest
                 else me.State.ById[use == "replaced" ? 1 : 3] = job;
             },
             identity);
-        Assert.Equal(warns, Log.Contains($"workshop/{identity} changed an object in Kept and stored it in another place", StringComparison.Ordinal));
+        if (fails) Assert.Contains("WorkshopGrain.Kept refers to", await FailureOf(change));
+        else await change;
     });
 
     [Theory]
@@ -76,7 +77,7 @@ public sealed class OldCopyTests : WorkshopTest
         var identity = $"diverged-{storesClone}";
         await Call(me => me.Kept = me.State.ById[1] = new Job(), identity);
 
-        await Call(
+        var change = Call(
             me =>
             {
                 var job = (Job)me.Kept!;
@@ -86,19 +87,19 @@ public sealed class OldCopyTests : WorkshopTest
             },
             identity);
 
-        Assert.Contains($"workshop/{identity} changed an object in Kept and stored it in another place", Log);
+        Assert.Contains("WorkshopGrain.Kept refers to", await FailureOf(change));
     });
 
     [Theory]
     [InlineData("copied", true)]
     [InlineData("moved", false)]
     [InlineData("replaced", false)]
-    public void A_changed_row_that_is_stored_while_its_original_remains_gets_a_warning(string use, bool warns) => InWorkshop(async () =>
+    public void A_changed_row_that_is_stored_while_its_original_remains_fails_its_call(string use, bool fails) => InWorkshop(async () =>
     {
         var identity = $"row-{use}";
         await Call(me => me.Kept = me.Jobs[1] = new Job(), identity);
 
-        await Call(
+        var change = Call(
             me =>
             {
                 var job = (Job)me.Kept!;
@@ -108,7 +109,8 @@ public sealed class OldCopyTests : WorkshopTest
             },
             identity);
 
-        Assert.Equal(warns, Log.Contains($"workshop/{identity} changed an object in Kept and stored it in another place", StringComparison.Ordinal));
+        if (fails) Assert.Contains("WorkshopGrain.Kept refers to", await FailureOf(change));
+        else await change;
     });
 
     [Theory]
@@ -138,19 +140,12 @@ public sealed class OldCopyTests : WorkshopTest
     });
 
     [Fact]
-    [Trait(Suite.Name, Suite.Full)]
-    public void A_large_field_may_store_its_own_objects_from_time_to_time() => InWorkshop(async () =>
+    public void A_field_may_store_its_own_object_with_every_change() => InWorkshop(async () =>
     {
-        await Call(me => Enumerable.Range(1, 10_000).ToList().ForEach(i => me.Cache[i] = new Job()));
-        await Call(me => me.State.Messages++);
-        await Call(me => me.Cache[0] = new Job());
-        for (var i = 0; i < 300; i++)
-        {
-            await Call(me => (me.Jobs[0], me.State.ById[1]) = (me.Cache[0], me.Cache[1]));
-            await Call(me => me.Cache[0].IsDone = me.Cache[1].IsDone = !me.Cache[1].IsDone);
-        }
-
-        Assert.Contains("changed an object in Cache that an earlier turn has stored", Log);
+        await Call(me => me.Cache[1] = new Job());
+        await Call(me => me.State.ById[1] = me.Cache[1]);
+        await Call(me => (me.State.ById[1] = me.Cache[1]).IsDone = true);
+        await Read(me => Assert.True(me.State.ById[1].IsDone));
     });
 
     [Fact]
@@ -191,12 +186,11 @@ public sealed class OldCopyTests : WorkshopTest
     });
 
     [Fact]
-    public void An_equal_change_to_an_equal_object_of_the_state_gets_a_warning() => InWorkshop(async () =>
+    public void An_equal_change_to_an_equal_object_of_the_state_fails_its_call() => InWorkshop(async () =>
     {
         await Call(me => (me.State.ById[1], me.State.ById[2]) = (new Job(), new Job()), "twins");
         await Call(me => me.Kept = me.State.ById[1], "twins");
-        await Call(me => ((Job)me.Kept!).IsDone = me.State.ById[2].IsDone = true, "twins");
-        Assert.Contains("workshop/twins changed an object in Kept and stored it in another place", Log);
+        Assert.Contains("from an earlier turn", await FailureOf(Call(me => ((Job)me.Kept!).IsDone = me.State.ById[2].IsDone = true, "twins")));
     });
 
     [Theory]
@@ -244,13 +238,12 @@ public sealed class OldCopyTests : WorkshopTest
     });
 
     [Fact]
-    public void A_grain_that_stores_its_own_object_from_time_to_time_gets_a_warning() => InWorkshop(async () =>
+    public void A_change_to_a_fields_own_object_fails_if_State_has_got_that_object_and_not_a_copy() => InWorkshop(async () =>
     {
+        await Call(me => me.State.Roles = [.. me.Clipboard.Roles]);
+        await Call(me => me.Clipboard.Roles.Add("unsaved"));
         await Call(me => me.State.Roles = me.Clipboard.Roles);
-        await Call(me => me.Clipboard.Roles.Add("later"));
-        await Call(me => me.State.Roles = me.Clipboard.Roles);
-        await Read(me => Assert.Equal(["later"], me.State.Roles));
-        Assert.Contains("changed an object in Clipboard that an earlier turn has stored", Log);
+        Assert.Contains("store a copy of it", await FailureOf(Call(me => me.Clipboard.Roles.Add("lost"))));
     });
 
     [Fact]
@@ -308,7 +301,7 @@ public sealed class OldCopyTests : WorkshopTest
             me.RunInBackground(_ => Task.FromResult(job.IsDone = true));
         });
         await Delay(50);
-        Assert.Contains("in background work, and the change is discarded", Log);
+        Assert.Contains("in background work outside of a turn, and the change is discarded", Log);
     });
 
     [Theory]

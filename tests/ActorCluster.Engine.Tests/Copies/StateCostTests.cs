@@ -131,7 +131,7 @@ public sealed class StateCostTests : RuleTest
     public StateCostTests(ITestOutputHelper output)
     {
         _output = output;
-        Options = Options with { Nodes = 1, Grains = Options.Grains with { CompleteCopyCheck = false } };
+        Options = Options with { Nodes = 1, Grains = Options.Grains with { VerifiesGetters = false } };
     }
 
     [Theory]

@@ -11,13 +11,10 @@ public abstract class WorkshopTest : RuleTest, IDisposable
     /// <summary>Gets the warnings of the workshops of all tests that run now, with their exceptions.</summary>
     protected string Log => string.Join('\n', _log.With("workshop/"));
 
-    protected void InWorkshop(Func<Task> scenario) => Run(kinds => kinds.Add("workshop", () => new WorkshopGrain(_scripts)), scenario);
+    /// <summary>Gets the warnings that concern all workshops.</summary>
+    protected string LogOfKind => string.Join('\n', _log.With("kind workshop"));
 
-    protected void InWorkshop(bool isComplete, Func<Task> scenario)
-    {
-        Options = Options with { Grains = new() { CompleteCopyCheck = isComplete } };
-        InWorkshop(scenario);
-    }
+    protected void InWorkshop(Func<Task> scenario) => Run(kinds => kinds.Add("workshop", () => new WorkshopGrain(_scripts)), scenario);
 
     public void Dispose()
     {

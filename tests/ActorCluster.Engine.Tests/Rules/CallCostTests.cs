@@ -64,7 +64,7 @@ public sealed class CallCostTests : RuleTest
     public CallCostTests(ITestOutputHelper output)
     {
         _output = output;
-        Options = Options with { Grains = Options.Grains with { CompleteCopyCheck = false } };
+        Options = Options with { Grains = Options.Grains with { VerifiesGetters = false } };
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using ActorCluster.Grains;
 
 namespace ActorCluster.Engine.Tests.Rules;
 
-/// <summary>With <c>StrictLifecycle</c>, <c>OnDeactivateAsync</c> can rely on <c>OnActivateAsync</c> having started.</summary>
+/// <summary><c>OnDeactivateAsync</c> can rely on <c>OnActivateAsync</c> having started.</summary>
 public sealed class LifecycleHookTests : RuleTest
 {
     const string Topic = "bonuses";
@@ -12,26 +12,25 @@ public sealed class LifecycleHookTests : RuleTest
 
     IMember Ann => Client.Member("ann");
 
-    /// <summary>A program for an earlier release may release in that hook what its constructor has acquired.</summary>
     [Fact]
-    public void An_activation_that_ends_before_its_first_hook_runs_the_second() => Run(AddMember(fails: false), async () =>
+    public void An_activation_that_ends_before_its_first_hook_runs_neither() => Run(AddMember(fails: false), async () =>
     {
         await EndAnActivationBeforeItsFirstTurnAsync();
 
-        Assert.DoesNotContain("activate", _instances[^1]);
-        Assert.Single(_instances[^1]);
+        Assert.Equal(["activate", "StateDeleted"], Assert.Single(_instances, hooks => hooks.Count > 0));
+        Assert.Empty(_instances[^1]);
     });
 
     [Fact]
-    public void With_the_strict_setting_it_runs_neither()
+    public void Without_StrictLifecycle_it_runs_the_second()
     {
-        BeStrict();
+        BeLenient();
         Run(AddMember(fails: false), async () =>
         {
             await EndAnActivationBeforeItsFirstTurnAsync();
 
-            Assert.Equal(["activate", "StateDeleted"], Assert.Single(_instances, hooks => hooks.Count > 0));
-            Assert.Empty(_instances[^1]);
+            Assert.DoesNotContain("activate", _instances[^1]);
+            Assert.Single(_instances[^1]);
         });
     }
 
@@ -40,7 +39,7 @@ public sealed class LifecycleHookTests : RuleTest
     [InlineData(true)]
     public void A_hook_that_has_thrown_is_cleaned_up(bool isStrict)
     {
-        if (isStrict) BeStrict();
+        if (!isStrict) BeLenient();
         Run(AddMember(fails: true), async () =>
         {
             await Assert.ThrowsAnyAsync<Protocol.RequestFailedException>(Ann.Join);
@@ -50,7 +49,7 @@ public sealed class LifecycleHookTests : RuleTest
         });
     }
 
-    void BeStrict() => Options = Options with { Grains = Options.Grains with { StrictLifecycle = true } };
+    void BeLenient() => Options = Options with { Grains = Options.Grains with { StrictLifecycle = false } };
 
     /// <summary>An event for a deleted grain gets an activation without a first turn, as a lost leadership does by chance.</summary>
     async Task EndAnActivationBeforeItsFirstTurnAsync()

@@ -51,7 +51,7 @@ public sealed class FastPathTests
     [InlineData("""{"Count":1,"Unknown":1}""")]
     public void A_wrong_proof_fails_its_call_in_development(string stored)
     {
-        var grain = new MisjudgedGrain { SearchLimit = SearchLimit.Complete };
+        var grain = new MisjudgedGrain { VerifiesGetters = true };
         var turns = new GrainTurns(grain, "misjudged", "a", default, StoredGrain.New with { State = ByteString.CopyFromUtf8(stored) });
         var earlierCopy = grain.Model.Read(grain.Applied);
 

@@ -31,7 +31,7 @@ abstract class SimulatedScenario : Scenario
     public sealed override Task<string> RunAsync(Site site)
     {
         var options = new GrainSimulationOptions { Nodes = Nodes, Partitions = 1, Faults = [], Limit = TimeSpan.FromMinutes(30) };
-        options = options with { Grains = new() { CompleteCopyCheck = false, AllowRepeatedCalls = AllowsRepeatedCalls } };
+        options = options with { Grains = new() { AllowRepeatedCalls = AllowsRepeatedCalls } };
         Set("IsNetworkReliable", true);
         Set("RecordsCrashes", true);
         Set("ApplicationNodes", ApplicationNodes);

@@ -103,7 +103,8 @@ sealed class GrainInstanceFactory(NodeContext node, ExecutionServices execution,
             if (grain is IIncomingGrainFilter own && own.Covers(kind)) grain.Filters = [.. grain.Filters, own];
             grain.Client = client;
             grain.FaultLog = node.FaultLog;
-            if (node.Options.CompleteCopyCheck == true) grain.SearchLimit = SearchLimit.Complete;
+            grain.SearchesCopies = node.Options.CompleteCopyCheck;
+            grain.VerifiesGetters = node.Options.VerifiesGetters == true;
             grain.Scope = _effects;
             grain.LiveBudget = execution.LiveStates;
             grain.InterruptedUntilMs = (ulong)node.Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -42,13 +42,14 @@ public abstract partial class ReplicatedGrain
     protected DurableQueue<T> GetQueue<T>(string name) => new(this, Declare<T>(name));
 
     /// <summary>Returns the bytes that every turn reads for a value that was stored without a generated member, or null after logging.</summary>
-    internal ByteString? CompleteValue(IncompleteRow row, ByteString generated, string member)
+    internal ByteString CompleteValue(IncompleteRow row, ByteString generated, string member)
     {
         var values = LazyInitializer.EnsureInitialized(ref _generatedValues, () => new GeneratedValues(this));
         if (values.Complete(row, generated) is not var (bytes, stored))
         {
-            FaultLog?.GeneratedNotStored(Kind, Identity, member);
-            return null;
+            // Each attempt has a further part of the values stored, so a retry gets further.
+            throw new RetryLaterException(
+                $"{Kind}/{Identity} is still storing {member}, whose initializer generates a value, for the items that lack it; retry later", []);
         }
 
         if (!stored.IsCompleted && Turn.Current is { RunsConcurrently: true } read) read.ReplyAfter(stored);

@@ -20,8 +20,14 @@ public abstract partial class ReplicatedGrain
     /// <summary>The node's log of faults in application code.</summary>
     internal HandlerLog? FaultLog { get; set; }
 
-    /// <summary>How far each field and delegate is searched for old copies.</summary>
-    internal SearchLimit SearchLimit { get; set; } = SearchLimit.Bounded;
+    /// <summary>Whether its turns search for old copies of stored data.</summary>
+    internal bool SearchesCopies { get; set; } = true;
+
+    /// <summary>Whether a getter that is known to only read gets a copy all the same.</summary>
+    internal bool VerifiesGetters { get; set; }
+
+    /// <summary>The services that it shares with other grains, or null if no container has created it.</summary>
+    internal SharedServices? SharedServices { get; set; }
 
     /// <summary>Whether the grain's activation accepts messages.</summary>
     internal bool IsActive { get; set; }

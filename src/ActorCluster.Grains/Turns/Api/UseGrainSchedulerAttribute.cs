@@ -3,15 +3,15 @@ using System.Reflection;
 namespace ActorCluster.Grains;
 
 /// <summary>
-/// Makes <see cref="TaskScheduler.Current"/> the grain's own scheduler in its handlers. The delegates of <c>ContinueWith</c> and
-/// <c>Task.Factory.StartNew</c> then run one at a time with the rest of the grain's code, so they can use its state. Without this attribute, they
-/// run in parallel on the thread pool.
+/// With false, exempts grains from their own scheduler, for a library that needs parallel tasks and that you cannot edit. By default, the delegates
+/// of <c>ContinueWith</c> and <c>Task.Factory.StartNew</c> run one at a time with the rest of a grain's code, so they can use its state. In an
+/// exempt grain, they run in parallel on the thread pool, and must not use it.
 /// </summary>
 /// <remarks>
 /// On an assembly, it applies to the grains of that assembly and to those that derive from them. An attribute on a class or its base class takes
 /// precedence. <c>Task.Run</c> and <see cref="TaskCreationOptions.LongRunning"/> tasks never use the grain's scheduler.
 /// </remarks>
-/// <param name="isEnabled">False exempts a class from the attribute of its assembly.</param>
+/// <param name="isEnabled">Whether the grain's scheduler is used.</param>
 [AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class)]
 public sealed class UseGrainSchedulerAttribute(bool isEnabled = true) : Attribute
 {
@@ -23,6 +23,8 @@ public sealed class UseGrainSchedulerAttribute(bool isEnabled = true) : Attribut
         var attribute = grainClass.GetCustomAttribute<UseGrainSchedulerAttribute>(inherit: true);
         for (var type = grainClass; attribute is null && type is not null; type = type.BaseType)
             attribute = type.Assembly.GetCustomAttribute<UseGrainSchedulerAttribute>();
-        return attribute?.IsEnabled == true;
+
+        // The runtime's own grains start no tasks, and need not pay for a scheduler.
+        return attribute?.IsEnabled ?? !Turns.ReferenceSearch.IsRuntime(grainClass);
     }
 }

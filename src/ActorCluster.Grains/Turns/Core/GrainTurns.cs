@@ -261,7 +261,13 @@ public sealed class GrainTurns
             _grain.CheckState(work, state);
             var result = Write(work, state, reply);
             if (result.Failure is not null) return result;
-            if (work.WroteAfterDeletion(state)) _grain.FaultLog?.ChangeDiscarded(_grain.Kind, _grain.Identity, $"{method} after DeleteState");
+            if (work.WroteAfterDeletion(state))
+            {
+                throw new InvalidOperationException(
+                    "State or a reminder was changed after DeleteState, which discards both. To start over, assign a new State and cancel the "
+                    + "reminders instead of calling DeleteState.");
+            }
+
             if (work.Claims is not null) _shared ??= new SharedObjects(_grain, _fields);
             _shared?.KeepFrom(work, work.Basis.After(result));
             if (_shared?.IsClaimed() == false) _shared = null;

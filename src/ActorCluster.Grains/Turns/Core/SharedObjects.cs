@@ -59,7 +59,7 @@ sealed class ObjectClaim
 /// <param name="fields">Its fields, or null if they hold only services.</param>
 sealed class SharedObjects(ReplicatedGrain grain, GrainFields? fields)
 {
-    /// <summary>A larger field may refer to any object. This decides what is cloned, so it is the same in tests and in production.</summary>
+    /// <summary>A larger field may refer to any object.</summary>
     static readonly SearchLimit Limit = new(10_000, 10_000);
 
     readonly HashSet<ObjectClaim> _claims = [];
@@ -169,7 +169,7 @@ sealed class SharedObjects(ReplicatedGrain grain, GrainFields? fields)
         var values = fields?.Values.ToList() ?? [];
         object[] roots = [.. others, .. values.Select(field => field.Value)];
         using var reached = ReachedObjects.Rent();
-        if (!reached.Search(roots, Limit, GrainFields.SearchOf(grain), static (value, reached, search) => search.Follow(value, reached))) return null;
+        if (!reached.Search(roots, Limit, ClassFields.Of(grain).Search, static (value, found, search) => search.Follow(value, found))) return null;
         var outside = values.Where(field => field.IsReadOnly && !ReferenceSearch.IsSignal(field.Value)).Select(field => field.Value);
         return [.. reached.Objects.Where(selects).Except<object>(outside, ReferenceEqualityComparer.Instance)];
     }

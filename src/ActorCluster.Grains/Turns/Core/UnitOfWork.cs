@@ -159,6 +159,9 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
         _atDeletion = new(Save().State, Effects.RemindersSet);
     }
 
+    /// <summary>Notes that an earlier segment of the turn's method has deleted the state, so that all its changes come after that.</summary>
+    public void ContinueDeletion() => _atDeletion = new(basis.State, Reminders: 0);
+
     /// <summary>Returns whether the turn set a reminder or wrote more than a new state after its deletion, which discards that too.</summary>
     public bool WroteAfterDeletion(ByteString state)
     {
@@ -245,7 +248,7 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     /// <summary>Keeps the state, and the values that a method has used, valid for that method's next turn.</summary>
     public void KeepFor(ObjectClaim claim)
     {
-        if (!HasCopies && !(claim.IsShared && GrainFields.CanHandOver(grain))) return;
+        if (!HasCopies && !(claim.IsShared && ClassFields.Of(grain).HasSignals)) return;
         claim.Values.UnionWith(_collections?.UsedValues ?? []);
         (Claims ??= []).Add(claim);
     }

@@ -27,7 +27,7 @@ sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICal
     };
 
     /// <summary>Returns the calls that a delegate makes, in order.</summary>
-    /// <exception cref="ArgumentException">It makes no call, or awaits something other than its calls.</exception>
+    /// <exception cref="ArgumentException">It makes no call, or awaits anything but a call without a result.</exception>
     public static IReadOnlyList<RecordedCall> AllOf(ReplicatedGrain grain, Func<IGrainCaller, Task> call)
     {
         var recorder = new CallRecorder(grain);
@@ -53,7 +53,13 @@ sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICal
                 "The lambda awaits something other than a grain call. Await it before the lambda, and make only grain calls inside.", nameof(call));
         if (recorder._calls.Count == 0) throw new ArgumentException("The lambda calls no grain through its parameter.", nameof(call));
         if (recorder._runningLambdas > 0 || IsSuspendedMethod(task))
-            grain.FaultLog?.AwaitedRecordedCall(grain.Kind, grain.Identity, recorder._calls[^1].Call.MessageType);
+        {
+            throw new ArgumentException(
+                $"The lambda awaits the result of {recorder._calls[^1].Call.MessageType}, which never arrives, so the code after that await would "
+                    + "not run. Make the calls without awaiting them, or await them outside the lambda, in a transaction.",
+                nameof(call));
+        }
+
         return recorder._calls;
     }
 
@@ -62,7 +68,8 @@ sealed class CallRecorder(ReplicatedGrain sender) : SynchronizationContext, ICal
     public static GrainCall OfItself(ReplicatedGrain grain, Func<IGrainCaller, Task> call)
     {
         if (AllOf(grain, call) is not [var sent]) throw new ArgumentException("A reminder or a timer makes exactly one call.", nameof(call));
-        if (sent.IdempotencyKey.Length > 0) grain.FaultLog?.KeyIgnored(grain.Kind, sent.Call.MessageType, "each tick is a call of its own");
+        if (sent.IdempotencyKey.Length > 0)
+            throw new ArgumentException("A reminder or a timer takes no idempotency key, because each tick is a call of its own.", nameof(call));
         return GrainKindName.Names(grain, sent.Kind) && sent.Identity == grain.Identity
             ? sent.Call
             : throw new ArgumentException(

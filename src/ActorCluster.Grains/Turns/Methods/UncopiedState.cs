@@ -24,7 +24,7 @@ static class UncopiedState
         if (target is not ReplicatedGrain grain || Peek(grain, isScalar) is not { } original) return call(target, message, deadline);
 
         // Tests and development give the getter a copy after all, so that a wrong proof fails there.
-        var isVerified = grain.SearchLimit == SearchLimit.Complete;
+        var isVerified = grain.VerifiesGetters;
         var state = isVerified ? original.Take().Value : original.Shown;
         var image = isVerified && original.Plan is null ? new ObjectImage(state) : null;
         _current = state;

@@ -28,9 +28,8 @@ sealed class StrayCode(ReplicatedGrain grain)
     /// <exception cref="OperationCanceledException">The code belongs to a reentrant call that was stopped at an await.</exception>
     public UnitOfWork Use(GrainMember member)
     {
-        var getsCopy = member == GrainMember.State && MayBeTimer();
-        var error = Report(member, failsItsCall: !getsCopy);
-        if (MustThrow(getsCopy))
+        var error = Report(member);
+        if (MustThrow())
         {
             // No task observes a callback that other code has posted to the grain's context, so a call that waits for it must fail.
             if (CallScope.Current is null) _lastLoss = Interlocked.Increment(ref _uses);
@@ -74,11 +73,7 @@ sealed class StrayCode(ReplicatedGrain grain)
         lock (work) return work.HasChanged();
     }
 
-    /// <summary>Released programs read the state in the callbacks of timers, which are indistinguishable from code after an await.</summary>
-    static bool MayBeTimer() => Task.CurrentId is null && SynchronizationContext.Current is not GrainContext
-        && Turn.Current is { Interruption: null } and ({ IsRunning: false } or { IsInterleaved: true });
-
-    Exception Report(GrainMember member, bool failsItsCall)
+    Exception Report(GrainMember member)
     {
         var turn = Turn.Current;
         if (turn?.Interruption is { } interruption) return interruption;
@@ -87,18 +82,18 @@ sealed class StrayCode(ReplicatedGrain grain)
             $"{grain.Kind}/{grain.Identity} used {member.Name} outside of a turn, where a change would be lost. Await the task in the handler, "
             + "use StartTimer, or have the task or callback call the grain. A reentrant method must not use it after ConfigureAwait(false) or in "
             + $"Task.Run.{member.Advice}");
-        if (failsItsCall && turn is { IsRunning: true } && turn.Grain == grain) turn.Misuse = error;
+        if (turn is { IsRunning: true } && turn.Grain == grain) turn.Misuse = error;
 
         // The turn of a handler that its activation abandoned has failed visibly.
         if (grain.RunningWork is null) grain.FaultLog?.UsedOutsideTurn(grain.Kind, grain.Identity, member.Name, error);
         return error;
     }
 
-    bool MustThrow(bool getsCopy)
+    bool MustThrow()
     {
         // The runtime catches an exception in a grain's context. Without a node, only the exception can report the use.
         if (SynchronizationContext.Current is GrainContext || grain.FaultLog is null) return true;
-        return CallScope.Current is not null && !getsCopy && MisuseExceptions.AreHandled;
+        return CallScope.Current is not null && MisuseExceptions.AreHandled;
     }
 
     UnitOfWork WorkOfCollections(Exception error)

@@ -8,8 +8,6 @@ namespace ActorCluster.Grains.Turns;
 readonly record struct SearchLimit(int Objects, int Items)
 {
     public static SearchLimit Complete => new(int.MaxValue, int.MaxValue);
-
-    public static SearchLimit Bounded => new(256, 64);
 }
 
 /// <summary>The objects that a breadth-first search has reached. Instances are pooled, so that a search allocates nothing.</summary>
@@ -32,6 +30,8 @@ sealed class ReachedObjects : IDisposable
     }
 
     public IEnumerable<object> Objects => _objects;
+
+    public int Count => _objects.Count;
 
     public static ReachedObjects Rent()
     {

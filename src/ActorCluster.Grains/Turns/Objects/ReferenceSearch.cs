@@ -5,9 +5,9 @@ namespace ActorCluster.Grains.Turns;
 
 /// <summary>
 /// Follows the references that a grain's code holds: through collections, its own objects, delegates, and the results of tasks and channels. It does
-/// not enter grains, services or the runtime.
+/// not enter grains, shared services or the runtime.
 /// </summary>
-/// <param name="services">The types that the grain's constructors take.</param>
+/// <param name="services">The types of the services that other code uses too.</param>
 sealed class ReferenceSearch(Type[] services)
 {
     /// <summary>The framework types other than collections that hold a value for application code.</summary>
@@ -24,6 +24,8 @@ sealed class ReferenceSearch(Type[] services)
     static readonly TypeCache<bool> InRuntime =
         new(static type => type.Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Any(metadata => metadata.Key == "ActorClusterRuntime"));
 
+    readonly TypeCache<bool> _isService = new(type => Array.Exists(services, service => IsInstanceOf(type, service)));
+
     /// <summary>Gets whether the search enters only collections, tuples, structs and records.</summary>
     public bool EntersOnlyContainers { get; init; }
 
@@ -39,7 +41,7 @@ sealed class ReferenceSearch(Type[] services)
     public void Follow(object value, ReachedObjects reached)
     {
         var isContainer = ObjectLayout.Of(value).IsContainer;
-        if (!isContainer && (EntersOnlyContainers || IsService(value))) return;
+        if (!isContainer && (EntersOnlyContainers || IsService(value.GetType()))) return;
         if (value is Delegate function)
         {
             foreach (var part in Delegate.EnumerateInvocationList(function)) reached.Add(part.Target);
@@ -67,11 +69,13 @@ sealed class ReferenceSearch(Type[] services)
         return target[0];
     }
 
-    bool IsService(object value)
+    /// <summary>Returns whether the objects of a type are among the services.</summary>
+    public bool IsService(Type type) => _isService.Of(type);
+
+    static bool IsInstanceOf(Type type, Type service)
     {
-        foreach (var service in services)
-            if (service.IsInstanceOfType(value)) return true;
-        return false;
+        if (!service.IsGenericTypeDefinition) return service.IsAssignableFrom(type);
+        return type.GetInterfaces().Append(type).Any(part => part.IsGenericType && part.GetGenericTypeDefinition() == service);
     }
 
     static bool CanEnter(Type type)

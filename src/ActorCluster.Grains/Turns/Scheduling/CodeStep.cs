@@ -6,7 +6,8 @@ namespace ActorCluster.Grains.Turns;
 /// </summary>
 sealed class CodeStep(ScheduledCode code) : GrainContext
 {
-    readonly StepScheduler _scheduler = new(code);
+    /// <summary>How often a blocked step checks its deadline.</summary>
+    const int WatchMs = 100;
 
     public override GrainContext Unscheduled => code.Context;
 
@@ -16,24 +17,27 @@ sealed class CodeStep(ScheduledCode code) : GrainContext
     public void RunAsTask(SendOrPostCallback callback, object? state)
     {
         var task = new Task(() => Run(callback, state), TaskCreationOptions.DenyChildAttach);
-        task.RunSynchronously(_scheduler);
+        task.RunSynchronously(code.Scheduler);
 
         // The outer context reports the exception of an async void method.
         if (task.IsFaulted) code.Context.Post(_ => task.GetAwaiter().GetResult(), null);
     }
 
-    /// <summary>Runs the tasks that this step has started while it blocks, because it may be waiting for them.</summary>
+    /// <summary>
+    /// Has the call fail if it still blocks near its deadline while its own code waits to run. Locks and synchronous I/O come here too, and look the
+    /// same as a wait for a task. So that code must not run here, in the middle of a statement, and the wait gets its time.
+    /// </summary>
     public override int Wait(nint[] waitHandles, bool waitAll, int millisecondsTimeout)
     {
         var isInfinite = millisecondsTimeout == Timeout.Infinite;
-        for (var leftMs = millisecondsTimeout; isInfinite || leftMs > 0; leftMs -= isInfinite ? 0 : BlockedAfterMs)
+        var leftMs = millisecondsTimeout;
+        for (; isInfinite || leftMs > WatchMs; leftMs -= isInfinite ? 0 : WatchMs)
         {
-            var result = base.Wait(waitHandles, waitAll, isInfinite ? BlockedAfterMs : Math.Min(leftMs, BlockedAfterMs));
+            var result = base.Wait(waitHandles, waitAll, WatchMs);
             if (result != WaitHandle.WaitTimeout) return result;
-            EndSlice();
-            _scheduler.RunQueued();
+            if (code.HasWaitingCode) Turn.Current?.NoteBlocked();
         }
 
-        return base.Wait(waitHandles, waitAll, 0);
+        return base.Wait(waitHandles, waitAll, leftMs);
     }
 }

@@ -1,7 +1,7 @@
 namespace ActorCluster.Grains.Turns;
 
 /// <summary>
-/// Runs one handler, iterator or transaction block of a grain with <see cref="UseGrainSchedulerAttribute"/>, as a series of <see cref="CodeStep"/>s.
+/// Runs one handler, iterator or transaction block in its grain's scheduler, as a series of <see cref="CodeStep"/>s.
 /// Invariant: the steps that one step resumes run before its slice ends, as inline continuations would. So the exception of a reentrant method still
 /// reaches the runtime in the segment that has thrown it.
 /// </summary>
@@ -11,7 +11,14 @@ sealed class ScheduledCode(GrainContext context)
     [ThreadStatic]
     static Slice? _innermost;
 
+    int _posted;
+
     public GrainContext Context => context;
+
+    public StepScheduler Scheduler => field ??= new(this);
+
+    /// <summary>Gets whether a task or a continuation of this code waits to run. Only the thread of a step may ask.</summary>
+    public bool HasWaitingCode => Volatile.Read(ref _posted) > 0 || RunningSlice is { HasResumed: true };
 
     /// <summary>Gets whether this thread runs a step.</summary>
     public bool IsRunningHere => RunningSlice is not null;
@@ -46,7 +53,17 @@ sealed class ScheduledCode(GrainContext context)
     }
 
     /// <summary>Queues code behind the work of the context.</summary>
-    public void Post(Action code) => context.Post(_ => RunSlice(code), null);
+    public void Post(Action code)
+    {
+        Interlocked.Increment(ref _posted);
+        context.Post(
+            _ =>
+            {
+                Interlocked.Decrement(ref _posted);
+                RunSlice(code);
+            },
+            null);
+    }
 
     /// <summary>Queues a continuation as a step of its own.</summary>
     public void Resume(SendOrPostCallback continuation, object? state, bool yields)
@@ -63,7 +80,11 @@ sealed class ScheduledCode(GrainContext context)
         try
         {
             first();
-            while (slice.Resumed.TryDequeue(out var next)) RunStep(next.Code, next.State);
+            while (slice.HasResumed)
+            {
+                var (code, state) = slice.Resumed.Dequeue();
+                RunStep(code, state);
+            }
         }
         finally
         {
@@ -75,11 +96,15 @@ sealed class ScheduledCode(GrainContext context)
 
     sealed class Slice(ScheduledCode code, Slice? outer)
     {
+        Queue<(SendOrPostCallback Code, object? State)>? _resumed;
+
         public ScheduledCode Code => code;
 
         public Slice? Outer => outer;
 
-        public Queue<(SendOrPostCallback Code, object? State)> Resumed { get; } = new();
+        public Queue<(SendOrPostCallback Code, object? State)> Resumed => _resumed ??= new();
+
+        public bool HasResumed => _resumed is { Count: > 0 };
 
         public Action? Finish { get; set; }
     }

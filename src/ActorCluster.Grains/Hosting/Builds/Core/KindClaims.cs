@@ -42,6 +42,6 @@ static class KindClaims
         if (contested.Count == 0) return null;
         var named = string.Join(", ", contested.Take(MostNamed)) + (contested.Count > MostNamed ? $" and {contested.Count - MostNamed} more" : "");
         return Printable.Of($"several applications host the same kind, and each gets a part of its grains: {named}. ")
-            + "Stop the stray nodes and set ClaimsKinds, or mark the class with [SharedKind]";
+            + "Stop the stray nodes and leave ClaimsKinds on, or mark the class with [SharedKind]";
     }
 }

@@ -182,9 +182,9 @@ sealed class CollectionsOfTurn
     {
         var completed = _work.Grain.CompleteValue(row, generated, member);
         // The rest of the turn's limit is left for its own changes. Another turn stores what does not fit.
-        var fits = _changedBytes + completed?.Length < Limits.MaxValueBytes / 4;
-        if (completed is not null && fits && !IsReadOnly && !_work.HasEnded && !_work.DeletesState) Change(row.Row, completed);
-        return completed ?? row.Stored;
+        var fits = _changedBytes + completed.Length < Limits.MaxValueBytes / 4;
+        if (fits && !IsReadOnly && !_work.HasEnded && !_work.DeletesState) Change(row.Row, completed);
+        return completed;
     }
 
     /// <summary>Makes a value of an earlier turn the object of its row. It counts toward this turn's limit.</summary>

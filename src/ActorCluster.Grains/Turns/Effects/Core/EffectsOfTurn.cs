@@ -57,11 +57,7 @@ sealed class EffectsOfTurn(ReplicatedGrain grain, ReminderSet before)
         if (Recorded.Messages.Count >= ReplicatedGrain.MaxMessagesPerTurn)
             throw new InvalidOperationException($"a turn can send at most {ReplicatedGrain.MaxMessagesPerTurn} messages");
         if (idempotencyKey.Length > 0 && grain.Scope.Level() < Capabilities.MessageKeys)
-        {
-            // Rejecting the message would stop a working application in the middle of its upgrade.
-            grain.FaultLog?.KeyIgnored(grain.Kind, messageType, "a message can have one only after all members are upgraded");
-            idempotencyKey = "";
-        }
+            throw new InvalidOperationException("a message can have an idempotency key only after all members are upgraded");
 
         Recorded.Messages.Add(new OutgoingMessage
         {

@@ -34,7 +34,7 @@ public sealed class GrainMethods
     /// <summary>What the class declares for all its handlers.</summary>
     internal MethodTraits Traits { get; }
 
-    /// <summary>Whether <see cref="UseGrainSchedulerAttribute"/> applies to the class.</summary>
+    /// <summary>Whether the class has its own scheduler, as it does unless <see cref="UseGrainSchedulerAttribute"/> exempts it.</summary>
     internal bool UsesScheduler { get; }
 
     /// <summary>The attributes of the lifecycle method, or null if the class does not override it.</summary>

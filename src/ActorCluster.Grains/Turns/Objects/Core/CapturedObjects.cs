@@ -14,8 +14,8 @@ sealed class CapturedObjects
     {
         _grain = grain;
         _name = name;
-        var search = GrainFields.SearchOf(grain);
-        _watch = new ObjectWatch(this, [new(name, _ => code, search), new(name, _ => LatestTurn, search)], grain.SearchLimit);
+        var search = ClassFields.Of(grain).Search;
+        _watch = new ObjectWatch(grain, this, grain.SearchesCopies ? [new(name, _ => code, search), new(name, _ => LatestTurn, search)] : []);
     }
 
     /// <summary>Gets whether the delegate also runs between its turns, as background work does.</summary>
@@ -41,7 +41,7 @@ sealed class CapturedObjects
         var isShared = !RunsBetweenTurns || _areShared;
         _watch.NoteOutsideChanges(isShared);
         if (isShared) return;
-        if (_watch.TakeLostChanges(TurnParts.None).Any()) _grain.FaultLog?.ChangeDiscarded(_grain.Kind, _grain.Identity, _name);
+        if (_watch.TakeLostChanges(TurnParts.None).Any()) _grain.FaultLog?.ChangedBetweenTurns(_grain.Kind, _grain.Identity, _name);
     }
 
     public void BeginTurn()
@@ -64,14 +64,14 @@ sealed class CapturedObjects
     /// <exception cref="InvalidOperationException">A captured object has changed.</exception>
     public void Check(TurnParts current, bool areShared)
     {
-        var lost = _watch.TakeLostChanges(current).MaxBy(change => change.FailsTurn);
+        var lost = _watch.TakeLostChanges(current).MaxBy(change => change.IsOfTurn);
         _areShared |= areShared;
         _watch.Update(current);
         _watch.EndWrite();
         if (lost is null) return;
-        if (!lost.FailsTurn)
+        if (!lost.IsOfTurn)
         {
-            _grain.FaultLog?.KeptObjectChanged(_grain.Kind, _grain.Identity, _name, lost.IsStoredElsewhere);
+            _grain.FaultLog?.ChangedBetweenTurns(_grain.Kind, _grain.Identity, _name);
             return;
         }
 

@@ -19,13 +19,10 @@ sealed class ObjectImage
     public bool IsComplete { get; private set; } = true;
 
     /// <summary>Returns true if the graph has certainly not changed.</summary>
-    public bool IsCurrent() => IsComplete && !HasChangeInFirst(Count);
+    public bool IsCurrent() => IsComplete && !HasChange();
 
-    public int Count => _objects.Count;
-
-    /// <summary>Compares the fields of the objects that are nearest to the root.</summary>
-    public bool HasChangeInFirst(int count) =>
-        _objects.FindIndex(0, Math.Min(count, Count), static known => !known.Layout.HaveSameFields(known.Original, known.Copy)) >= 0;
+    /// <summary>Returns whether a field of a known object has changed.</summary>
+    public bool HasChange() => _objects.Exists(static known => !known.Layout.HaveSameFields(known.Original, known.Copy));
 
     /// <summary>Gets the objects that can change.</summary>
     public IEnumerable<object> Objects => _objects.Select(known => known.Original);

@@ -6,18 +6,22 @@ namespace ActorCluster.Grains.Turns;
 /// <param name="Name">Its name in messages.</param>
 /// <param name="ValueIn">Reads it from its owner.</param>
 /// <param name="Search">Follows its references.</param>
-record Holder(string Name, Func<object, object?> ValueIn, ReferenceSearch Search);
+record Holder(string Name, Func<object, object?> ValueIn, ReferenceSearch Search)
+{
+    /// <summary>Gets whether other code may change its objects at any time, also during a turn.</summary>
+    public virtual bool IsShared => false;
+}
 
 /// <summary>The parts of earlier copies that some holders refer to. Between turns, it remembers nothing about any other object.</summary>
-sealed class ObjectWatch(object owner, IReadOnlyList<Holder> holders, SearchLimit limit)
+sealed class ObjectWatch(ReplicatedGrain grain, object owner, IReadOnlyList<Holder> holders)
 {
+    /// <summary>The number of objects in one holder from which its search takes longer than a commit.</summary>
+    const int SlowSearch = 50_000;
+
     Dictionary<object, KeptObject>? _kept;
 
     /// <summary>What the code had when the open writing turn began. These objects are its own, even if the turn stores them.</summary>
     ReachedObjects? _own;
-
-    /// <summary>The holders that had more objects than <see cref="_own"/> lists.</summary>
-    List<Holder>? _large;
 
     public bool IsEmpty => _kept is not { Count: > 0 };
 
@@ -40,15 +44,13 @@ sealed class ObjectWatch(object owner, IReadOnlyList<Holder> holders, SearchLimi
     {
         EndWrite();
         _own = ReachedObjects.Rent();
-        for (var i = 0; i < holders.Count; i++)
-            if (!Search(holders[i], _own, TurnParts.None)) (_large ??= []).Add(holders[i]);
+        for (var i = 0; i < holders.Count; i++) Search(holders[i], _own, TurnParts.None);
     }
 
     public void EndWrite()
     {
         _own?.Dispose();
         _own = null;
-        _large?.Clear();
     }
 
     /// <summary>Returns the changes that a turn does not store, and accepts them.</summary>
@@ -71,9 +73,14 @@ sealed class ObjectWatch(object owner, IReadOnlyList<Holder> holders, SearchLimi
             if (!reached.Contains(value)) _kept.Remove(value);
     }
 
-    bool Search(Holder holder, ReachedObjects reached, TurnParts current) => reached.Search(
-        holder.ValueIn(owner), limit, (Watch: this, holder, current),
-        static (value, reached, state) => state.Watch.Visit(value, reached, state.holder, state.current));
+    void Search(Holder holder, ReachedObjects reached, TurnParts current)
+    {
+        var before = reached.Count;
+        reached.Search(
+            holder.ValueIn(owner), SearchLimit.Complete, (Watch: this, holder, current),
+            static (value, reached, state) => state.Watch.Visit(value, reached, state.holder, state.current));
+        if (reached.Count - before >= SlowSearch) grain.FaultLog?.SearchIsSlow(grain.Kind, holder.Name, reached.Count - before);
+    }
 
     void Visit(object value, ReachedObjects reached, Holder holder, TurnParts current)
     {
@@ -100,12 +107,15 @@ sealed class ObjectWatch(object owner, IReadOnlyList<Holder> holders, SearchLimi
 
     void Keep(object part, WorkingCopy copy, Holder holder, TurnParts current)
     {
-        var isReadValue = copy.Collection is not null && !copy.IsAssigned && part == copy.Value;
-        // The part may come from beyond the limit of the search, so doubt counts in favor of the code.
-        var mayBeUnlisted = !isReadValue && _large?.Count > 0;
-        var isOwn = _own?.Contains(part) == true || (mayBeUnlisted && _large!.Contains(holder) && part != holder.ValueIn(owner));
+        var isOwn = _own?.Contains(part) == true;
         copy.IsKept = true;
         _kept ??= new(ReferenceEqualityComparer.Instance);
-        _kept[part] = new KeptObject(part, copy, current, limit) { Holder = holder.Name, IsBorrowed = isOwn, MayBeShared = isOwn || mayBeUnlisted };
+        _kept[part] = new KeptObject(part, copy, current)
+        {
+            Holder = holder.Name,
+            IsBorrowed = isOwn,
+            MayBeShared = isOwn,
+            BelongsToService = isOwn && holder.IsShared,
+        };
     }
 }
