@@ -26,6 +26,14 @@ sealed class FieldComparer
     public static bool HaveSameElements(IEnumerable? original, IEnumerable? copy) =>
         new FieldComparer().Compare([.. original?.Cast<object?>() ?? []], [.. copy?.Cast<object?>() ?? []], unordered: true) is null;
 
+    /// <summary>Returns the path of one of the <see cref="RebuiltFields"/> that a copy of the same class lacks, or null.</summary>
+    public static string? FindUnrestored(object original, object copy)
+    {
+        foreach (var field in RebuiltFields.Of(original.GetType()))
+            if (!RebuiltFields.IsRestored(field.GetValue(original), field.GetValue(copy))) return $".{CompilerNames.SourceName(field)}";
+        return null;
+    }
+
     string? Compare(object? original, object? copy)
     {
         if (original is null || copy is null) return original == copy ? null : "";
@@ -34,6 +42,7 @@ sealed class FieldComparer
         if (ReferenceEquals(original, copy) || (type.IsValueType && original.Equals(copy))) return null;
         if (_libraryLevels > 0 && copy is System.Text.Json.JsonElement && type != copy.GetType()) return null;
         if (type.IsPrimitive || type.IsEnum || original is string) return original.Equals(copy) ? null : "";
+        if (original is System.Text.RegularExpressions.Regex) return RebuiltFields.IsRestored(original, copy) ? null : "";
         if (original is System.Text.Json.JsonElement or System.Text.Json.Nodes.JsonNode) return original.ToString() == copy.ToString() ? null : "";
         // Following the links of each node would compare its whole list again.
         if (TypeRules.Is(type, typeof(LinkedListNode<>)) && type.GetProperty("Value") is { } held)
@@ -44,7 +53,7 @@ sealed class FieldComparer
             : type != copy.GetType() ? ""
             : !CompilerNames.IsRecord(type) && original.Equals(copy) ? null
             : LibraryContracts.PropertiesOf(type) is { } properties ? Compare(properties, original, copy)
-            : Compare(MemberDiscovery.DataFields(type), original, copy);
+            : Compare(MemberDiscovery.DataFields(type), original, copy) ?? FindUnrestored(original, copy);
         _enclosing.Remove(original);
         return difference;
     }

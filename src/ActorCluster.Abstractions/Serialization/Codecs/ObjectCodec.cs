@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.RegularExpressions;
 using Google.Protobuf;
 
 namespace ActorCluster.Serialization;
@@ -101,8 +102,9 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
             var value = member.Get!(original);
             if (member.IsLock(original, value))
             {
-                if (member.Get(copy)?.GetType() == value!.GetType()) continue;
-                return comparer.Differs(member.Name, "it holds an object that no constructor creates again. Declare the field as its type.");
+                if (member.Get(copy) is { } other && other.GetType() == value!.GetType() && RebuiltFields.IsRestored(value, other)) continue;
+                return comparer.Differs(
+                    member.Name, "it holds an object that no constructor creates again. Declare the field as its type, or add [JsonIgnore].");
             }
 
             if (!member.IsExcluded(original, value) && !comparer.Same(new Step(member.Name), member.Codec, value, member.Get(copy))) return false;
@@ -110,9 +112,18 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
 
         foreach (var field in contract.RestoredFields)
         {
-            if (IsRestored(field, field.GetValue(original), field.GetValue(copy))) continue;
+            if (IsRestored(contract, field, field.GetValue(original), field.GetValue(copy))) continue;
             return comparer.Differs(CompilerNames.SourceName(field), TypeRules.WhyUnsupported(field.FieldType)
                 ?? "the field is not stored, and no constructor or setter restores its value. Store it as data, or exclude it with [JsonIgnore].");
+        }
+
+        foreach (var field in contract.Rebuilt)
+        {
+            // A callback may fill a field that a new object lacks, but a Regex that was removed must not come back from its initializer.
+            var isCleared = field.FieldType == typeof(Regex) && field.GetValue(original) is null && field.GetValue(copy) is not null
+                && contract.Factory.Prototype is { } prototype && field.GetValue(prototype) is not null;
+            if (isCleared || !RebuiltFields.IsRestored(field.GetValue(original), field.GetValue(copy)))
+                return comparer.Differs(CompilerNames.SourceName(field), RebuiltFields.WhyLost(field));
         }
 
         if (!comparer.SameSubscriptions(contract.Events, original, copy) || !comparer.SameCaches(contract.Caches, original, copy)) return false;
@@ -122,11 +133,12 @@ sealed class ObjectCodec(CodecCatalog catalog, Type type, JsonTypeInfo? info) : 
                 + TypeRules.ForeignTypeRemedy);
     }
 
-    static bool IsRestored(FieldInfo field, object? original, object? copy) => original switch
+    static bool IsRestored(ObjectContract contract, FieldInfo field, object? original, object? copy) => original switch
     {
         null => true,
-        Delegate function => function.Method == (copy as Delegate)?.Method,
-        _ when TypeRules.IsReplaceable(field.FieldType) => copy is not null,
+        Delegate function => RebuiltFields.IsSameFunction(function, copy as Delegate),
+        _ when TypeRules.IsReplaceable(field.FieldType) && !contract.SeededFields.Contains(field) =>
+            copy is not null && RebuiltFields.HasSameInputs(original, copy),
         _ => FieldComparer.FindDifference(original, copy) is null,
     };
 

@@ -36,7 +36,7 @@ sealed class CollectionFields
                 return $".{CompilerNames.SourceName(field)}";
         }
 
-        return _members.Length == 0 ? null : FieldComparer.FindDifference(_members, original, copy);
+        return (_members.Length == 0 ? null : FieldComparer.FindDifference(_members, original, copy)) ?? FieldComparer.FindUnrestored(original, copy);
     }
 
     static bool IsPrivateCollection(FieldInfo field) =>

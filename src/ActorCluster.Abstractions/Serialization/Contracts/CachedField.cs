@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 
 namespace ActorCluster.Serialization;
 
@@ -12,8 +13,10 @@ sealed class CachedField
         (Field, _getter) = (field, getter is null ? null : Accessors.Getter(getter));
         IsStored = getter is not null && MemberDiscovery.DataFields(owner).Contains(field);
         var type = getter is null ? field.FieldType.GenericTypeArguments[0] : field.FieldType;
-        MayHoldData = !IsStored && !MemberDiscovery.IsIgnored(field) && TypeRules.WhyUnsupported(type) is null && !TypeRules.IsInfrastructure(type)
-            && (!IsImmutable(type) || (getter is not null && (!field.IsPrivate || FieldUsage.IsAssignedOutside(getter, field))));
+        var isComparable = type == typeof(Regex) || (TypeRules.WhyUnsupported(type) is null && !TypeRules.IsInfrastructure(type));
+        // The factory of a Lazy<T> can be any code, so its result is always verified.
+        MayHoldData = !IsStored && !MemberDiscovery.IsIgnored(field) && isComparable
+            && (getter is null || !IsImmutable(type) || !field.IsPrivate || FieldUsage.IsAssignedOutside(getter, field));
     }
 
     public FieldInfo Field { get; }
@@ -71,7 +74,7 @@ sealed class CachedField
 
     static object? LazyMember(object lazy, string name) => lazy.GetType().GetProperty(name)!.GetValue(lazy);
 
-    static bool IsImmutable(Type type) => type.IsValueType || type == typeof(string) || TypeRules.Is(type, typeof(IEnumerable<>))
-        || type.Namespace is "System.Collections.Immutable" or "System.Collections.Frozen"
+    static bool IsImmutable(Type type) => type.IsValueType || type == typeof(string) || type == typeof(Regex)
+        || TypeRules.Is(type, typeof(IEnumerable<>)) || type.Namespace is "System.Collections.Immutable" or "System.Collections.Frozen"
         || (TypeRules.IsFramework(type) && type.Name.Contains("ReadOnly", StringComparison.Ordinal));
 }

@@ -35,10 +35,18 @@ static class ExcludedFields
     }
 
     /// <summary>Returns the excluded fields that hold values of the application, such as caches and secrets.</summary>
-    public static HashSet<FieldInfo> ValuesOf(Type type)
+    public static HashSet<FieldInfo> ValuesOf(Type type) =>
+    [
+        .. MemberDiscovery.FieldsOf(type)
+            .Where(field => TypeRules.IsInfrastructure(field.FieldType) && !field.IsDefined(typeof(JsonIncludeAttribute))),
+        .. ByDeclaration(type),
+    ];
+
+    /// <summary>Returns those of <see cref="ValuesOf"/> that an attribute, an event or a property excludes, whatever their type is.</summary>
+    public static HashSet<FieldInfo> ByDeclaration(Type type)
     {
         var fields = MemberDiscovery.FieldsOf(type).ToList();
-        var excluded = fields.Where(field => MemberDiscovery.IsIgnored(field) || TypeRules.IsInfrastructure(field.FieldType)).ToHashSet();
+        var excluded = fields.Where(MemberDiscovery.IsIgnored).ToHashSet();
         excluded.UnionWith(Subscriptions.EventsOf(type));
         var properties = MemberDiscovery.PropertiesOf(type).ToLookup(MemberDiscovery.IsIgnored);
         var shown = new HashSet<FieldInfo>();

@@ -243,7 +243,7 @@ sealed class MemberDiscovery
 
     FieldInfo? BackingField(PropertyInfo property) => FieldUsage.BackingFieldOf(property, _fields);
 
-    static string HiddenName(FieldInfo field) => "_" + Stem(field);
+    public static string HiddenName(FieldInfo field) => "_" + Stem(field);
 
     /// <summary>Returns whether a field is declared as a lock commonly is. Its value decides whether it is one.</summary>
     public static bool MayBeLock(FieldInfo field) =>

@@ -28,6 +28,8 @@ sealed class ObjectContract
         (Type, Info, Members, ExtensionData, IsOpaque) = (type, info, [.. found.Members], found.ExtensionData, found.IsOpaque);
         RestoredFields = [.. found.RestoredFields];
         Factory = new ObjectFactory(type, found.Members);
+        Rebuilt = IsOpaque ? [] : RebuiltFields.Of(type);
+        SeededFields = Array.FindAll(RestoredFields, IsSeeded);
         var generated = ConstantCode.GeneratedBy(Factory.Constructor);
         foreach (var member in Members.Where(m => m.IsStored))
         {
@@ -89,6 +91,12 @@ sealed class ObjectContract
 
     /// <inheritdoc cref="MemberDiscovery.RestoredFields"/>
     public FieldInfo[] RestoredFields { get; }
+
+    /// <inheritdoc cref="RebuiltFields.Of"/>
+    public FieldInfo[] Rebuilt { get; }
+
+    /// <summary>Gets the fields with a <see cref="Random"/> that starts the same sequence in every instance, so that its position is data.</summary>
+    public FieldInfo[] SeededFields { get; }
 
     /// <summary>Gets the name of a stored member to which the parameterless constructor may give another value each time, or null.</summary>
     public string? GeneratedInitially { get; }
@@ -160,6 +168,11 @@ sealed class ObjectContract
     bool IsSubscribed(StoredMember member) => member is { IsStored: true, HasCustomSetter: false, Initial: { } initial }
         && Factory.Prototype is not null && (member.IsIgnoredByJsonSerializer || Info?.OnDeserialized is null)
         && Subscriptions.HasHandlers(initial) && member.Get!(Factory.Create(Factory.NewArguments())) != initial;
+
+    bool IsSeeded(FieldInfo field) => field.FieldType == typeof(Random) && Factory.Prototype is { } prototype
+        && field.GetValue(prototype) is { } first && first != Random.Shared
+        && field.GetValue(Factory.Create(Factory.NewArguments())) is var second && first != second
+        && FieldComparer.FindDifference(first, second) is null;
 
     void LearnInitial(StoredMember member)
     {

@@ -46,7 +46,7 @@ static class TypeRules
         $"{TypeNames.Display(type)} is not serializable data. Use a type that holds the data, add a JsonConverter, or exclude it with [JsonIgnore]. "
         + ForeignTypeRemedy;
 
-    /// <summary>Returns whether a type holds nothing that must be stored: locks, cancellation tokens and regular expressions.</summary>
+    /// <summary>Returns whether a type is a lock, a token or a regular expression, which <see cref="RebuiltFields"/> verifies.</summary>
     public static bool IsInfrastructure(Type type) => type.Namespace == "System.Threading" || type.IsAssignableTo(typeof(Regex));
 
     /// <summary>Returns whether a new instance of a type is as good as the old one.</summary>
@@ -68,6 +68,6 @@ static class TypeRules
         for (var level = type; level is not null && level != typeof(object) && level != typeof(ValueType); level = level.BaseType) yield return level;
     }
 
-    static bool IsPlainValue(Type declared) => (Nullable.GetUnderlyingType(declared) ?? declared) is var type
+    public static bool IsPlainValue(Type declared) => (Nullable.GetUnderlyingType(declared) ?? declared) is var type
         && (Type.GetTypeCode(type) != TypeCode.Object || type == typeof(TimeSpan) || type == typeof(DateTimeOffset) || type == typeof(Guid));
 }

@@ -36,7 +36,8 @@ static class PlainObjects
 
     static bool HasBehavior(ObjectContract contract) =>
         contract is not { IsOpaque: false, ExtensionData: null, StaticInstances: [], Subscribed: [], Caches: [], Events: [], Hash: null }
-        || contract.Info is not { OnSerializing: null, OnSerialized: null, OnDeserializing: null, OnDeserialized: null };
+        || contract.Info is not { OnSerializing: null, OnSerialized: null, OnDeserializing: null, OnDeserialized: null }
+        || !Array.TrueForAll(contract.Rebuilt, field => RebuiltFields.IsAlwaysRestored(field, contract.Factory.Prototype));
 
     static bool StoresAllDataFields(ObjectContract contract)
     {
