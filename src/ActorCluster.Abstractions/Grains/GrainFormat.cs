@@ -50,13 +50,15 @@ public static class GrainFormat
             : throw new InvalidDataException($"{read.Renamed}. Keep the name of a renamed property with [JsonPropertyName]."),
     };
 
-    /// <summary>Reads JSON that a user has written. It accepts the names of enum members, and rejects unknown properties and invalid nulls.</summary>
+    /// <summary>
+    /// Reads JSON that a user has written. It accepts the names of enum members, and rejects unknown properties, missing values and invalid nulls.
+    /// </summary>
     /// <exception cref="InvalidDataException">The text is not valid JSON of the type.</exception>
-    public static T ParseJson<T>(string json) => ParseJson<T>(json, isStrict: false);
+    public static T ParseJson<T>(string json) => ParseJson<T>(json, isStrict: true);
 
     /// <inheritdoc cref="ParseJson{T}(string)"/>
     /// <param name="json">The text.</param>
-    /// <param name="isStrict">Whether it must have each constructor parameter of a non-nullable value type that has no default.</param>
+    /// <param name="isStrict">Whether it must have each member of a non-nullable value type that has no default.</param>
     public static T ParseJson<T>(string json, bool isStrict)
     {
         var serializer = GrainJsonAttribute.SerializerOf(null);

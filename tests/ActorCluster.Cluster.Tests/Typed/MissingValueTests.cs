@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace ActorCluster.Cluster.Tests.Typed;
 
-/// <summary>Strict JSON must have every value that C# code would have to pass.</summary>
+/// <summary>Strict JSON must have every value for which its type has no default.</summary>
 public sealed class MissingValueTests
 {
     [Theory]
@@ -29,11 +29,12 @@ public sealed class MissingValueTests
         Assert.Equal(new Optional(null, 0), GrainFormat.ParseJson<Optional>("{}", isStrict: true));
 
     [Fact]
-    public void By_default_only_a_required_member_must_be_present()
+    public void Without_strictness_only_a_required_member_must_be_present()
     {
-        Assert.Equal(new Purchase("a", 0), GrainFormat.ParseJson<Purchase>("""{"Sku":"a"}"""));
-        Assert.Equal(new Size(1, 0), GrainFormat.ParseJson<Basket>("""{"Size":{"Width":1}}""").Size);
-        Assert.Contains("Slot.Day", Assert.Throws<InvalidDataException>(() => GrainFormat.ParseJson<Basket>("""{"Slot":{}}""")).Message);
+        Assert.Equal(new Purchase("a", 0), GrainFormat.ParseJson<Purchase>("""{"Sku":"a"}""", isStrict: false));
+        Assert.Equal(new Size(1, 0), GrainFormat.ParseJson<Basket>("""{"Size":{"Width":1}}""", isStrict: false).Size);
+        var error = Assert.Throws<InvalidDataException>(() => GrainFormat.ParseJson<Basket>("""{"Slot":{}}""", isStrict: false));
+        Assert.Contains("Slot.Day", error.Message);
     }
 
     [Fact]
@@ -61,7 +62,7 @@ public sealed class MissingValueTests
     public sealed record Optional(
         int? Nullable, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Omitted, int Usual = 3)
     {
-        public int Settable { get; set; }
+        public int Settable { get; set; } = 1;
     }
 
     public sealed record Basket(

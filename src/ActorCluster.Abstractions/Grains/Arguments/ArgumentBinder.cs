@@ -59,7 +59,7 @@ sealed class ArgumentBinder
         _named.Count > 0 ? _json : default,
         name => _method.Find(name) is { } parameter ? nameOf(parameter) : null);
 
-    /// <summary>Rejects an argument that lacks a value which a constructor requires.</summary>
+    /// <summary>Rejects an argument that lacks a value for which its type has no default.</summary>
     /// <exception cref="InvalidDataException">A value is missing.</exception>
     public void CheckComplete()
     {

@@ -51,6 +51,16 @@ sealed class UnionCodec(CodecCatalog catalog, Type type, FieldInfo held) : Codec
         return comparer.Same(catalog.For(CaseOf(content).Type), content, copied);
     }
 
+    /// <summary>Returns the codec of the only case that JSON without notes names or fits, or null.</summary>
+    public Codec? CaseIn(JsonElement json)
+    {
+        var named = NameIn(json);
+        return Array.FindAll(_cases, one => named is null ? Fits(one, json) : one.Name == named) is [var only] ? catalog.For(only.Type) : null;
+    }
+
+    static string? NameIn(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(Metadata.Type, out var name) ? name.ToString().Split('.')[^1] : null;
+
     static IEnumerable<ConstructorInfo> ConstructorsOf(Type union) =>
         union.GetConstructors().Where(constructor => constructor.GetParameters().Length == 1);
 
@@ -73,7 +83,7 @@ sealed class UnionCodec(CodecCatalog catalog, Type type, FieldInfo held) : Codec
     /// <summary>JSON from another writer, such as an HTTP caller, must name its case or fit only one.</summary>
     Case Infer(JsonElement json)
     {
-        if (json.ValueKind == JsonValueKind.Object && json.TryGetProperty(Metadata.Type, out var name)) return Named(name.ToString().Split('.')[^1]);
+        if (NameIn(json) is { } name) return Named(name);
         if (Array.FindAll(_cases, one => Fits(one, json)) is [var only]) return only;
         var names = string.Join(", ", _cases.Select(one => one.Name));
         throw new JsonException($"the JSON must fit exactly one of the cases {names}. Name the case in the property \"{Metadata.Type}\".");

@@ -42,7 +42,7 @@ sealed class EditableJson(CodecCatalog catalog, Type type)
         return members;
     }
 
-    /// <summary>Rejects JSON that lacks a number, or another value type, that a constructor requires.</summary>
+    /// <summary>Rejects JSON that lacks a number, or another value type, for which its type has no default.</summary>
     /// <param name="input">The user's JSON.</param>
     /// <param name="replaced">Stored JSON that the input replaces, or null. The members that it lacks may stay missing.</param>
     /// <exception cref="JsonException">The JSON is malformed, or a value is missing.</exception>

@@ -1,16 +1,44 @@
+using System.ComponentModel;
 using System.Reflection;
 using System.Text.Json;
 
 namespace ActorCluster.Serialization;
 
-/// <summary>Finds the members of an object that the reader would silently set to zero, although C# code must pass a value for them.</summary>
+/// <summary>Finds the members of an object that the reader would silently set to zero, because neither the JSON nor the type has a value.</summary>
 static class RequiredValues
 {
-    public static IEnumerable<StoredMember> MissingIn(JsonElement json, ObjectContract contract) => ParametersOf(contract)
-        .Where(parameter => parameter is { Info.IsOptional: false, Member: { Type.IsValueType: true, OmitsDefault: false } })
-        .Select(parameter => parameter.Member!)
-        .Where(member => Nullable.GetUnderlyingType(member.Type) is null)
-        .Where(member => !json.EnumerateObject().Any(property => Names(property, member, contract)));
+    public static IEnumerable<StoredMember> MissingIn(CodecCatalog catalog, JsonElement json, ObjectContract contract)
+    {
+        var parameters = ParametersOf(contract).Where(parameter => parameter.Member is not null).ToList();
+        var required = parameters.Where(parameter => !parameter.Info.IsOptional).Select(parameter => parameter.Member!).Where(IsMissing);
+        // Zero is the initial value of a state's property, and the application cannot change the declarations of a library.
+        var hasDefaults = catalog.Purpose == Purpose.State || contract.IsOpaque || LibraryContracts.Covers(contract.Type);
+        var assignable = hasDefaults ? [] : contract.Members.Except(parameters.Select(parameter => parameter.Member!)).Where(IsAssignable);
+        return required.Concat(LeftAtZero(catalog, json, contract, [.. assignable.Where(IsMissing)]));
+
+        bool IsMissing(StoredMember member) => member is { Type.IsValueType: true, OmitsDefault: false }
+            && Nullable.GetUnderlyingType(member.Type) is null && member.Source?.IsDefined(typeof(DefaultValueAttribute)) != true
+            && !json.EnumerateObject().Any(property => Names(property, member, contract));
+    }
+
+    static bool IsAssignable(StoredMember member) =>
+        member is { IsStored: true, Source: PropertyInfo { SetMethod.IsPublic: true } or FieldInfo { IsPublic: true, IsInitOnly: false } };
+
+    /// <summary>An initializer or a setter can derive a member from others, so only the object that is read shows whether it has a value.</summary>
+    static List<StoredMember> LeftAtZero(CodecCatalog catalog, JsonElement json, ObjectContract contract, List<StoredMember> missing)
+    {
+        missing.RemoveAll(member => member.HasInitial && !Equals(member.Initial, CodecCatalog.DefaultOf(member.Type)));
+        if (missing.Count == 0) return missing;
+        try
+        {
+            var read = new GraphReader(catalog, null).ReadRoot(contract.Type, json, null)!;
+            return missing.FindAll(member => member.IsDefaultIn(read));
+        }
+        catch (JsonException)
+        {
+            return missing; // The object is invalid, or refers to one that encloses it.
+        }
+    }
 
     static IEnumerable<(ParameterInfo Info, StoredMember? Member)> ParametersOf(ObjectContract contract)
     {

@@ -18,6 +18,7 @@ readonly record struct DeclaredValue(JsonElement Json, Codec Codec, StoredMember
 /// </summary>
 sealed class ValueWalk
 {
+    readonly CodecCatalog _catalog;
     readonly ReadOnlyMemory<byte> _source;
     readonly Func<DeclaredValue, string?> _replace;
     readonly Func<StoredMember, bool>? _allowsMissing;
@@ -25,8 +26,8 @@ sealed class ValueWalk
     GraphPath _path;
     int _copied;
 
-    ValueWalk(ReadOnlyMemory<byte> source, Func<DeclaredValue, string?> replace, Func<StoredMember, bool>? allowsMissing) =>
-        (_source, _replace, _allowsMissing) = (source, replace, allowsMissing);
+    ValueWalk(CodecCatalog catalog, ReadOnlyMemory<byte> source, Func<DeclaredValue, string?> replace, Func<StoredMember, bool>? allowsMissing) =>
+        (_catalog, _source, _replace, _allowsMissing) = (catalog, source, replace, allowsMissing);
 
     /// <param name="catalog">The codecs.</param>
     /// <param name="type">The type of the document.</param>
@@ -42,7 +43,7 @@ sealed class ValueWalk
         Func<StoredMember, bool>? allowsMissing = null)
     {
         using var document = JsonDocument.Parse(json, catalog.DocumentOptions);
-        var walk = new ValueWalk(json, replace, allowsMissing);
+        var walk = new ValueWalk(catalog, json, replace, allowsMissing);
         try
         {
             walk.Visit(new(document.RootElement, catalog.For(type).Underlying, null, false), null);
@@ -77,6 +78,10 @@ sealed class ValueWalk
                 foreach (var property in json.EnumerateObject()) VisitMember(contract, json, property);
                 if (_allowsMissing is not null) CheckComplete(contract, json, _allowsMissing);
                 break;
+            case JsonValueKind.Object or JsonValueKind.Array
+                when _allowsMissing is not null && codec is UnionCodec union && union.CaseIn(json) is { } chosen:
+                Visit(value with { Codec = chosen.Underlying }, null);
+                break;
             case JsonValueKind.Object when codec is DictionaryCodec:
                 foreach (var entry in json.EnumerateObject()) VisitElement(value, declared, Step.Key(entry.Name), entry.Value);
                 break;
@@ -106,9 +111,11 @@ sealed class ValueWalk
 
     void CheckComplete(ObjectContract contract, JsonElement json, Func<StoredMember, bool> allowsMissing)
     {
-        if (RequiredValues.MissingIn(json, contract).FirstOrDefault(member => !allowsMissing(member)) is not { } missing) return;
+        if (RequiredValues.MissingIn(_catalog, json, contract).FirstOrDefault(member => !allowsMissing(member)) is not { } missing) return;
         _path.Push(new Step(missing.Name));
-        throw new FormatException($"is missing, but it is declared as a {TypeNames.Display(missing.Type)} without a default; add the property");
+        throw new FormatException(
+            $"is missing, but it is declared as a {TypeNames.Display(missing.Type)} without a default; add the property, "
+            + "or declare it as nullable or with [DefaultValue]");
     }
 
     void VisitElement(DeclaredValue collection, NullabilityInfo? ofCollection, Step step, JsonElement json)
