@@ -15,7 +15,9 @@ public class UnknownPropertyTests
         Assert.Equal(stored, Change<Order>(stored, order => order));
         Assert.Equal(
             stored.Replace("\"Count\":1", "\"Count\":2", StringComparison.Ordinal),
-            Change<Order>(stored, order => order with { Main = order.Main! with { Count = 2 }, BySku = new() { ["b"] = new("b", 2) } }));
+            Change<Order>(stored, order => order with { Main = order.Main! with { Count = 2 }, BySku = Doubled(order.BySku!) }));
+
+        static Dictionary<string, Line> Doubled(Dictionary<string, Line> lines) => new() { ["b"] = lines["b"] with { Count = 2 } };
     }
 
     [Fact]
@@ -47,12 +49,11 @@ public class UnknownPropertyTests
     }
 
     [Fact]
-    public void Structs_and_records_of_numbers_are_recognized_by_their_keys()
+    public void Structs_of_numbers_keep_their_properties_while_they_are_unchanged()
     {
         const string stored = """[{"Hits":1,"Id":7,"x":7},{"Hits":2,"Id":8,"x":8}]""";
         Assert.Equal("""[{"Hits":2,"Id":8,"x":8}]""", Change<List<Counter>>(stored, counters => [counters[1]]));
-        Assert.Equal(
-            """[{"Hits":2,"Id":7,"x":7},{"Hits":3,"Id":8,"x":8}]""",
+        Assert.Throws<NotSupportedException>(() =>
             Change<List<Counter>>(stored, counters => [.. counters.Select(counter => counter with { Hits = counter.Hits + 1 })]));
     }
 

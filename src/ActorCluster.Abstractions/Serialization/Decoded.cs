@@ -6,6 +6,9 @@ readonly record struct Decoded(object? Value, UnknownProperties? Unknown)
     /// <inheritdoc cref="GraphReader.Renamed"/>
     public string? Renamed { get; init; }
 
+    /// <inheritdoc cref="GraphReader.Dropped"/>
+    public string? Dropped { get; init; }
+
     /// <inheritdoc cref="GraphReader.Generated"/>
     public string? Generated { get; init; }
 

@@ -29,6 +29,9 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     /// <summary>Gets or sets the description of a property in a message that appears to have another name in this version, or null.</summary>
     public string? Renamed { get; set; }
 
+    /// <summary>Gets or sets the description of a property in a message that has a value, but no member in this version, or null.</summary>
+    public string? Dropped { get; set; }
+
     /// <summary>Gets or sets the name of a member that the JSON lacks and whose initializer is not known to be constant, or null.</summary>
     public string? Generated { get; set; }
 
@@ -158,7 +161,15 @@ sealed class GraphReader(CodecCatalog catalog, UnknownProperties? unknown)
     public void EndObject(ObjectContract contract, object instance)
     {
         _enclosing.Pop();
-        if (_origin is not null) _origin.Members = contract.ValuesOf(instance);
+        if (_origin is null) return;
+        _origin.Members = contract.ValuesOf(instance);
+        var position = 0;
+        foreach (var member in contract.Members)
+        {
+            if (!member.IsStored) continue;
+            var kept = _origin.Members[position++];
+            if (_origin.At(member.Name).Value is { } stored and not ValueType && stored != kept) unknown!.NoteDetached(stored, kept);
+        }
     }
 
     /// <summary>Reads a value at the current location, and records its origin as a child of the current one.</summary>

@@ -6,7 +6,7 @@ namespace ActorCluster.Serialization;
 /// <summary>What a value is serialized for.</summary>
 enum Purpose
 {
-    /// <summary>An argument or a reply. Unknown properties are ignored.</summary>
+    /// <summary>An argument or a reply. Unknown properties are reported, but not preserved.</summary>
     Message,
 
     /// <summary>A grain's state. Unknown properties are preserved.</summary>
@@ -60,20 +60,21 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
     /// <param name="value">The value.</param>
     /// <param name="unknown">The unknown properties that were read with the value, or with the value that it replaces.</param>
     /// <param name="isOutputOnly">Whether the JSON is never read back as this type, so that <c>object</c> members may hold anything.</param>
+    /// <param name="isItem">Whether the value belongs to a durable collection, in which a new object inherits no unknown properties.</param>
     /// <exception cref="NotSupportedException">The value cannot be serialized.</exception>
-    public Encoded Encode(Type type, object? value, UnknownProperties? unknown = null, bool isOutputOnly = false)
+    public Encoded Encode(Type type, object? value, UnknownProperties? unknown = null, bool isOutputOnly = false, bool isItem = false)
     {
         var catalog = Catalog;
         if (UsesPlans && unknown is null && !isOutputOnly && catalog.Plans.TryEncode(type, value) is { } planned) return planned;
         var walk = new WalkFindings { IsOutputOnly = isOutputOnly, Unknown = unknown };
         var encoded = Pass(catalog, type, value, walk, null);
         walk.Complete(keepsObjects: true);
-        walk.Views?.Report(type, walk.Seen);
+        walk.Views?.Check(type, walk.Seen);
         if (encoded is not null) return encoded;
 
         walk.Computed = null;
         using var read = unknown is null ? null : new ReadObjects(unknown, walk.Objects);
-        return Pass(catalog, type, value, walk, read is null ? null : new OriginMatcher(read))!;
+        return Pass(catalog, type, value, walk, read is null ? null : new OriginMatcher(read, isState: !isItem))!;
     }
 
     /// <summary>Deserializes a value and collects its unknown properties.</summary>
@@ -121,7 +122,7 @@ sealed class GraphSerializer(JsonSerializerOptions options, Purpose purpose)
         using var document = JsonDocument.Parse(json, catalog.DocumentOptions);
         var reader = NewReader(catalog, unknown: null);
         var value = reader.ReadRoot(type, document.RootElement, trailer?.RootElement);
-        var decoded = new Decoded(value, null) { Renamed = reader.Renamed, Generated = reader.Generated };
+        var decoded = new Decoded(value, null) { Renamed = reader.Renamed, Dropped = reader.Dropped, Generated = reader.Generated };
         if (!reader.FoundUnknown || purpose == Purpose.Message) return decoded;
 
         // Recording where every object came from is expensive, so only documents with unknown properties pay for it.

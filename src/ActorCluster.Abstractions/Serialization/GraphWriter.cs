@@ -64,7 +64,9 @@ sealed class GraphWriter(CodecCatalog catalog, Utf8JsonWriter json, WalkFindings
     {
         try
         {
-            Write(catalog.For(type), value, null, origins?.Read.Root);
+            // Only a shared reference has linked a table item to the one that was read, so it does not stand at that item's location.
+            Write(catalog.For(type), value, null, Purpose == Purpose.TableItem ? null : origins?.Read.Root);
+            origins?.Complete();
             return _notes;
         }
         catch (Exception e) when (e is not OutOfMemoryException)

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorCluster.Observers;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -75,18 +76,21 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
         }
     }
 
-    /// <summary>Returns a format that rejects a renamed property, because the handler would run with a default instead of its value.</summary>
     static GrainFormat<T> JsonFormat<T>(MethodContract method)
     {
         var serializer = GrainJsonAttribute.SerializerOf(method.Interface);
-        return GrainFormat.Json<T>(method.Interface) with
-        {
-            Read = bytes => GrainFormat.Decode(serializer, typeof(T), bytes) is var read && read.Renamed is null
-                ? (T)read.Value!
-                : throw new NotDeployedException(
-                    $"Invalid argument of {method}: {read.Renamed}. Deploy the caller's version here, keep the name of a renamed property with "
-                    + "[JsonPropertyName], or declare a removed one with [JsonIgnore]."),
-        };
+        return GrainFormat.Json<T>(method.Interface) with { Read = bytes => (T)ReadWhole(method, serializer, typeof(T), bytes)! };
+    }
+
+    /// <summary>Rejects a property that this version lacks, because the handler would run without its value.</summary>
+    static object? ReadWhole(MethodContract method, GraphSerializer serializer, System.Type type, ByteString bytes)
+    {
+        var read = GrainFormat.Decode(serializer, type, bytes);
+        // A notification cannot move to another host or wait for one, so an observer ignores a new property, as the reader of a reply does.
+        var problem = read.Renamed ?? (read.Dropped is null || ObserverInterfaces.Contains(method.Interface) ? null : read.Dropped);
+        return problem is null ? read.Value : throw new NotDeployedException(
+            $"Invalid argument of {method}: {problem}. Deploy the caller's version here, keep the name of a renamed property with "
+            + "[JsonPropertyName], or declare a removed one with [JsonIgnore].");
     }
 
     TMessage Bind(ByteString arguments, CallSignature? signature)
@@ -112,8 +116,11 @@ sealed class ArgumentCodec<TMessage>(MethodContract method) : IHandWrittenArgume
         (1, _) => _format.Read(bytes),
         (_, null) => _format.Read(bound.ToObject(parameter => parameter.Name)),
         (_, var bare) => (TMessage)typeof(TMessage).GetConstructors()[0]
-            .Invoke([.. method.Parameters.Select(p => p == bare ? p.Format.Read(bytes) : p.DefaultValue)]),
+            .Invoke([.. method.Parameters.Select(p => p == bare ? ReadBare(p, bytes) : p.DefaultValue)]),
     }, original);
+
+    object? ReadBare(ParameterContract parameter, ByteString bytes) =>
+        ReadWhole(method, GrainJsonAttribute.SerializerOf(method.Interface), parameter.Type, bytes);
 
     TMessage Deserialize(Func<ByteString, TMessage> read, ByteString bytes)
     {

@@ -60,6 +60,7 @@ static class MemberReader
         contract.Hash?.Refresh(instance);
         contract.Aliases?.Redirect(instance, aliased!);
         if (unknown is not null && catalog.Purpose == Purpose.Message) reader.Renamed ??= FindRenamed(contract, slots.ToArray(), unknown);
+        if (unknown is not null && catalog.Purpose == Purpose.Message) reader.Dropped ??= UnreadProperties.Describe(contract, unknown);
         if (unknown is not null) Keep(reader, contract, instance, unknown);
         if (unknown is not null && unknown.Count < json.GetPropertyCount()) reader.NoteDeclared();
         contract.Info?.OnDeserialized?.Invoke(instance);
@@ -120,8 +121,7 @@ static class MemberReader
     /// <summary>Describes an unknown property that has a value while a member is missing, which is what a rename looks like.</summary>
     static string? FindRenamed(ObjectContract contract, Slot[] slots, List<JsonProperty> unknown)
     {
-        var extra = unknown.FindIndex(property => property.Name is not ['_' or '$', ..] && !property.Name.Contains('~', StringComparison.Ordinal)
-            && property.Value.GetRawText() is not ("null" or "false" or "0" or "\"\"" or "[]" or "{}"));
+        var extra = unknown.FindIndex(property => property.Name is not ['_', ..] && UnreadProperties.HasValue(property));
         var missing = contract.Members.Where((member, i) => member.IsAlwaysWritten && slots[i].Json.ValueKind == JsonValueKind.Undefined);
         return extra >= 0 && contract.ExtensionData is null && missing.FirstOrDefault() is { } absent
             ? $"{TypeNames.Display(contract.Type)} has no property '{GraphPath.Printable(unknown[extra].Name)}', and '{absent.Name}' is missing"

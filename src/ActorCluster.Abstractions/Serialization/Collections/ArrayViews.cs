@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace ActorCluster.Serialization;
 
 /// <summary>
-/// The <see cref="Memory{T}"/> and <see cref="ArraySegment{T}"/> values of one state. Each is read back with an array of its own, so it stops showing
-/// the changes of a member whose elements it shares. Rejecting such a state would break the programs that never change those elements.
+/// The <see cref="Memory{T}"/> and <see cref="ArraySegment{T}"/> values of one state. Each is read back with an array of its own, so it would stop
+/// showing the changes of a member whose elements it shares.
 /// </summary>
 sealed class ArrayViews
 {
@@ -20,7 +20,7 @@ sealed class ArrayViews
 
     /// <summary>Returns the members with a view whose elements can change through another member, or change that one.</summary>
     /// <param name="stored">The objects of the state.</param>
-    public IEnumerable<string> MembersThatShare(IReadOnlySet<object> stored)
+    HashSet<string> MembersThatShare(IReadOnlySet<object> stored)
     {
         HashSet<string> members = [];
         foreach (var ofArray in _views.GroupBy(found => (object)found.View.Array, ReferenceEqualityComparer.Instance))
@@ -37,14 +37,14 @@ sealed class ArrayViews
         return members;
     }
 
-    public void Report(Type state, IReadOnlySet<object> stored)
+    /// <exception cref="NotSupportedException">A view shares its elements with another member.</exception>
+    public void Check(Type state, IReadOnlySet<object> stored)
     {
-        foreach (var member in MembersThatShare(stored))
-        {
-            SerializerWarnings.Add(
-                $"The member {member} of {TypeNames.Display(state)} is a view of an array that another member stores too. Each is stored separately, "
-                + "so a later change to one does not show in the other. Store the offset and the length, and compute the view in a property");
-        }
+        if (MembersThatShare(stored).FirstOrDefault() is not { } member) return;
+        throw new NotSupportedException(
+            $"The member {member} of {TypeNames.Display(state)} is a view of an array that another member stores too. Each is stored separately, "
+            + "so a later change to one would not show in the other. Store the offset and the length and compute the view in a property, "
+            + "or store a copy from ToArray.");
     }
 
     static Func<object, View?>? ReaderOf(Type type)

@@ -27,7 +27,8 @@ sealed class ObjectLayout
             || Array.Exists(ImmutableTypes, type.IsAssignableTo)
             || TypeRules.IsInfrastructure(type)
             || (isFramework && type.Name.Contains("Comparer", StringComparison.Ordinal));
-        IsContainer = isCollection || type.IsValueType || type.IsAssignableTo(typeof(ITuple)) || CompilerNames.IsRecord(type);
+        IsRecord = CompilerNames.IsRecord(type);
+        IsContainer = isCollection || type.IsValueType || type.IsAssignableTo(typeof(ITuple)) || IsRecord;
         IsData = IsContainer || !isFramework || type == typeof(System.Text.StringBuilder) || IsIn(type, "System.Text.Json.Nodes");
         HasLinkedItems = type.GetElementType() is { } element && CanRefer(element);
 
@@ -51,6 +52,9 @@ sealed class ObjectLayout
     }
 
     public bool IsImmutable { get; }
+
+    /// <summary>Gets whether the type is a record class.</summary>
+    public bool IsRecord { get; }
 
     /// <summary>Gets whether the object's own fields or items can be assigned.</summary>
     public bool CanChange { get; }
@@ -83,7 +87,7 @@ sealed class ObjectLayout
     /// <summary>Gets a function that compares the fields or items of two objects, without following references.</summary>
     public Func<object, object, bool> HaveSameFields => field ??= ShallowEquality.Compile(_type);
 
-    object[] StaticInstances => field ??= IsContainer && !CompilerNames.IsRecord(_type)
+    object[] StaticInstances => field ??= IsContainer && !IsRecord
         ? []
         : Array.ConvertAll(StaticInstance.FindAll(_type), instance => instance.Value);
 

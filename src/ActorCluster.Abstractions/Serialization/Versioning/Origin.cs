@@ -26,6 +26,9 @@ sealed class Origin
     /// <summary>Returns a member of an object, or a value of a dictionary.</summary>
     public OriginSlot At(string name) => _named?.GetValueOrDefault(name) ?? default;
 
+    /// <summary>Returns the origin for a new object at the same location, whose members are compared with those of this one.</summary>
+    public Origin WithoutUnknown() => Unknown is null ? this : new() { Value = Value, Members = Members, _named = _named };
+
     public void Add(Step step, OriginSlot child)
     {
         if (step.Name is null) (Elements ??= []).Add(child);

@@ -17,6 +17,11 @@ sealed class RawProperties() : List<KeyValuePair<string, byte[]>>(capacity: 1)
         }
     }
 
+    /// <summary>Gets the name of the first property that is not null and is not a note about another one, or null.</summary>
+    public string? FirstWithValue =>
+        Find(property => !property.Value.AsSpan().SequenceEqual("null"u8) && !property.Key.EndsWith(Metadata.NotesSuffix, StringComparison.Ordinal))
+            .Key;
+
     public void Write(Utf8JsonWriter json, string? except = null)
     {
         foreach (var (name, value) in this)

@@ -37,6 +37,20 @@ sealed class ReadObjects : IDisposable
     public bool IsGone(object? value) =>
         value is null or ValueType || !(PositionOf(value) is { } position ? _liveCopied![position] : _liveParsed.Contains(value));
 
+    /// <summary>Returns whether the owner of an object has kept only a copy of it since it was read.</summary>
+    public bool IsDetached(Origin origin) => _parsed.IsDetached(origin.Value);
+
+    /// <summary>Returns the origins of the values of some types that the written graph lacks. They include every struct.</summary>
+    public List<Origin> GoneAmong(HashSet<Type> types)
+    {
+        var gone = _parsed.Origins.Where(origin => origin.Members is not null && IsOneOf(origin.Value)).ToList();
+        foreach (var copy in _copied is null ? [] : _copied.References)
+            if (IsOneOf(copy) && Of(copy) is { } origin) gone.Add(origin);
+        return gone;
+
+        bool IsOneOf(object? value) => value is not null && types.Contains(value.GetType()) && IsGone(value);
+    }
+
     /// <inheritdoc cref="UnknownProperties.Of"/>
     public Origin? Of(object value) => _parsed.Of(value) ?? ExpandAround(value)?.Of(value);
 

@@ -1,3 +1,7 @@
+using System.Collections;
+using System.Globalization;
+using Google.Protobuf;
+
 namespace ActorCluster.Serialization;
 
 /// <summary>
@@ -10,6 +14,8 @@ sealed class UnknownProperties
 
     /// <summary>The object whose member held a reference. Null: several objects held it.</summary>
     readonly Dictionary<object, Origin?> _holders = new(ReferenceEqualityComparer.Instance);
+
+    HashSet<object>? _detached;
 
     public Origin Root { get; } = new();
 
@@ -58,9 +64,25 @@ sealed class UnknownProperties
         return known;
     }
 
-    /// <summary>Returns whether a member value is a reference that only a copy of its holder is likely to share.</summary>
-    public static bool IsEvidence([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] object? value) =>
-        value is not (null or ValueType or "" or Array { Length: 0 });
+    /// <summary>Returns whether a member value is a reference that the reader has created, so that only a copy of its holder shares it.</summary>
+    public static bool IsEvidence([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] object? value) => value switch
+    {
+        string text => text.Length > 0,
+        null or ValueType or CultureInfo or TimeZoneInfo or ByteString { IsEmpty: true } => false,
+        // Arrays and immutable collections have one empty instance.
+        ICollection { Count: 0 } => value is not Array && value.GetType().Namespace == typeof(List<>).Namespace,
+        _ => !ObjectLayout.Of(value).IsStaticInstance(value),
+    };
+
+    /// <summary>Notes the objects of a member's stored value that its owner has replaced with copies while it was read.</summary>
+    public void NoteDetached(object stored, object? kept)
+    {
+        var detached = new ObjectGraph(stored, static (_, layout) => layout.CanClone).Objects;
+        detached.ExceptWith(new ObjectGraph(kept, static (_, layout) => !layout.IsImmutable).Objects);
+        (_detached ??= new(ReferenceEqualityComparer.Instance)).UnionWith(detached);
+    }
+
+    public bool IsDetached(object? value) => value is not null && _detached?.Contains(value) == true;
 
     /// <summary>Records the value that was read, and returns its origin, which is the earlier one for a shared object.</summary>
     public Origin Record(Origin origin, object? value)
