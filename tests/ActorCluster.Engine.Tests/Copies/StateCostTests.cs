@@ -109,7 +109,11 @@ public sealed class ReceiptsGrain<TState, TReceipt>(Func<int, TReceipt> create) 
 
     public Task Replace(int index)
     {
-        State.Receipts[index] = create(_created++);
+        var number = _created++;
+        // Only a copy can replace a record that has an unknown property.
+        State.Receipts[index] = State.Receipts[index] is Receipt { Quantity: < 0 } stored
+            ? (TReceipt)(object)(stored with { Quantity = -1 - number })
+            : create(number);
         State.Touch(Grains.GetGrain<IReceipts>("other"));
         return Task.CompletedTask;
     }

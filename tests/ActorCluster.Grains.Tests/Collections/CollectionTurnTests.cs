@@ -77,7 +77,9 @@ public sealed class CollectionTurnTests
         _rig.Write(grain =>
         {
             var old = grain.Map<string, OldProduct>("products");
-            old["a"] = old["a"] with { Stock = 3 };
+            // The record has no reference that would distinguish a copy from a new one.
+            Assert.Throws<NotSupportedException>(() => old["a"] = old["a"] with { Stock = 4 });
+            old["a"].Stock = 3;
         });
         _rig.Write(grain =>
         {
