@@ -203,6 +203,7 @@ public sealed class Turn : ICallingTurn
     {
         // Async-local changes stay inside an async method, so the turn is current in the handler but not in the caller.
         Enter(this);
+        _work?.Receive(argument);
         if (trace is not null) Activity.Current = trace;
         return handler.RunAsync is { } run ? await run(argument, handler.IgnoresToken ? default : Deadline) : handler.Run?.Invoke(argument);
     }

@@ -28,6 +28,8 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     Deletion? _atDeletion;
     KeptChanges? _kept;
     ByteString? _acceptedState;
+    object? _argument;
+    bool _hasUnknown;
     volatile bool _hasEnded;
     volatile bool _isSealed;
 
@@ -107,6 +109,20 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
 
     /// <summary>Gets the state as the last event has left it. An event-sourced grain must not change it otherwise.</summary>
     public ByteString AcceptedState => _acceptedState ?? basis.State;
+
+    /// <summary>Notes the argument of a handler that starts.</summary>
+    public void Receive(object argument)
+    {
+        _argument = argument;
+        if (_hasUnknown) NoteUnknown();
+    }
+
+    /// <summary>Notes that a value with unknown properties was read, which the argument's records may then replace.</summary>
+    public void NoteUnknown()
+    {
+        _hasUnknown = true;
+        if (!isReadOnly && Interlocked.Exchange(ref _argument, null) is { } argument) ReceivedObjects.Add(argument);
+    }
 
     public void AcceptState() => _acceptedState = State.Save();
 
@@ -289,6 +305,13 @@ sealed class UnitOfWork(ReplicatedGrain grain, GrainBasis basis, bool isReadOnly
     }
 
     WorkingCopy LoadState()
+    {
+        var state = ReadState();
+        if (state.Unknown is not null) NoteUnknown();
+        return state;
+    }
+
+    WorkingCopy ReadState()
     {
         if (_releasedState is { } released) return grain.Model.Read(released);
         var live = grain.KeepLive(basis.State);

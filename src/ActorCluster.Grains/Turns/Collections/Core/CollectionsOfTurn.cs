@@ -222,6 +222,7 @@ sealed class CollectionsOfTurn
     public void NoteUnknown(Decoded read)
     {
         if (IsReadOnly || read is not { Value: { } value, Unknown: { } unknown }) return;
+        _work.NoteUnknown();
         (_unknown ??= new(ReferenceEqualityComparer.Instance))[value] = unknown;
         _holders ??= new(ReferenceEqualityComparer.Instance);
         foreach (var member in unknown.Root.Members ?? [])

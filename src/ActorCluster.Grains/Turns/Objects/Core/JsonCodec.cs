@@ -17,7 +17,7 @@ class JsonCodec(Type type, Type grain) : ValueCodec
     public Decoded Decode(ByteString bytes, Outline? outline) =>
         outline is null || bytes.IsEmpty ? Decode(bytes) : GrainFormat.Decode(Serializer, type, bytes, outline);
 
-    public virtual Encoded Encode(Decoded value) => Serializer.Encode(type, value.Value, value.Unknown);
+    public virtual Encoded Encode(Decoded value) => Serializer.Encode(type, value.Value, value.Unknown, isItem: true);
 
     public override ByteString Write(Decoded value)
     {

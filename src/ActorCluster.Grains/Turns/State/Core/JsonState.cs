@@ -98,7 +98,7 @@ sealed class JsonState<TState>(ReplicatedGrain grain) : StateModel
 
         public override Encoded Encode(Decoded value) => value.Value is null
             ? throw new InvalidOperationException($"{_grainName} set State to null. Call DeleteState instead.")
-            : base.Encode(value);
+            : Serializer.Encode(typeof(TState), value.Value, value.Unknown);
     }
 
     sealed class Copy(JsonState<TState> model, object? value, ByteString bytes) : JsonCopy(model.Codec, value, bytes)
