@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Text.Json;
 using ActorCluster.Serialization;
 using Google.Protobuf;
 
@@ -69,12 +70,35 @@ sealed class EventType
     /// <summary>Returns whether the publisher has identified exactly this type.</summary>
     public bool IsPublishedType(ByteString bytes) => HasDiscriminator && EventDiscriminator.In(bytes.Span).SequenceEqual(_discriminator);
 
+    /// <summary>Reads an event for a handler. A subscriber that has a type of its own may declare only the properties that it needs.</summary>
     /// <exception cref="InvalidDataException">The bytes are not an event of this type.</exception>
-    /// <exception cref="NotDeployedException">A property was renamed, so its value would be lost.</exception>
-    public object Read(ByteString bytes) => _parser?.ParseFrom(bytes) ?? GrainFormat.Decode(_serializer, Type, bytes) switch
+    /// <exception cref="NotDeployedException">A property is new or was renamed, so its value would be lost.</exception>
+    public object Read(ByteString bytes) => Read(bytes, isDelivery: true);
+
+    /// <summary>Reads an event for code that inspects a topic, which ignores new properties.</summary>
+    public object Inspect(ByteString bytes) => Read(bytes, isDelivery: false);
+
+    /// <summary>Rejects JSON that a user has written, if it has an unknown property or lacks a value for which this type has no default.</summary>
+    /// <exception cref="InvalidDataException">The JSON is not a complete event of this type.</exception>
+    public void CheckComplete(ByteString json)
+    {
+        if (GrainFormat.Decode(_serializer, Type, json).Dropped is { } dropped) throw new InvalidDataException($"Invalid {Names[0]}: {dropped}.");
+        try
+        {
+            new EditableJson(_serializer.Catalog, Type).CheckComplete(json.Memory);
+        }
+        catch (JsonException e)
+        {
+            throw new InvalidDataException($"Invalid {Names[0]}: {e.Message}.", e);
+        }
+    }
+
+    object Read(ByteString bytes, bool isDelivery) => _parser?.ParseFrom(bytes) ?? GrainFormat.Decode(_serializer, Type, bytes) switch
     {
         { Renamed: { } renamed } => throw new NotDeployedException(
             $"Cannot read {Names[0]}: {renamed}. Deploy the publisher's version here, or keep the property's name with [JsonPropertyName]."),
+        { Dropped: { } dropped } when isDelivery && (!HasDiscriminator || IsPublishedType(bytes)) => throw new NotDeployedException(
+            $"Cannot read {Names[0]}: {dropped}. Deploy the publisher's version here, or declare the property with [JsonIgnore]."),
         var read => read.Value ?? throw new InvalidDataException($"Cannot read {Names[0]}: an event cannot be null."),
     };
 

@@ -80,7 +80,7 @@ public static class TypedTopics
         var (accepted, ambiguity) = AcceptedEvents.Of(typeof(T)).Choose(found);
         if (ambiguity is not null) throw new InvalidDataException($"Cannot read event {found.Position}: {ambiguity}");
         if (accepted is not { Event: var type }) return false;
-        value = (T)ReferenceCodec.ReadReply(new GrainFormat<object>(found.MessageType, type.Write, type.Read), found.Message, caller);
+        value = (T)ReferenceCodec.ReadReply(new GrainFormat<object>(found.MessageType, type.Write, type.Inspect), found.Message, caller);
         return true;
     }
 }

@@ -51,6 +51,7 @@ static class EventHandlers
         {
             try
             {
+                if (isStrict) type.CheckComplete(json);
                 return (type.Read(json), json);
             }
             catch (Exception e) when (e is InvalidOperationException or NotSupportedException or ArgumentException or NotDeployedException)
