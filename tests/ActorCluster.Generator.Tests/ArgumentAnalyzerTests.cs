@@ -28,7 +28,7 @@ public sealed class ArgumentAnalyzerTests
     [InlineData("background.RunTurnAsync(() => BookAsync());", "must be synchronous")]
     [InlineData("new ServiceCollection().AddActorCluster(async options => await BookAsync());", "must be synchronous")]
     public async Task Work_that_the_runtime_cannot_await_is_reported(string statement, string remedy) =>
-        await AssertWarningAsync(statement, "ACTOR070", remedy);
+        await AssertErrorAsync(statement, "ACTOR070", remedy);
 
     [Theory]
     [InlineData("Send(async to => { await to.Till(\"a\").Count(); await to.Till(\"b\").Ring(); });")]
@@ -38,16 +38,20 @@ public sealed class ArgumentAnalyzerTests
     [InlineData("Send(to => CountTwiceAsync(to));")]
     [InlineData("Send(CountTwiceAsync);")]
     [InlineData("Remind(\"a\", default, me => CountTwiceAsync(me));")]
-    public async Task Code_after_a_recorded_result_is_reported(string statement) => await AssertWarningAsync(statement, "ACTOR071", "never runs");
+    public async Task Code_after_a_recorded_result_is_reported(string statement) => await AssertErrorAsync(statement, "ACTOR071", "never runs");
 
     [Theory]
     [InlineData("Publish(Topic, id.ToString(), new Sold());")]
     [InlineData("Grains.PublishAsync(Topic, $\"{id}\", new Sold());")]
     [InlineData("Grains.ReadTopicAsync<Sold>(Topic, id.ToString());")]
     [InlineData("_ = new KeyedEvent(id.ToString(), new Sold());")]
+    public async Task The_default_text_of_a_Guid_is_a_warning_as_the_key_of_an_event(string statement) =>
+        Assert.Equal([("ACTOR072", DiagnosticSeverity.Warning)], (await AnalyzeAsync(statement)).Select(found => (found.Id, found.Severity)));
+
+    [Theory]
     [InlineData("Grains.GetGrain<IDevice>(id.ToString());")]
     [InlineData("Grains.Device(id.ToString());")]
-    public async Task The_default_text_of_a_Guid_key_is_reported(string statement) => await AssertWarningAsync(statement, "ACTOR072", "hyphens");
+    public async Task The_default_text_of_a_Guid_key_is_reported(string statement) => await AssertErrorAsync(statement, "ACTOR072", "hyphens");
 
     [Theory]
     [InlineData("OnEvent<Sold>(e => BookAsync()); OnEvent<Sold>(async e => await CountAsync()); OnEvent<Sold>(e => State.Add(1));")]
@@ -63,10 +67,10 @@ public sealed class ArgumentAnalyzerTests
     [InlineData("Publish(Topic, id, new Sold()); Publish(Topic, id.ToString(\"D\"), new Sold()); Grains.Till(id.ToString());")]
     public async Task Correct_code_is_not_reported(string statements) => Assert.Empty(await AnalyzeAsync(statements));
 
-    static async Task AssertWarningAsync(string statement, string id, string text)
+    static async Task AssertErrorAsync(string statement, string id, string text)
     {
         var found = Assert.Single(await AnalyzeAsync(statement));
-        Assert.Equal((id, DiagnosticSeverity.Warning), (found.Id, found.Severity));
+        Assert.Equal((id, DiagnosticSeverity.Error), (found.Id, found.Severity));
         Assert.Contains(text, found.GetMessage(), StringComparison.Ordinal);
     }
 
@@ -92,7 +96,8 @@ public sealed class ArgumentAnalyzerTests
         CSharpGeneratorDriver.Create(new TypedGrainGenerator())
             .RunGeneratorsAndUpdateCompilation(ContractBuild.Compile(source), out var compiled, out _);
         var found = await compiled.WithAnalyzers([new DelegateAnalyzer(), new GuidKeyAnalyzer()]).GetAllDiagnosticsAsync();
-        Assert.DoesNotContain(found, diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
-        return [.. found.Where(diagnostic => !diagnostic.Id.StartsWith("CS", StringComparison.Ordinal))];
+        var ours = found.Where(diagnostic => !diagnostic.Id.StartsWith("CS", StringComparison.Ordinal)).ToList();
+        Assert.DoesNotContain(found.Except(ours), diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
+        return ours;
     }
 }

@@ -1,6 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
-/// <summary>Tests the warning for a grain call whose task is discarded before an await.</summary>
+/// <summary>Tests the diagnostic for a grain call whose task is discarded before an await.</summary>
 public sealed class DiscardedCallTests
 {
     [Theory]
@@ -21,7 +21,7 @@ public sealed class DiscardedCallTests
     [InlineData("Notify(3); await Work();")]
     [InlineData("void Local() => buyer.Add(); Local(); await Work();")]
     public Task A_call_that_is_discarded_before_an_await_is_reported(string body) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(body), "ACTOR050", "make it with Send, or mark its interface method with [OneWay]");
+        MisuseBuild.AssertErrorAsync(GrainWith(body), "ACTOR050", "make it with Send, or mark its interface method with [OneWay]");
 
     [Theory]
     [InlineData("await Work(); _ = buyer.Add();")]

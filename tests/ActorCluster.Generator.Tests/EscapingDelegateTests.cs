@@ -1,16 +1,9 @@
-using ActorCluster.Grains;
-
 namespace ActorCluster.Generator.Tests;
 
-public interface ILateWaiter : IGrain
-{
-    Task<bool> Wait();
-}
-
-/// <summary>Tests the warnings for delegates of a grain that run in parallel with their turn, or outside of any turn.</summary>
+/// <summary>Tests the diagnostics for delegates of a grain that run in parallel with their turn, or outside of any turn.</summary>
 public sealed class EscapingDelegateTests
 {
-    const string OnClass = "[UseGrainScheduler] partial class ShopGrain;";
+    const string OptOut = "[UseGrainScheduler(false)] partial class ShopGrain;";
 
     public static TheoryData<string, string> Races => new()
     {
@@ -31,10 +24,10 @@ public sealed class EscapingDelegateTests
 
     [Theory]
     [MemberData(nameof(Races))]
-    public async Task A_continuation_races_unless_the_grain_has_its_scheduler(string body, string use)
+    public async Task A_continuation_races_only_if_the_grain_opts_out_of_its_scheduler(string body, string use)
     {
-        await MisuseBuild.AssertWarningAsync(GrainWith(body), "ACTOR075", use);
-        Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body, OnClass)));
+        await MisuseBuild.AssertWarningAsync(GrainWith(body, OptOut), "ACTOR075", use);
+        Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body)));
     }
 
     [Theory]
@@ -42,7 +35,7 @@ public sealed class EscapingDelegateTests
     [InlineData("[assembly: UseGrainScheduler(false)]", true)]
     [InlineData("[UseGrainScheduler] partial class ShopBase;", false)]
     [InlineData("[assembly: UseGrainScheduler] [UseGrainScheduler(false)] partial class ShopBase;", true)]
-    [InlineData("[UseGrainScheduler(false)] partial class ShopBase; " + OnClass, false)]
+    [InlineData("[UseGrainScheduler(false)] partial class ShopBase; [UseGrainScheduler] partial class ShopGrain;", false)]
     public async Task The_class_takes_precedence_over_its_base_and_the_assembly(string attributes, bool races) => Assert.Equal(
         races ? ["ACTOR075"] : [],
         (await MisuseBuild.RunAsync(GrainWith("await Task.Factory.StartNew(Change);", attributes))).Select(found => found.Id));
@@ -61,7 +54,7 @@ public sealed class EscapingDelegateTests
     [InlineData("var slots = new int[2]; await Task.WhenAll(ids.Select(id => Other.Price().ContinueWith(t => slots[id] = t.Result)));")]
     [InlineData("await Task.Run(async () => { var sum = 0; await Task.Delay(1).ContinueWith(t => sum++); });")]
     [InlineData("Task.Factory.StartNew(() => 1).Wait(100); _ = Task.Delay(1).ContinueWith(t => 1).Result;")]
-    public async Task Other_tasks_are_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body)));
+    public async Task Other_tasks_are_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body, OptOut)));
 
     [Theory]
     [InlineData("task.Wait(100);")]
@@ -71,27 +64,42 @@ public sealed class EscapingDelegateTests
     public async Task Blocking_on_a_continuation_from_before_an_await_is_reported(string wait)
     {
         var body = "var task = Task.Delay(9).ContinueWith(t => 1); await Task.Delay(1); " + wait;
-        await MisuseBuild.AssertWarningAsync(GrainWith(body, OnClass), "ACTOR076", "Await the task");
-        Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body)));
-    }
-
-    [Fact]
-    public async Task The_reported_wait_really_times_out()
-    {
-        await using var app = await TestApplication.Of(services => services.AddGrain<LateWaiter>()).StartAsync();
-        Assert.False(await app.Grains.GetGrain<ILateWaiter>("a").Wait());
+        await MisuseBuild.AssertErrorAsync(GrainWith(body), "ACTOR076", "Await the task");
+        Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body, OptOut)));
     }
 
     [Theory]
-    [InlineData("Task.Factory.StartNew(() => 1).Wait(100); _field = Task.Delay(1).ContinueWith(t => 1).Result;")]
+    [InlineData("Task.Factory.StartNew(() => 1).Wait();")]
+    [InlineData("_field = Task.Delay(1).ContinueWith(t => 1).Result;")]
+    [InlineData("_field = Task.Factory.StartNew(() => Task.FromResult(1)).Unwrap().GetAwaiter().GetResult();")]
     [InlineData("await Task.Delay(1); var task = Task.Delay(1).ContinueWith(t => 1); task.Wait(100);")]
+    [InlineData("var first = new TaskCompletionSource(); var task = first.Task.ContinueWith(t => 1); first.SetResult(); task.Wait();")]
+    [InlineData("var task = new Task(() => { }); task.Start(); task.Wait();")]
+    [InlineData("Task.WaitAll(ids.Select(id => Task.Factory.StartNew(() => id)).ToArray());")]
+    [InlineData("var all = ids.Select(id => Other.Price().ContinueWith(t => id)).ToList(); Task.WhenAll(all).Wait();")]
+    [InlineData("var all = new List<Task>(); foreach (var id in ids) all.Add(Task.Factory.StartNew(() => id)); Task.WaitAll([.. all]);")]
+    [InlineData("void Work() => Task.Factory.StartNew(() => 1).Wait(); await Task.Run(Work); Work();")]
+    public async Task Blocking_on_a_task_of_the_grains_scheduler_is_reported(string body)
+    {
+        await MisuseBuild.AssertErrorAsync(GrainWith(body), "ACTOR076", "use Task.Run");
+        Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body, OptOut)));
+    }
+
+    [Theory]
+    [InlineData("_field = Task.Run(() => Task.Delay(1).ContinueWith(t => 1)).Result + Other.Price().Result;")]
+    [InlineData("Task.Factory.StartNew(() => 1, TaskCreationOptions.LongRunning).Wait(); Task.Factory.StartNew(() => 1).Wait(0);")]
+    [InlineData("await Task.Factory.StartNew(() => Task.Factory.StartNew(() => 1).Result, TaskCreationOptions.LongRunning);")]
+    [InlineData("void Work() => Task.Factory.StartNew(() => 1).Wait(); await Task.Run(Work); await Task.Run(() => Work());")]
+    [InlineData("await Task.Delay(1).ConfigureAwait(false); Task.Factory.StartNew(() => 1).Wait();")]
+    [InlineData("_field = (await Task.Factory.StartNew(() => Task.FromResult(1))).Result;")]
+    [InlineData("var all = ids.Select(id => Other.Price().ContinueWith(t => id)).ToArray(); await Task.WhenAll(all); Task.WaitAll(all);")]
     [InlineData("var task = Task.Factory.StartNew(() => 1); await Task.Delay(1); task.Wait(100);")]
     [InlineData("var task = Task.Delay(9).ContinueWith(t => 1, TaskScheduler.Default); await Task.Delay(1); _field = task.Result;")]
     [InlineData("var task = Task.Delay(1).ContinueWith(t => 1); await Task.WhenAll(task); _field = task.Result;")]
     [InlineData("var first = Task.Delay(1); var task = first.ContinueWith(t => 1); await first; _field = task.Result;")]
     [InlineData("var task = Task.Delay(1).ContinueWith(t => 1); await Task.Delay(1); if (task.IsCompleted) _field = task.Result;")]
     [InlineData("await Task.Run(async () => { var task = Task.Delay(9).ContinueWith(t => 1); await Task.Delay(1); task.Wait(); });")]
-    public async Task Other_waits_are_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body, OnClass)));
+    public async Task Other_waits_are_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(GrainWith(body)));
 
     [Theory]
     [InlineData("feed.Changed += async () => { await Task.Delay(1); await ReadAsync(); };", "the event Changed", "State")]
@@ -100,6 +108,12 @@ public sealed class EscapingDelegateTests
     [InlineData("Feed.Restarted += () => Publish(\"topic\", 1);", "the event Restarted", "Publish")]
     [InlineData("_feed.Callback = () => Rows[1] = 1;", "Feed.Callback", "a durable collection")]
     [InlineData("_feed.Subscribe(() => CancelReminder(\"a\"));", "Feed.Subscribe", "CancelReminder")]
+    [InlineData("_kept = _feed.Prices.Subscribe(this);", "IObservable.Subscribe", "State")]
+    [InlineData("IScreen screen = null!; _feed.Changed += () => screen.Show();", "the event Changed", "an observer")]
+    public Task A_callback_of_a_service_is_a_warning_because_it_can_run_within_a_turn(string body, string receiver, string member) =>
+        MisuseBuild.AssertWarningAsync(GrainWith(body), "ACTOR077", $"uses {member}, which needs a turn, but {receiver} runs it outside");
+
+    [Theory]
     [InlineData("var timer = new System.Timers.Timer(1); timer.Elapsed += (_, _) => Change();", "the event Elapsed", "State")]
     [InlineData("_kept = new Timer(_ => Notify(), null, 1, 1);", "a Timer", "Send")]
     [InlineData("_kept = new Timer(async _ => await ReadAsync(), null, 1, 1);", "a Timer", "State")]
@@ -108,20 +122,18 @@ public sealed class EscapingDelegateTests
     [InlineData("ThreadPool.QueueUserWorkItem(_ => Change());", "ThreadPool.QueueUserWorkItem", "State")]
     [InlineData("new Thread(Notify).Start();", "a Thread", "Send")]
     [InlineData("_kept = options.OnChange(_ => Change());", "OptionsMonitorExtensions.OnChange", "State")]
-    [InlineData("_kept = _feed.Prices.Subscribe(this);", "IObservable.Subscribe", "State")]
     [InlineData("_ = Task.Run(() => Console.WriteLine(Count));", "Task.Run", "State")]
     [InlineData("_ = Task.Delay(1).ContinueWith(t => Notify());", "Task.ContinueWith", "Send")]
     [InlineData("RunInBackground(async work => Notify());", "RunInBackground", "Send")]
-    [InlineData("IScreen screen = null!; _feed.Changed += () => screen.Show();", "the event Changed", "an observer")]
     public Task A_callback_that_needs_a_turn_is_reported(string body, string receiver, string member) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(body), "ACTOR077", $"uses {member}, which needs a turn, but {receiver} runs it outside");
+        MisuseBuild.AssertErrorAsync(GrainWith(body), "ACTOR077", $"uses {member}, which needs a turn, but {receiver} runs it outside");
 
     [Theory]
     [InlineData("_kept = new Timer(_ => { Notify(); Change(); }, null, 1, 1);", "")]
     [InlineData("_ = Task.Delay(1).ContinueWith(t => Change());", "")]
-    [InlineData("_ = Task.Delay(1).ContinueWith(t => Change());", OnClass)]
+    [InlineData("_ = Task.Delay(1).ContinueWith(t => Change());", OptOut)]
     public Task A_change_in_the_background_is_reported_only_once(string body, string attributes) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(body, attributes), "ACTOR055", "can run after the turn");
+        MisuseBuild.AssertErrorAsync(GrainWith(body, attributes), "ACTOR055", "can run after the turn");
 
     [Theory]
     [InlineData("_feed.Changed += () => StartTimer(TimeSpan.Zero, Timeout.InfiniteTimeSpan, Change);")]
@@ -180,19 +192,4 @@ public sealed class EscapingDelegateTests
             public async Task Run(List<int> ids) { {{body}} }
         }
         """;
-
-    [UseGrainScheduler]
-    public sealed class LateWaiter : InMemoryGrain, ILateWaiter
-    {
-        public async Task<bool> Wait()
-        {
-            var first = new TaskCompletionSource();
-            var task = first.Task.ContinueWith(_ => 1, TaskScheduler.Current);
-            await Task.Yield();
-            first.SetResult();
-#pragma warning disable ACTOR076 // The test checks that the warning is right.
-            return task.Wait(100);
-#pragma warning restore ACTOR076
-        }
-    }
 }

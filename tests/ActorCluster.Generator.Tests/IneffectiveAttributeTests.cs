@@ -1,6 +1,8 @@
+using Microsoft.CodeAnalysis;
+
 namespace ActorCluster.Generator.Tests;
 
-/// <summary>Tests the warning for a grain attribute that the runtime never reads.</summary>
+/// <summary>Tests the diagnostic for a grain attribute that the runtime never reads.</summary>
 public sealed class IneffectiveAttributeTests
 {
     const string Declarations = """
@@ -28,8 +30,11 @@ public sealed class IneffectiveAttributeTests
     [InlineData("class Till : Base { [AtMostOnce] async Task Charge() { } }", "AtMostOnce", "Till.Charge")]
     [InlineData("[Reentrant] class Service;", "Reentrant", "Service")]
     [InlineData("[SkipQuorumCheck] class Till : Base;", "SkipQuorumCheck", "Till")]
-    public Task An_attribute_that_cannot_take_effect_is_reported(string source, string attribute, string target) =>
-        MisuseBuild.AssertWarningAsync(Declarations + source, "ACTOR052", $"[{attribute}] has no effect on {target}");
+    public Task An_attribute_that_cannot_take_effect_is_reported(string source, string attribute, string target) => MisuseBuild.AssertAsync(
+        Declarations + source,
+        "ACTOR052",
+        attribute is "Transaction" or "AtMostOnce" ? DiagnosticSeverity.Error : DiagnosticSeverity.Warning,
+        $"[{attribute}] has no effect on {target}");
 
     [Theory]
     [InlineData("[Reentrant] interface IShop : IGrain { [Transaction] Task Buy(); [OneWay] Task Ping(); }")]

@@ -1,6 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
-/// <summary>Tests the warnings for changes to the state that no turn commits.</summary>
+/// <summary>Tests the diagnostics for changes to the state that no turn commits.</summary>
 public sealed class LostChangeTests
 {
     [Theory]
@@ -17,7 +17,7 @@ public sealed class LostChangeTests
     [InlineData("try { State.Count++; throw new Exception(); } finally { _field++; }")]
     [InlineData("OnEvent<string>(text => { State.Count++; throw new Exception(); });")]
     public Task A_change_that_a_throw_always_discards_is_reported(string body) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(body), "ACTOR053", "Call KeepChanges() before the throw");
+        MisuseBuild.AssertErrorAsync(GrainWith(body), "ACTOR053", "Call KeepChanges() before the throw");
 
     [Theory]
     [InlineData("State.Count++; KeepChanges(); throw new Exception();")]
@@ -48,7 +48,7 @@ public sealed class LostChangeTests
     [InlineData("await Flush();")]
     [InlineData("void Local() => State.Count++; Local();")]
     public Task A_change_in_OnDeactivateAsync_is_reported(string body) =>
-        MisuseBuild.AssertWarningAsync(GrainWith("", body), "ACTOR054", "runs after the activation has ended");
+        MisuseBuild.AssertErrorAsync(GrainWith("", body), "ACTOR054", "runs after the activation has ended");
 
     [Theory]
     [InlineData("Console.WriteLine(State.Count);")]
@@ -69,7 +69,7 @@ public sealed class LostChangeTests
     [InlineData("new Thread(Increment).Start();", "a Thread")]
     [InlineData("StartTimer(TimeSpan.Zero, TimeSpan.MaxValue, () => { _ = Task.Run(Increment); });", "Task.Run")]
     public Task A_change_in_the_background_is_reported(string body, string receiver) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(body), "ACTOR055", $"the delegate of {receiver} can run after the turn");
+        MisuseBuild.AssertErrorAsync(GrainWith(body), "ACTOR055", $"the delegate of {receiver} can run after the turn");
 
     [Theory]
     [InlineData("StartTimer(TimeSpan.Zero, TimeSpan.MaxValue, () => State.Count++);")]
@@ -90,7 +90,7 @@ public sealed class LostChangeTests
     [InlineData("RunInBackground(work => Flush());")]
     [InlineData("async Task Work(BackgroundWork work) => State.Items.Clear(); RunInBackground(Work);")]
     public Task A_change_in_background_work_needs_a_turn(string body) =>
-        MisuseBuild.AssertWarningAsync(GrainWith(body), "ACTOR055", "Make the change inside work.RunTurnAsync");
+        MisuseBuild.AssertErrorAsync(GrainWith(body), "ACTOR055", "Make the change inside work.RunTurnAsync");
 
     [Theory]
     [InlineData("RunInBackground(async work => await work.RunTurnAsync(() => State.Count++));")]
@@ -104,7 +104,7 @@ public sealed class LostChangeTests
     [InlineData("public TallyGrain() { Increment(); }")]
     [InlineData("public TallyGrain(List<int> items) { items.ForEach(item => State.Items.Add(item)); }")]
     public Task A_change_in_a_constructor_is_reported(string member) =>
-        MisuseBuild.AssertWarningAsync(GrainWithMember(member), "ACTOR063", "Make the change in OnActivateAsync");
+        MisuseBuild.AssertErrorAsync(GrainWithMember(member), "ACTOR063", "Make the change in OnActivateAsync");
 
     [Theory]
     [InlineData("public TallyGrain() { _field = State.Count; }")]
@@ -120,7 +120,14 @@ public sealed class LostChangeTests
     [InlineData("IDisposable", "void IDisposable.Dispose() => Increment();", "Dispose")]
     [InlineData("IAsyncDisposable", "public async ValueTask DisposeAsync() => await Flush();", "DisposeAsync")]
     public Task A_change_during_disposal_is_reported(string contract, string member, string method) =>
-        MisuseBuild.AssertWarningAsync(GrainWithMember(member, contract), "ACTOR064", $"because {method} runs after the activation has ended");
+        MisuseBuild.AssertErrorAsync(GrainWithMember(member, contract), "ACTOR064", $"because {method} runs after the activation has ended");
+
+    [Theory]
+    [InlineData("State.Cache.Clear();", false)]
+    [InlineData("State.Hits = 0;", false)]
+    [InlineData("State.View.Clear();", true)]
+    public async Task A_change_to_a_member_that_is_never_stored_is_not_reported(string change, bool isStored) =>
+        Assert.Equal(isStored ? ["ACTOR054"] : [], (await MisuseBuild.RunAsync(GrainWith("", change))).Select(found => found.Id));
 
     [Fact]
     public async Task Dispose_can_read_the_state() =>
@@ -140,6 +147,9 @@ public sealed class LostChangeTests
         {
             public int Count { get; set; }
             public List<int> Items { get; set; } = [];
+            [JsonIgnore] public List<int> Cache { get; } = [];
+            [JsonIgnore] public List<int> View => Items;
+            [NonSerialized] public int Hits;
             public System.Collections.Immutable.ImmutableList<int> Frozen { get; set; } = [];
         }
         partial class TallyGrain : Grain<Tally>, ITally

@@ -23,14 +23,18 @@ static class MisuseBuild
             new UnstableCallAnalyzer(), new EscapingDelegateAnalyzer(), new TimeoutCatchAnalyzer(),
         ];
         var analyzed = await compiled.WithAnalyzers([.. analyzers]).GetAllDiagnosticsAsync();
-        Assert.DoesNotContain(analyzed, found => found.Severity == DiagnosticSeverity.Error);
+        Assert.DoesNotContain(analyzed, found => found.Severity == DiagnosticSeverity.Error && found.Id.StartsWith("CS", StringComparison.Ordinal));
         return [.. generated.Where(found => !found.IsSuppressed), .. analyzed.Where(found => !found.Id.StartsWith("CS", StringComparison.Ordinal))];
     }
 
-    public static async Task AssertWarningAsync(string source, string id, string text)
+    public static Task AssertErrorAsync(string source, string id, string text) => AssertAsync(source, id, DiagnosticSeverity.Error, text);
+
+    public static Task AssertWarningAsync(string source, string id, string text) => AssertAsync(source, id, DiagnosticSeverity.Warning, text);
+
+    public static async Task AssertAsync(string source, string id, DiagnosticSeverity severity, string text)
     {
         var found = Assert.Single(await RunAsync(source));
-        Assert.Equal((id, DiagnosticSeverity.Warning), (found.Id, found.Severity));
+        Assert.Equal((id, severity), (found.Id, found.Severity));
         Assert.Contains(text, found.GetMessage());
         Assert.True(found.Location.IsInSource);
     }

@@ -1,6 +1,6 @@
 namespace ActorCluster.Generator.Tests;
 
-/// <summary>Tests the warning for an indexed property whose value can change while the state stays the same.</summary>
+/// <summary>Tests the diagnostic for an indexed property whose value can change while the state stays the same.</summary>
 public sealed class UnstableIndexTests
 {
     [Theory]
@@ -14,10 +14,15 @@ public sealed class UnstableIndexTests
     [InlineData("=> Random.Shared.Next() > 0;", "randomness")]
     [InlineData("=> new Random().Next() > 0;", "randomness")]
     [InlineData("=> Guid.NewGuid() == default;", "randomness (Guid.NewGuid)")]
-    [InlineData("=> Due < Cutoff; static DateTime Cutoff;", "mutable static state (Bill.Cutoff)")]
-    [InlineData("=> Due < Cutoff; static DateTime Cutoff { get; set; }", "mutable static state (Bill.Cutoff)")]
+    [InlineData("=> Cutoff < DateTime.Now; static DateTime Cutoff;", "the clock")]
     public Task An_unstable_input_is_reported(string getter, string input) =>
-        MisuseBuild.AssertWarningAsync(BillWith(getter), "ACTOR051", $"Bill.IsOverdue becomes stale, because the property depends on {input}");
+        MisuseBuild.AssertErrorAsync(BillWith(getter), "ACTOR051", $"Bill.IsOverdue becomes stale, because the property depends on {input}");
+
+    [Theory]
+    [InlineData("=> Due < Cutoff; static DateTime Cutoff;")]
+    [InlineData("=> Due < Cutoff; static DateTime Cutoff { get; set; }")]
+    public Task A_static_member_that_can_be_set_is_a_warning(string getter) =>
+        MisuseBuild.AssertWarningAsync(BillWith(getter), "ACTOR051", "mutable static state (Bill.Cutoff)");
 
     [Theory]
     [InlineData("=> Due.Year < 2020; public TimeSpan Age => DateTime.UtcNow - Due;")]
@@ -32,13 +37,13 @@ public sealed class UnstableIndexTests
     [InlineData("[GrainIndex(\"Due\", \"IsOverdue\")] class Bill : Term;")]
     [InlineData("[GrainIndex(\"Term.IsOverdue\", \"Missing.Member\")] class Bill { public Term? Term { get; set; } }")]
     [InlineData("[GrainIndex(\"IsOverdue\")] class BillGrain : Grain<Term>;")]
-    public Task The_properties_of_a_composite_index_are_checked(string declaration) => MisuseBuild.AssertWarningAsync(
+    public Task The_properties_of_a_composite_index_are_checked(string declaration) => MisuseBuild.AssertErrorAsync(
         "class Term { public DateTime Due { get; set; } public bool IsOverdue => Due < DateTime.UtcNow; }" + declaration,
         "ACTOR051",
         "Term.IsOverdue");
 
     [Fact]
-    public async Task The_warning_can_be_suppressed() =>
+    public async Task The_error_can_be_suppressed() =>
         Assert.Empty(await MisuseBuild.RunAsync("#pragma warning disable ACTOR051\n" + BillWith("=> Due < DateTime.UtcNow;")));
 
     static string BillWith(string getter) =>

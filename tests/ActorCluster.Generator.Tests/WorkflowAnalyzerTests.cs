@@ -1,23 +1,15 @@
 namespace ActorCluster.Generator.Tests;
 
-/// <summary>Tests the warnings for workflow code.</summary>
+/// <summary>Tests the diagnostics for workflow code.</summary>
 public sealed class WorkflowAnalyzerTests
 {
     const string Paid = "static readonly List<string> s_paid = [];";
-
-    const string Sdk = """
-        class Sdk(ICards cards)
-        {
-            public string Token { get; set; }
-            public static Sdk Create(ICards cards) => new(cards);
-            public Task Push() => cards.Charge((Token ??= "secret").Length);
-        }
-        """;
 
     [Theory]
     [InlineData("_ = DateTime.UtcNow;", "DateTime.UtcNow reads the clock. Use flow.Now.")]
     [InlineData("TimeProvider.System.GetUtcNow();", "flow.Now")]
     [InlineData("Guid.NewGuid();", "flow.NewGuid()")]
+    [InlineData("flow.Logger.LogInformation(\"{Id}\", name = Guid.NewGuid().ToString());", "flow.NewGuid()")]
     [InlineData("new Random().Next();", "new Random is random")]
     [InlineData("Environment.GetEnvironmentVariable(name);", "flow.Step")]
     [InlineData("await System.IO.File.ReadAllTextAsync(name);", "flow.Step")]
@@ -44,21 +36,31 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("new CancellationTokenSource().CancelAfter(1);", "flow.Delay")]
     [InlineData("await new CancellationTokenSource().CancelAsync();", "Use Cancel.")]
     [InlineData("Pay(flow).Wait();", "Use await")]
-    [InlineData("_ = Pay(flow).Result;", "Use await")]
-    [InlineData("Pay(flow).GetAwaiter().GetResult();", "Use await")]
-    [InlineData("Pay(flow).ConfigureAwait(true).GetAwaiter().GetResult();", "Use await")]
-    [InlineData("var pay = Pay(flow); total = pay.Result;", "Use await")]
-    [InlineData("var pay = Pay(flow); await flow.Delay(Day); total = pay.GetAwaiter().GetResult(); await pay;", "Use await")]
-    [InlineData("var pay = Pay(flow); await await Task.WhenAny(pay, flow.Delay(Day)); total = pay.Result;", "Use await")]
-    [InlineData("tasks.Add(Pay(flow)); await flow.Delay(Day); total = tasks.Sum(task => task.Result);", "Use await")]
-    [InlineData("tasks.Add(Pay(flow)); foreach (var task in tasks) total += task.Result;", "Use await")]
-    [InlineData("total = new TaskCompletionSource<int>().Task.Result;", "Use await")]
     [InlineData("total = name.GetHashCode();", "differs between processes")]
     [InlineData("total = (name, 1).GetHashCode();", "differs between processes")]
     [InlineData("total = StringComparer.Ordinal.GetHashCode(name);", "differs between processes")]
     [InlineData("total = HashCode.Combine(1, 2);", "differs between processes")]
     public Task Nondeterministic_code_is_reported_with_its_fix(string body, string text) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR056", text);
+        MisuseBuild.AssertErrorAsync(WorkflowWith(body), "ACTOR056", text);
+
+    [Theory]
+    [InlineData("_ = Pay(flow).Result;")]
+    [InlineData("Pay(flow).GetAwaiter().GetResult();")]
+    [InlineData("Pay(flow).ConfigureAwait(true).GetAwaiter().GetResult();")]
+    [InlineData("var pay = Pay(flow); total = pay.Result;")]
+    [InlineData("var pay = Pay(flow); await flow.Delay(Day); total = pay.GetAwaiter().GetResult(); await pay;")]
+    [InlineData("var pay = Pay(flow); await await Task.WhenAny(pay, flow.Delay(Day)); total = pay.Result;")]
+    [InlineData("tasks.Add(Pay(flow)); await flow.Delay(Day); total = tasks.Sum(task => task.Result);")]
+    [InlineData("tasks.Add(Pay(flow)); foreach (var task in tasks) total += task.Result;")]
+    [InlineData("total = new TaskCompletionSource<int>().Task.Result;")]
+    public Task Reading_a_task_that_may_be_open_is_a_warning(string body) =>
+        MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR056", "Use await");
+
+    [Theory]
+    [InlineData("total = Rate;", "public static int Rate { get; set; } public static void Configure(int rate) => Rate = rate;")]
+    [InlineData("name = Region;", "static readonly string Region = Environment.GetEnvironmentVariable(\"REGION\");")]
+    public Task A_static_setting_is_a_warning(string body, string members) =>
+        MisuseBuild.AssertWarningAsync(WorkflowWith(body, members), "ACTOR056", "flow.Step");
 
     [Theory]
     [InlineData("First();", "void First() => Second(); void Second() { First(); _ = DateTime.Now; }")]
@@ -72,7 +74,7 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("", "static class Other { static DateTime Help(WorkflowContext flow) => DateTime.Now; }")]
     [InlineData("", "Func<WorkflowContext, DateTime> _code = flow => DateTime.Now;")]
     public Task The_code_that_a_workflow_reaches_is_checked(string body, string members) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith(body, members), "ACTOR056", "flow.Now");
+        MisuseBuild.AssertErrorAsync(WorkflowWith(body, members), "ACTOR056", "flow.Now");
 
     [Theory]
     [InlineData("await flow.Step(name, async _ => { await Task.Delay(1).ConfigureAwait(false); return DateTime.Now; });", "")]
@@ -109,14 +111,14 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("foreach (var c in name) { items = [c]; tasks.Add(flow.Step(name, _ => cards.Charge(items[0]))); }", "has changed 'items'")]
     [InlineData("var charge = flow.Step(name, _ => cards.Charge(items.Count)); items.Clear(); await charge;", "has changed 'items'")]
     public Task A_step_that_shares_state_is_reported(string body, string text) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR057", text);
+        MisuseBuild.AssertErrorAsync(WorkflowWith(body), "ACTOR057", text);
 
     [Theory]
     [InlineData("await flow.Step(name, _ => cards.Charge(1));")]
     [InlineData("var taken = await flow.Call($\"take {name}\", to => to.Shelf(name).Take(), CancellationToken.None); return taken;")]
     [InlineData("total = await flow.Step(name, _ => cards.Charge(1), new() { Timeout = TimeSpan.FromSeconds(1) });")]
     [InlineData("await Task.WhenAll(flow.Child<Order>().RunAsync(name), flow.Delay(Day));")]
-    public Task A_catch_of_the_original_exception_is_reported(string body) => MisuseBuild.AssertWarningAsync(
+    public Task A_catch_of_the_original_exception_is_reported(string body) => MisuseBuild.AssertErrorAsync(
         WorkflowWith($"try {{ {body} }} catch (TimeoutException) {{ return 1; }}"), "ACTOR058", "e.Error.Is<TimeoutException>()");
 
     [Theory]
@@ -148,7 +150,7 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("FrozenDictionary<string, int>", "total = hashed.Values[0];")]
     [InlineData("FrozenSet<string>", "name = string.Join(',', hashed);")]
     public Task Code_that_depends_on_the_order_of_hash_codes_is_reported(string type, string body) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith($"{type} hashed = null!; {body}"), "ACTOR056", "Sort it first");
+        MisuseBuild.AssertErrorAsync(WorkflowWith($"{type} hashed = null!; {body}"), "ACTOR056", "Sort it first");
 
     [Theory]
     [InlineData("ImmutableDictionary<string, int>", "foreach (var pair in hashed.OrderBy(pair => pair.Key)) await Pay(flow);")]
@@ -173,14 +175,14 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("_ = Pay(flow);", "Order.Pay")]
     [InlineData("async Task Local() => await Pay(flow); _ = Local();", "Local")]
     public Task A_discarded_operation_is_reported(string body, string text) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR065", text);
+        MisuseBuild.AssertErrorAsync(WorkflowWith(body), "ACTOR065", text);
 
     [Theory]
     [InlineData("await Pay(flow);")]
     [InlineData("for (var i = 0; i < 2; i++) { await next; next = flow.WaitForSignal<Uri>(); await Pay(flow); }")]
     [InlineData("while (true) { await next; next = flow.WaitForSignal<Uri>(); if (await Pay(flow) > 0) break; }")]
     public Task A_wait_that_the_method_may_never_read_is_reported(string body) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith($"var next = flow.WaitForSignal<Uri>(); {body}"), "ACTOR066", "'next'");
+        MisuseBuild.AssertErrorAsync(WorkflowWith($"var next = flow.WaitForSignal<Uri>(); {body}"), "ACTOR066", "'next'");
 
     [Theory]
     [InlineData("while (!next.IsCompleted) await Pay(flow);")]
@@ -198,11 +200,11 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("var wait = flow.WaitForSignal<string>(); if (await Task.WhenAny(wait, flow.Delay(Day)) == wait) total++;", "Await the winner")]
     [InlineData("var pay = Pay(flow); var first = await Task.WhenAny(pay, flow.Delay(Day)); if (first != pay) total++;", "Await the winner")]
     public Task A_race_that_loses_an_outcome_is_reported(string body, string text) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR059", text);
+        MisuseBuild.AssertErrorAsync(WorkflowWith(body), "ACTOR059", text);
 
     [Fact]
-    public Task A_finally_block_that_ContinueAsNew_skips_is_reported() => MisuseBuild.AssertWarningAsync(
-        WorkflowWith("try { await flow.ContinueAsNew(this, name); } finally { await Pay(flow); }"), "ACTOR058", "finally");
+    public Task A_finally_block_that_ContinueAsNew_skips_is_reported() => MisuseBuild.AssertErrorAsync(
+        WorkflowWith("try { await flow.ContinueAsNew(this, name); } finally { total++; }"), "ACTOR058", "finally");
 
     [Theory]
     [InlineData("_ = (flow.Now, flow.NewGuid(), new Random(1).Next(), Environment.NewLine, nameof(DateTime.Now));")]
@@ -227,7 +229,7 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("while (total < 3) total += await flow.Step(name, _ => cards.Charge(total));")]
     [InlineData("while (total++ < 3) { var copy = total; copy++; tasks.Add(flow.Step(name, _ => cards.Charge(copy))); }")]
     [InlineData("var charge = flow.Step(name, _ => cards.Charge(total)); total = await charge; total++;")]
-    [InlineData("try { await Pay(flow); } finally { await Pay(flow); } await flow.ContinueAsNew(this, name);")]
+    [InlineData("try { await Pay(flow); } finally { await flow.Delay(Day, CancellationToken.None); } await flow.ContinueAsNew(this, name);")]
     [InlineData("var signal = flow.WaitForSignal<string>(); await Task.WhenAny(signal, Pay(flow)); await signal;")]
     [InlineData("await Task.WhenAll(flow.WaitForSignal<string>(), Pay(flow));")]
     [InlineData("await Task.WhenAny(flow.WaitForSignal<string>(), flow.Delay(Day));")]
@@ -238,17 +240,18 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("var pay = Pay(flow); if (await Task.WhenAny(pay, flow.Delay(Day)) == pay) total = pay.Result;")]
     [InlineData("var first = await Task.WhenAny(tasks); total = first.Result + Task.FromResult(1).Result;")]
     [InlineData("total = tasks.Where(task => task.IsCompletedSuccessfully).Sum(task => task.Result);")]
+    [InlineData("flow.Logger.LogInformation(\"{Time} on {Machine}\", DateTime.UtcNow.ToString(\"O\"), Environment.MachineName);")]
     [InlineData("total = total.GetHashCode() + flow.NewGuid().GetHashCode();")]
     public async Task Correct_code_is_not_reported(string body) => Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith(body)));
 
     [Theory]
     [InlineData("total = ++s_number;", "static int s_number;")]
     [InlineData("await flow.Step(name, _ => { s_paid.Add(name); return Task.CompletedTask; }); total = s_paid.Count;", Paid)]
-    [InlineData("total = Rate;", "public static int Rate { get; set; } public static void Configure(int rate) => Rate = rate;")]
+    [InlineData("await flow.Step(name, async _ => s_last = await cards.Charge(1)); total = s_last;", "static int s_last;")]
     [InlineData("total = Numbers.Last;", "static class Numbers { public static int Last; public static void Next() => Last++; }")]
     [InlineData("total = s_paid.Count;", Paid + " class Till { void Pay() => s_paid.Add(\"ann\"); }")]
     public Task A_static_member_that_changes_is_reported(string body, string members) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith(body, members), "ACTOR056", "is static and changes");
+        MisuseBuild.AssertErrorAsync(WorkflowWith(body, members), "ACTOR056", "is static and changes");
 
     [Theory]
     [InlineData("await flow.Step(name, _ => { s_paid.Add(name); return Task.FromResult(s_paid.Count); });", Paid)]
@@ -261,7 +264,7 @@ public sealed class WorkflowAnalyzerTests
     [Theory]
     [InlineData("await Pay(flow); total = cards.Blocked.Count;")]
     [InlineData("await Pay(flow); total = cards.LastReceipt();")]
-    public Task A_synchronous_read_of_a_service_is_reported(string body) =>
+    public Task A_synchronous_read_of_a_service_is_a_warning(string body) =>
         MisuseBuild.AssertWarningAsync(WorkflowWith(body), "ACTOR056", "is not recorded in the history. Move it into flow.Step.");
 
     [Theory]
@@ -271,38 +274,24 @@ public sealed class WorkflowAnalyzerTests
         Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith(body)));
 
     [Theory]
-    [InlineData("readonly Sdk _api = new(cards);", "_api.Push()")]
-    [InlineData("readonly Sdk _api = new(cards);", "Task.FromResult(_api.Token ??= name)")]
-    [InlineData("Sdk _api { get; } = new(cards);", "_api.Push()")]
-    [InlineData("readonly Sdk _api = Sdk.Create(cards);", "_api.Push()")]
-    [InlineData("readonly Sdk _api; Order(ICards other) : this(other, null!, null!) => _api = new(other);", "_api.Push()")]
-    [InlineData("readonly Sdk _api = new(cards); Task Push() => _api.Push();", "Push()")]
-    [InlineData("readonly Sync _api = new(cards); class Sync(ICards cards) { public string Token; }", "Task.FromResult(_api.Token)")]
-    [InlineData("readonly Sdk _api = new(cards); public override string ToString() => $\"{_api.Push()}\";", "cards.Charge(1)")]
-    [InlineData("readonly ActorCluster.Generator.Tests.LibraryClient _api = new();", "_api.PushAsync()")]
-    public Task A_client_that_the_workflow_has_created_is_reported(string members, string step) =>
-        MisuseBuild.AssertWarningAsync(WorkflowWith($"await flow.Step(name, _ => {step});", members + Sdk), "ACTOR078", "Steps use '_api'");
+    [InlineData("[NonSerialized] string _token;", "_token ??= name")]
+    [InlineData("[field: NonSerialized] string Token { get; set; }", "Token ??= name")]
+    [InlineData("ICards _cards = cards;", "_cards.Blocked.Add(name)")]
+    [InlineData("ICards _cards; Order(ICards other) : this(other, null!, null!) => _cards = other;", "_cards.Blocked.Add(name)")]
+    [InlineData("static int s_calls;", "Interlocked.Increment(ref s_calls)")]
+    public async Task A_step_can_change_what_is_not_data_of_its_instance(string members, string change) =>
+        Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith($"await flow.Step(name, async _ => {change});", members)));
 
     [Theory]
-    [InlineData("[NonSerialized] readonly Sdk _api = new(cards);", "_ => _api.Push()")]
-    [InlineData("[field: NonSerialized] Sdk Api { get; } = new(cards);", "_ => Api.Push()")]
-    [InlineData("[JsonIgnore] Sdk Api { get; } = new(cards);", "_ => Api.Push()")]
-    [InlineData("[NonSerialized] string _token;", "async _ => _token ??= name")]
-    [InlineData("readonly Sdk _api = new(cards);", "_ => _api.Push(), new() { DiscardsChanges = true }")]
-    [InlineData("readonly Sdk _api = new(cards); static readonly StepOptions Own = new() { DiscardsChanges = true };", "_ => _api.Push(), Own")]
-    [InlineData("readonly ICards _cards = cards;", "_ => _cards.Charge(1)")]
-    [InlineData("readonly System.Net.Http.HttpClient _http = new();", "_ => _http.GetStringAsync(name)")]
-    [InlineData("readonly Till _till = new(cards); class Till(ICards cards) { public Task Pay() => cards.Charge(1); }", "_ => _till.Pay()")]
-    [InlineData("readonly Line _line = new(); class Line { public int Cents { get; set; } }", "_ => cards.Charge(_line.Cents)")]
-    public async Task A_field_that_is_excluded_or_no_client_is_not_reported(string members, string step) =>
-        Assert.Empty(await MisuseBuild.RunAsync(WorkflowWith($"await flow.Step(name, {step});", members + Sdk)));
-
-    [Theory]
-    [InlineData("var api = new Sdk(cards); await flow.Step(name, _ => api.Push());", true)]
-    [InlineData("await flow.Step(name, async _ => { var api = new Sdk(cards); await api.Push(); });", false)]
-    [InlineData("var api = new Sdk(null!); await flow.Step(name, _ => api.Push());", false)]
-    public async Task A_local_client_is_reported_if_a_step_captures_it(string body, bool isReported) =>
-        Assert.Equal(isReported ? ["ACTOR078"] : [], (await MisuseBuild.RunAsync(WorkflowWith(body, Sdk))).ConvertAll(found => found.Id));
+    [InlineData("new() { DiscardsChanges = true }", false)]
+    [InlineData("Scratch", false)]
+    [InlineData("new() { MaxAttempts = 1 }", true)]
+    public async Task A_step_that_discards_its_changes_can_make_them(string options, bool isReported)
+    {
+        const string Scratch = "static readonly StepOptions Scratch = new() { DiscardsChanges = true };";
+        var found = await MisuseBuild.RunAsync(WorkflowWith($"await flow.Step(name, async _ => items.Clear(), {options});", Scratch));
+        Assert.Equal(isReported ? ["ACTOR057"] : [], found.ConvertAll(each => each.Id));
+    }
 
     [Theory]
     [InlineData("feed.Seen += n => total += n; await flow.Step(name, _ => feed.Pump());", true)]
@@ -324,6 +313,7 @@ public sealed class WorkflowAnalyzerTests
         using System.Collections.Immutable;
         using System.Threading;
         using ActorCluster.Workflows;
+        using Microsoft.Extensions.Logging;
         public interface IShelf : IGrain { Task<int> Take(); }
         interface ICards { List<string> Blocked { get; } Task<int> Charge(int cents); IAsyncEnumerable<int> List(); int LastReceipt(); }
         interface IPrices { int Of(string name); }
@@ -344,12 +334,4 @@ public sealed class WorkflowAnalyzerTests
             }
         }
         """;
-}
-
-/// <summary>A client whose source code the analyzer does not see.</summary>
-public sealed class LibraryClient
-{
-    public string? AccessToken { get; private set; }
-
-    public Task PushAsync() => Task.FromResult(AccessToken ??= "secret");
 }

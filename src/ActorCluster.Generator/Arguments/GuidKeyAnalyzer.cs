@@ -10,7 +10,8 @@ namespace ActorCluster.Generator.Arguments;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class GuidKeyAnalyzer : DiagnosticAnalyzer
 {
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(ArgumentRules.GuidAsText);
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
+        ImmutableArray.Create(ArgumentRules.GuidAsText, ArgumentRules.GuidAsEventKey);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -23,8 +24,9 @@ public sealed class GuidKeyAnalyzer : DiagnosticAnalyzer
     {
         var argument = (IArgumentOperation)context.Operation;
         if (argument.Parameter is not { Name: "key" or "Key" or "identity", ContainingSymbol: IMethodSymbol method }) return;
-        if (IsDefaultTextOfGuid(argument.Value) && (TakesEventKey(method) || ReturnsGuidKeyedGrain(method)))
-            context.ReportDiagnostic(Diagnostic.Create(ArgumentRules.GuidAsText, argument.Value.Syntax.GetLocation()));
+        if (!IsDefaultTextOfGuid(argument.Value)) return;
+        var rule = ReturnsGuidKeyedGrain(method) ? ArgumentRules.GuidAsText : TakesEventKey(method) ? ArgumentRules.GuidAsEventKey : null;
+        if (rule is not null) context.ReportDiagnostic(Diagnostic.Create(rule, argument.Value.Syntax.GetLocation()));
     }
 
     static bool IsDefaultTextOfGuid(IOperation text) => text switch

@@ -16,7 +16,8 @@ public sealed class IneffectiveAttributeAnalyzer : DiagnosticAnalyzer
     const string MoveToHandler = "It applies only to a method that the runtime calls: move it to a method of a grain interface or its "
         + "implementation, an override of a service method, or a handler that is passed to On or OnEvent.";
 
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(MisuseRules.IneffectiveAttribute);
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
+        ImmutableArray.Create(MisuseRules.IneffectiveAttribute, MisuseRules.HarmlessAttribute);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -81,6 +82,7 @@ public sealed class IneffectiveAttributeAnalyzer : DiagnosticAnalyzer
             IMethodSymbol => GrainSymbols.Display(target),
             _ => target.Name,
         };
-        context.ReportDiagnostic(Diagnostic.Create(MisuseRules.IneffectiveAttribute, location, NameOf(attribute), name, advice));
+        var rule = NameOf(attribute) is "Transaction" or "AtMostOnce" ? MisuseRules.IneffectiveAttribute : MisuseRules.HarmlessAttribute;
+        context.ReportDiagnostic(Diagnostic.Create(rule, location, NameOf(attribute), name, advice));
     }
 }

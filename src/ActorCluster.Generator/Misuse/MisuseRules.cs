@@ -2,32 +2,41 @@ using Microsoft.CodeAnalysis;
 
 namespace ActorCluster.Generator.Misuse;
 
-/// <summary>The diagnostics for grain code that runs, but probably does not do what it appears to do.</summary>
+/// <summary>
+/// The diagnostics for grain code that does not do what it appears to do. A rule is an error if the code loses or falsifies data. It is a warning
+/// if the mistake is harmless or fails at run time, or if the compiler cannot distinguish it from correct code.
+/// </summary>
 static class MisuseRules
 {
-    public static readonly DiagnosticDescriptor DiscardedCall = Warning(
+    public static readonly DiagnosticDescriptor DiscardedCall = Error(
         "ACTOR050", "A grain call is discarded before an await",
         "The task of {0} is discarded before an await, so the call can run inside a turn that is waiting for this handler, "
             + "and that turn can overwrite its changes. Await the call, make it with Send, or mark its interface method with [OneWay].");
 
-    public static readonly DiagnosticDescriptor UnstableIndex = Warning(
+    public static readonly DiagnosticDescriptor UnstableIndex = Error(
         "ACTOR051", "An indexed property depends on more than the state",
         "The index on {0} becomes stale, because the property depends on {1} and an index is updated only when the state changes. "
             + "Index a stored value, such as a due date, and compare it in the query.");
 
-    public static readonly DiagnosticDescriptor IneffectiveAttribute = Warning(
+    /// <summary>A static member that can be set is often a constant in practice.</summary>
+    public static readonly DiagnosticDescriptor IndexOnStaticMember = UnstableIndex.AsWarning();
+
+    public static readonly DiagnosticDescriptor IneffectiveAttribute = Error(
         "ACTOR052", "A grain attribute has no effect", "[{0}] has no effect on {1}. {2}", WellKnownDiagnosticTags.CompilationEnd);
 
-    public static readonly DiagnosticDescriptor ChangeBeforeThrow = Warning(
+    /// <summary>Only transactions and <c>[AtMostOnce]</c> protect data.</summary>
+    public static readonly DiagnosticDescriptor HarmlessAttribute = IneffectiveAttribute.AsWarning();
+
+    public static readonly DiagnosticDescriptor ChangeBeforeThrow = Error(
         "ACTOR053", "A change to the state is followed by a throw",
         "This change to State is discarded, because the method then throws. Call KeepChanges() before the throw, or remove the change.");
 
-    public static readonly DiagnosticDescriptor ChangeInDeactivation = Warning(
+    public static readonly DiagnosticDescriptor ChangeInDeactivation = Error(
         "ACTOR054", "OnDeactivateAsync changes the state",
         "This change to State is discarded, because OnDeactivateAsync runs after the activation has ended. "
             + "Make the change in a grain method or a timer.");
 
-    public static readonly DiagnosticDescriptor ChangeInBackground = Warning(
+    public static readonly DiagnosticDescriptor ChangeInBackground = Error(
         "ACTOR055", "Background code changes the state",
         "This change to State fails or is lost, because the delegate of {0} can run after the turn has ended. {1}");
 
@@ -47,12 +56,12 @@ static class MisuseRules
         "{0} refers to a copy of stored data from an earlier turn. It does not show the changes of later turns, and is another object than "
             + "the stored one. Keep a key instead, and read the object again. If you want the earlier values, keep a clone.");
 
-    public static readonly DiagnosticDescriptor ChangeInConstructor = Warning(
+    public static readonly DiagnosticDescriptor ChangeInConstructor = Error(
         "ACTOR063", "A constructor changes the state",
         "This change to State cannot be stored, because the constructor runs before the first turn. "
             + "Make the change in OnActivateAsync, or use an initializer in the state's class.");
 
-    public static readonly DiagnosticDescriptor ChangeInDisposal = Warning(
+    public static readonly DiagnosticDescriptor ChangeInDisposal = Error(
         "ACTOR064", "Dispose changes the state",
         "This change to State is discarded, because {0} runs after the activation has ended. Make the change in a grain method or a timer.");
 
@@ -69,16 +78,26 @@ static class MisuseRules
     public static readonly DiagnosticDescriptor RacingContinuation = Warning(
         "ACTOR075", "A task runs in parallel with its grain",
         "The delegate of {0} {1}, but runs on the thread pool, in parallel with the grain's other code. "
-            + "Add [assembly: UseGrainScheduler], or await the task and continue in the method.");
+            + "Remove [UseGrainScheduler(false)], or await the task and continue in the method.");
 
-    public static readonly DiagnosticDescriptor BlockedScheduler = Warning(
+    public static readonly DiagnosticDescriptor BlockedScheduler = Error(
         "ACTOR076", "A grain blocks on a task that needs its scheduler",
-        "With [UseGrainScheduler], a task that {0} created before an await cannot run while the grain blocks here, so this wait can time out "
-            + "or never end. Await the task, or give it TaskScheduler.Default.");
+        "The delegate of {0} runs on the grain's scheduler, so it cannot run while the grain blocks here. "
+            + "Await the task, or use Task.Run if the delegate does not use the grain.");
 
-    public static readonly DiagnosticDescriptor CallbackWithoutTurn = Warning(
+    public static readonly DiagnosticDescriptor CallbackWithoutTurn = Error(
         "ACTOR077", "A callback uses a member that needs a turn", "This delegate uses {0}, which needs a turn, but {1} runs it outside of one. {2}");
 
-    public static DiagnosticDescriptor Warning(string id, string title, string text, params string[] tags) =>
+    /// <summary>A service can also call back while the turn that uses it is still running.</summary>
+    public static readonly DiagnosticDescriptor CallbackOfService = CallbackWithoutTurn.AsWarning();
+
+    public static DiagnosticDescriptor Error(string id, string title, string text, params string[] tags) =>
+        new(id, title, text, "ActorCluster", DiagnosticSeverity.Error, isEnabledByDefault: true, customTags: tags);
+
+    /// <summary>Returns the same rule for the cases that can be correct.</summary>
+    public static DiagnosticDescriptor AsWarning(this DiagnosticDescriptor rule) =>
+        Warning(rule.Id, $"{rule.Title}", $"{rule.MessageFormat}", [.. rule.CustomTags]);
+
+    static DiagnosticDescriptor Warning(string id, string title, string text, params string[] tags) =>
         new(id, title, text, "ActorCluster", DiagnosticSeverity.Warning, isEnabledByDefault: true, customTags: tags);
 }

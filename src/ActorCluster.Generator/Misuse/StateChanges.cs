@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Generator.RoundTrip;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
 
@@ -21,9 +22,14 @@ static class StateChanges
     public static bool IsState(IMemberReferenceOperation reference) =>
         reference is { Member.Name: "State", Instance: IInstanceReferenceOperation } && IsInherited(reference.Member);
 
+    /// <summary>Returns whether an attribute excludes a field or an automatic property. Any other ignored property can show stored data.</summary>
+    static bool IsNeverStored(ISymbol member) => member.ContainingType.GetMembers().OfType<IFieldSymbol>().Any(field =>
+        SymbolEqualityComparer.Default.Equals(field.AssociatedSymbol ?? field, member)
+        && (SymbolRules.IsIgnored(member) || SymbolRules.IsIgnored(field)));
+
     static bool IsInState(IOperation? value) => value switch
     {
-        IMemberReferenceOperation member => IsState(member) || IsInState(member.Instance),
+        IMemberReferenceOperation member => IsState(member) || (!IsNeverStored(member.Member) && IsInState(member.Instance)),
         IArrayElementReferenceOperation element => IsInState(element.ArrayReference),
         _ => false,
     };

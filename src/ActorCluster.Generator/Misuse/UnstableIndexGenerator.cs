@@ -24,10 +24,12 @@ public sealed class UnstableIndexGenerator : IIncrementalGenerator
     [
         .. from attribute in found.Attributes
            from property in IndexedBy(attribute, found.TargetSymbol).OfType<IPropertySymbol>()
-           let input = new UnstableInputs(found.SemanticModel.Compilation, ct).Find(property)
+           let certain = new UnstableInputs(found.SemanticModel.Compilation, includesStatics: false, ct).Find(property)
+           let input = certain ?? new UnstableInputs(found.SemanticModel.Compilation, includesStatics: true, ct).Find(property)
            where input is not null
+           let rule = certain is null ? MisuseRules.IndexOnStaticMember : MisuseRules.UnstableIndex
            let location = attribute.ApplicationSyntaxReference?.GetSyntax(ct).GetLocation()
-           select Diagnostic.Create(MisuseRules.UnstableIndex, location, GrainSymbols.Display(property), input),
+           select Diagnostic.Create(rule, location, GrainSymbols.Display(property), input),
     ];
 
     static IEnumerable<ISymbol> IndexedBy(AttributeData attribute, ISymbol target) => target is INamedTypeSymbol type

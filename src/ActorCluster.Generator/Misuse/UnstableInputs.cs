@@ -5,7 +5,10 @@ using Microsoft.CodeAnalysis.Operations;
 namespace ActorCluster.Generator.Misuse;
 
 /// <summary>Searches a getter, and the members in source that it uses, for an input that can change while the state stays the same.</summary>
-sealed class UnstableInputs(Compilation compilation, CancellationToken ct)
+/// <param name="compilation">The project.</param>
+/// <param name="includesStatics">Whether a static member that can be set counts, in addition to the clock and randomness.</param>
+/// <param name="ct">Cancels the search.</param>
+sealed class UnstableInputs(Compilation compilation, bool includesStatics, CancellationToken ct)
 {
     public const string Clock = "the clock";
     public const string Randomness = "randomness";
@@ -36,7 +39,7 @@ sealed class UnstableInputs(Compilation compilation, CancellationToken ct)
         _ => null,
     };
 
-    static string? KindOf(ISymbol member) => SourceOf(member) ?? (member.IsStatic && IsMutable(member) ? "mutable static state" : null);
+    string? KindOf(ISymbol member) => SourceOf(member) ?? (includesStatics && member.IsStatic && IsMutable(member) ? "mutable static state" : null);
 
     /// <summary>A read-only field that holds a collection is usually a constant table, so it does not count.</summary>
     static bool IsMutable(ISymbol member) => member switch

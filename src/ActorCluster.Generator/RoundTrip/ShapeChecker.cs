@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Generator.Misuse;
 using Microsoft.CodeAnalysis;
 
 namespace ActorCluster.Generator.RoundTrip;
@@ -70,6 +71,8 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
             var getter = GetterFields.Of(property, compilation, ct);
             if (SymbolRules.IsIgnored(property)) excluded.UnionWith(getter.Used.Where(field => Excludes(property, getter, field, members, outer)));
             else if (IsExcluded(property)) excluded.UnionWith(getter.Used);
+            else if (GeneratedBy(property, getter) is var (generated, input) && excluded.Add(generated))
+                Report(RoundTripRules.GeneratedOnRead, PlaceOf(generated, outer), $"'{property.Name}' takes it from {input} on first use");
             else if (getter.Cache is { } cache && SymbolRules.JsonAttribute(cache, "JsonInclude") is null && excluded.Add(cache))
                 CheckCache(cache, property, outer);
             else if (!isCollection && IsSettable(property))
@@ -89,6 +92,21 @@ sealed class ShapeChecker(Compilation compilation, INamedTypeSymbol? contract, C
             else if (!isCollection && !(member is IPropertySymbol property && IsSettable(property)) && !FieldUses.IsLock(field))
                 Check(field.Type, place);
         }
+    }
+
+    /// <summary>
+    /// Returns the field that only a getter fills, if the value comes from the clock or from randomness and is not stored with its object. A
+    /// read-only call and the caller's copy of a reply would each generate their own.
+    /// </summary>
+    (IFieldSymbol Field, string Input)? GeneratedBy(IPropertySymbol property, GetterFields getter)
+    {
+        if (property.SetMethod is not null || getter.Filled is not { } field || FieldUses.IsAssignedOutside(field, property)) return null;
+        if (IsExcluded(field) || SymbolRules.JsonAttribute(field, "JsonInclude") is not null) return null;
+        if (SymbolRules.WhyUnsupported(field.Type) is not null) return null;
+
+        // The serializer runs a public getter, and then stores its field, unless that looks like a cache.
+        if (property.DeclaredAccessibility == Accessibility.Public && getter.Cache is null) return null;
+        return new UnstableInputs(compilation, includesStatics: false, ct).Find(property) is { } input ? (field.OriginalDefinition, input) : null;
     }
 
     /// <summary>A cache and a value that is captured on first use have the same code, so only the author can say which one a field is.</summary>

@@ -21,7 +21,7 @@ static class ForeignCalls
     }
 
     /// <summary>A service that has asynchronous methods does I/O, so its other members can show what a step has done to it.</summary>
-    static bool ReadsService(IOperation use, INamedTypeSymbol owner)
+    public static bool ReadsService(IOperation use, INamedTypeSymbol owner)
     {
         var service = (use as IInvocationOperation)?.Instance ?? (use as IPropertyReferenceOperation)?.Instance;
         if (service?.Type is not { } type || use.Type is not { SpecialType: not SpecialType.System_Void } result) return false;

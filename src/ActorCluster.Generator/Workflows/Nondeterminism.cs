@@ -11,13 +11,30 @@ static class Nondeterminism
     public static Diagnostic? Check(IOperation operation, INamedTypeSymbol owner)
     {
         if (UnstableInputs.MemberOf(operation) is not { ContainingType: not null } member) return null;
-        var problem = HashOrder.ComputesHash(operation)
+        var input = HashOrder.ComputesHash(operation)
             ? "differs between processes. Use a stable hash, such as SHA256, or return the value from flow.Step."
-            : DescribeInput(member) ?? ThreadEscapes.Describe(operation, member) ?? ForeignCalls.Describe(operation, owner);
-        if (problem is null) return null;
+            : DescribeInput(member);
+        if (input is not null && IsOnlyLogged(operation)) return null;
+        if ((input ?? ThreadEscapes.Describe(operation, member) ?? ForeignCalls.Describe(operation, owner)) is not { } problem) return null;
+        var mayBeCorrect = input is null
+            ? ThreadEscapes.ReadsResult(member) || ForeignCalls.ReadsService(operation, owner)
+            : UsesMachine(member) && InitializesStatic(operation);
         var name = operation is IObjectCreationOperation ? $"new {member.ContainingType.Name}" : GrainSymbols.Display(member);
-        return WorkflowRules.Nondeterministic.At(operation, name, problem);
+        return (mayBeCorrect ? WorkflowRules.PossiblyNondeterministic : WorkflowRules.Nondeterministic).At(operation, name, problem);
     }
+
+    /// <summary>Returns whether a value goes straight to a logger, so that nothing in the workflow depends on it.</summary>
+    static bool IsOnlyLogged(IOperation value) => !GrainSymbols.IsTask(value.Type) && value.Ancestors()
+        .TakeWhile(outer => outer is not (IAssignmentOperation or IBlockOperation))
+        .Any(outer => outer is IArgumentOperation { Parameter.ContainingType.Name: "LoggerExtensions" });
+
+    /// <summary>A static member that is read from the environment once is a setting, like the options that a workflow can inject.</summary>
+    static bool InitializesStatic(IOperation value) => value.Ancestors().LastOrDefault() switch
+    {
+        IFieldInitializerOperation initializer => initializer.InitializedFields.All(field => field.IsStatic),
+        IPropertyInitializerOperation initializer => initializer.InitializedProperties.All(property => property.IsStatic),
+        _ => false,
+    };
 
     static string? DescribeInput(ISymbol member) => UnstableInputs.SourceOf(member) switch
     {

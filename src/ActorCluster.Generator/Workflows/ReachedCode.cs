@@ -28,16 +28,6 @@ sealed class ReachedCode(ClassCode code, bool isStep)
         return reached;
     }
 
-    /// <summary>Returns the code of the overrides that take no context, and therefore are probably parts of steps.</summary>
-    public static ReachedCode OfOverrides(ClassCode code)
-    {
-        var reached = new ReachedCode(code, isStep: true);
-        foreach (var method in code.Type.GetMembers().OfType<IMethodSymbol>())
-            if (method.IsOverride && !method.Parameters.Any(parameter => WorkflowSymbols.IsContext(parameter.Type))) reached.Enter(method);
-        reached.Expand();
-        return reached;
-    }
-
     public bool Contains(ISymbol function) => _symbols.Contains(function.OriginalDefinition);
 
     static ISymbol? TargetOf(IOperation function) => function switch

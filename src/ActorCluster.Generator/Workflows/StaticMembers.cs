@@ -13,6 +13,7 @@ sealed class StaticMembers
 {
     const string Problem = "is static and changes, so a replay can see another value. Use it only inside flow.Step.";
 
+    /// <summary>The changed members, and whether each is certain to differ. One that is only set to a value can be a setting.</summary>
     readonly ConcurrentDictionary<ISymbol, bool> _changed = new(SymbolEqualityComparer.Default);
     readonly ConcurrentDictionary<IOperation, ISymbol> _uses = new();
 
@@ -25,7 +26,12 @@ sealed class StaticMembers
         // The lambdas of the entry point, such as its endpoints, run later.
         if (member is IMethodSymbol { IsStatic: true, Name: "Main" or WellKnownMemberNames.TopLevelStatementsEntryPointMethodName })
             operations = operations.Where(operation => operation.Ancestors().Any(IsFunction));
-        foreach (var changed in operations.SelectMany(ChangedBy)) _changed[changed] = true;
+        var isOfWorkflow = member.ContainingType is { } type && WorkflowSymbols.IsWorkflow(type) && !member.IsStatic;
+        foreach (var operation in operations)
+        {
+            var isCertain = isOfWorkflow || operation is not ISimpleAssignmentOperation;
+            foreach (var changed in ChangedBy(operation)) _changed.AddOrUpdate(changed, isCertain, (_, wasCertain) => wasCertain || isCertain);
+        }
     }
 
     public void AddUse(IOperation workflowCode)
@@ -34,9 +40,11 @@ sealed class StaticMembers
     }
 
     /// <summary>Returns the problems, after all code has been added.</summary>
-    public IEnumerable<Diagnostic> Check() => _uses
-        .Where(use => _changed.ContainsKey(use.Value))
-        .Select(use => WorkflowRules.NondeterministicInProject.At(use.Key, GrainSymbols.Display(use.Value), Problem));
+    public IEnumerable<Diagnostic> Check() =>
+        from use in _uses
+        where _changed.ContainsKey(use.Value)
+        let rule = _changed[use.Value] ? WorkflowRules.NondeterministicInProject : WorkflowRules.PossiblyNondeterministicInProject
+        select rule.At(use.Key, GrainSymbols.Display(use.Value), Problem);
 
     /// <summary>Returns the static members that an operation assigns or mutates. A lazy initialization gives the same value everywhere.</summary>
     static IEnumerable<ISymbol> ChangedBy(IOperation operation) => operation is ICoalesceAssignmentOperation

@@ -33,14 +33,22 @@ static class StepCaptures
             return $"uses WorkflowContext.{method.Name}, which pauses the instance. Move that into the workflow's own code.";
         if (operation is ILocalReferenceOperation { Local: var local } && LaterChanges.ChangesBefore(step, local))
             return $"runs later, when the workflow has changed '{local.Name}'. Give it a copy that does not change.";
-        if (CapturedAndChangedBy(operation, reached, code) is { } captured)
-            return $"changes '{captured.Name}', but a replay cannot reproduce every change. Return a result, and make the change after the await.";
+        if (CapturedAndChangedBy(operation, reached, code) is { } captured && !DiscardsChanges(step, code))
+            return $"changes '{captured.Name}', but a replay does not run it. Return a result, and make the change after the await.";
         return null;
     }
 
+    /// <summary>Returns whether a step passes options that set <c>DiscardsChanges</c>, directly or from a field.</summary>
+    static bool DiscardsChanges(IOperation step, ClassCode code) => step.Ancestors().OfType<IInvocationOperation>().Take(1)
+        .SelectMany(call => call.Arguments.Where(argument => argument.Parameter?.Name == "options"))
+        .Select(options => options.Value is IMemberReferenceOperation shared ? code.BodyOf(shared.Member) ?? options : options)
+        .SelectMany(options => options.Descendants().OfType<ISimpleAssignmentOperation>())
+        .Any(option => option.Target is IPropertyReferenceOperation { Property.Name: "DiscardsChanges" } && option.Value.ConstantValue.Value is true);
+
     static IEnumerable<ISymbol> ChangedBy(IOperation operation, ClassCode code)
     {
-        var assigned = Mutations.AssignedBy(operation).Select(VariableOf).OfType<ISymbol>();
+        // A static member is outside the instance. StaticMembers reports workflow code that reads one.
+        var assigned = Mutations.AssignedBy(operation).Select(VariableOf).OfType<ISymbol>().Where(variable => !variable.IsStatic);
         var mutated = Mutations.MutatedBy(operation).Select(Mutations.RootOf).Select(VariableOf).OfType<ISymbol>();
         return assigned.Concat(mutated.Where(variable => !IsService(variable, code))).Where(variable => !IsExcluded(variable));
     }
@@ -55,6 +63,16 @@ static class StepCaptures
         { IsStatic: true } or IParameterSymbol { ContainingSymbol: IMethodSymbol { MethodKind: MethodKind.Constructor } } => true,
         IFieldSymbol { IsReadOnly: true } or IPropertySymbol { IsReadOnly: true } =>
             code.BodyOf(variable) is not { } initializer || initializer.Descendants().Any(part => part is IParameterReferenceOperation),
+        IFieldSymbol or IPropertySymbol => code.Operations.Any(operation => operation switch
+        {
+            ISymbolInitializerOperation initializer => initializer == code.BodyOf(variable) && IsInjected(initializer.Value),
+            ISimpleAssignmentOperation { Target: var target, Value: var value } =>
+                SymbolEqualityComparer.Default.Equals(VariableOf(target), variable) && IsInjected(value),
+            _ => false,
+        }),
         _ => false,
     };
+
+    static bool IsInjected(IOperation value) => value.DescendantsAndSelf().Any(part =>
+        part is IParameterReferenceOperation { Parameter.ContainingSymbol: IMethodSymbol { MethodKind: MethodKind.Constructor } });
 }

@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace ActorCluster.Generator.Workflows;
 
-/// <summary>Finds the event handlers of workflow code that run inside a step. The history does not record what they change.</summary>
+/// <summary>Finds the event handlers of workflow code that run inside a step. The comparison after a step does not see what they change.</summary>
 static class StepEvents
 {
     public static Diagnostic? Check(IOperation operation, IEnumerable<ReachedCode> steps, ClassCode code)

@@ -32,11 +32,13 @@ static class ThreadEscapes
             ("Task" or "SemaphoreSlim" or "ManualResetEventSlim" or "CountdownEvent" or "Monitor", "Wait") => Blocks,
             ("Task" or "WaitHandle", "WaitAll" or "WaitAny" or "WaitOne") or ("Thread", "Join") or ("SpinWait", "SpinUntil") => Blocks,
             ("BlockingCollection", "Take" or "GetConsumingEnumerable") or ("Barrier", "SignalAndWait") => Blocks,
-            ("Task" or "ValueTask", "Result") when OpenTasks.IsReadBy(use) => Blocks,
-            ("TaskAwaiter" or "ValueTaskAwaiter" or "ConfiguredTaskAwaiter", "GetResult") when OpenTasks.IsReadBy(use) => Blocks,
-            _ => null,
+            _ => ReadsResult(member) && OpenTasks.IsReadBy(use) ? Blocks : null,
         };
     }
+
+    /// <summary>Returns whether a member blocks only if its task is open, which the compiler cannot know for certain.</summary>
+    public static bool ReadsResult(ISymbol member) => (member.ContainingType.Name, member.Name)
+        is ("Task" or "ValueTask", "Result") or ("TaskAwaiter" or "ValueTaskAwaiter" or "ConfiguredTaskAwaiter", "GetResult");
 
     static bool TakesTime(ISymbol member) =>
         member is IMethodSymbol method && method.Parameters.Any(parameter => parameter.Type.Name is "TimeSpan" or "Int32");

@@ -10,8 +10,8 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(
         WorkflowRules.Nondeterministic, WorkflowRules.SharedWithStep, WorkflowRules.UnreachableClause, WorkflowRules.LostInRace,
-        WorkflowRules.Discarded, WorkflowRules.UnreadWait, WorkflowRules.NondeterministicInProject, WorkflowRules.RecordedClient,
-        WorkflowRules.ChangeInEvent);
+        WorkflowRules.Discarded, WorkflowRules.UnreadWait, WorkflowRules.NondeterministicInProject, WorkflowRules.ChangeInEvent,
+        WorkflowRules.PossiblyNondeterministic, WorkflowRules.PossiblyNondeterministicInProject, WorkflowRules.SkippedCompensation);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -35,7 +35,8 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         {
             // Several steps can reach the same method.
             var reported = new HashSet<(string, Location)>();
-            foreach (var problem in Check(code, statics))
+            var skipped = new SkippedCompensations(code, new SourceBodies(end.Compilation, end.CancellationToken)).Check();
+            foreach (var problem in Check(code, statics).Concat(skipped))
                 if (reported.Add((problem.Id, problem.Location))) end.ReportDiagnostic(problem);
         });
     }
@@ -44,10 +45,6 @@ public sealed class WorkflowAnalyzer : DiagnosticAnalyzer
     {
         var steps = code.Steps.Select(step => (Delegate: step, Code: ReachedCode.OfStep(code, step))).ToList();
         foreach (var problem in steps.SelectMany(step => StepCaptures.Check(step.Delegate, step.Code, code))) yield return problem;
-
-        // The steps of a base class can call an override.
-        var recorded = steps.Where(step => !OwnClients.DiscardsChanges(step.Delegate, code)).Select(step => step.Code);
-        foreach (var client in recorded.Append(ReachedCode.OfOverrides(code)).SelectMany(step => OwnClients.Check(step, code))) yield return client;
 
         // A function that a step uses is workflow code only if other workflow code reaches it too.
         var entries = code.FunctionsWithContext.Where(function => function.IsOverride || !steps.Exists(step => step.Code.Contains(function)));

@@ -15,14 +15,7 @@ static class WorkflowSymbols
 
     public static bool IsWorkflow(ITypeSymbol type) => SymbolRules.IsAssignableTo(type, Namespace + ".Workflow");
 
-    /// <summary>Returns the field or the property of <c>this</c> to which an operation refers, or null.</summary>
-    public static ISymbol? OwnMemberOf(IOperation use)
-    {
-        if (use is not IMemberReferenceOperation { Instance: IInstanceReferenceOperation self, Member: var member }) return null;
-        return self.ReferenceKind == InstanceReferenceKind.ContainingTypeInstance ? (member as IFieldSymbol)?.AssociatedSymbol ?? member : null;
-    }
-
-    /// <summary>Returns whether an attribute keeps the changes of a field or an automatic property out of the history.</summary>
+    /// <summary>Returns whether an attribute makes a field or an automatic property a service, which a step may change.</summary>
     public static bool IsExcluded(ISymbol member) => SymbolRules.IsIgnored(member) || member.ContainingType.GetMembers().OfType<IFieldSymbol>()
         .Any(field => SymbolEqualityComparer.Default.Equals(field.AssociatedSymbol, member) && SymbolRules.IsIgnored(field));
 

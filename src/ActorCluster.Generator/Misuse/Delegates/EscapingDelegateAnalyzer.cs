@@ -10,8 +10,8 @@ namespace ActorCluster.Generator.Misuse.Delegates;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class EscapingDelegateAnalyzer : DiagnosticAnalyzer
 {
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(MisuseRules.RacingContinuation, MisuseRules.BlockedScheduler, MisuseRules.CallbackWithoutTurn);
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = ImmutableArray.Create(
+        MisuseRules.RacingContinuation, MisuseRules.BlockedScheduler, MisuseRules.CallbackWithoutTurn, MisuseRules.CallbackOfService);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -40,31 +40,28 @@ public sealed class EscapingDelegateAnalyzer : DiagnosticAnalyzer
     static IEnumerable<Diagnostic> Check(GrainCode code)
     {
         var (callbacks, tasks) = (new ForeignCallbacks(code), new ScheduledTasks(code));
+        var (waits, turns) = (new BlockingWaits(code, tasks), new TurnCode(code, callbacks));
         var hasScheduler = ScheduledTasks.HasScheduler(code.Class);
         foreach (var operation in code.Operations)
         {
             if (callbacks.Of(operation) is var (receiver, values) && TurnMembers.FirstIn(values.SelectMany(code.ReachedBy)) is { } member)
             {
+                var rule = ForeignCallbacks.HasOwnThread(operation) ? MisuseRules.CallbackWithoutTurn : MisuseRules.CallbackOfService;
                 if (!LostChangeAnalyzer.ReportsDelegateOf(operation, code.Class, code.Operations))
-                    yield return At(operation, MisuseRules.CallbackWithoutTurn, member, receiver, BackgroundDelegates.TurnFor(receiver));
+                    yield return At(operation, rule, member, receiver, BackgroundDelegates.TurnFor(receiver));
             }
             else if (hasScheduler)
             {
-                if (tasks.BlockedOn(operation) is { } starter && IsInTurn(operation, callbacks))
+                if (waits.StarterAwaitedBy(operation) is { } starter && turns.Contains(operation))
                     yield return At(operation, MisuseRules.BlockedScheduler, starter);
             }
-            else if (tasks.StarterOf(operation) is { } starter && IsInTurn(operation, callbacks)
+            else if (tasks.StarterOf(operation) is { } starter && turns.Contains(operation)
                 && new SharedData(code).FirstIn([.. ScheduledTasks.ArgumentsOf(operation).SelectMany(code.ReachedBy)]) is { } use)
             {
                 yield return At(operation, MisuseRules.RacingContinuation, starter, use);
             }
         }
     }
-
-    /// <summary>The attribute makes no difference to code that runs on the thread pool in any case.</summary>
-    static bool IsInTurn(IOperation operation, ForeignCallbacks callbacks) => !GrainCode.AncestorsOf(operation).OfType<IDelegateCreationOperation>()
-        .Select(function => BackgroundDelegates.ReceiverOf(function) ?? function.Parent!)
-        .Any(receiver => callbacks.Of(receiver) is not null || receiver is IInvocationOperation { TargetMethod: { Name: "Run", IsStatic: true } });
 
     static Diagnostic At(IOperation operation, DiagnosticDescriptor rule, params object[] arguments) =>
         Diagnostic.Create(rule, operation.Syntax.GetLocation(), arguments);

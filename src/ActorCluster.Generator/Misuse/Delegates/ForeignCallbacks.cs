@@ -29,6 +29,16 @@ sealed class ForeignCallbacks(GrainCode code)
         _ => null,
     };
 
+    /// <summary>Returns whether the receiver of an operation's delegates is known to call them from a thread of its own.</summary>
+    public static bool HasOwnThread(IOperation operation) => operation switch
+    {
+        IEventAssignmentOperation { EventReference: IEventReferenceOperation { Instance.Type: { } type } } => HasThreads(type),
+        IInvocationOperation call when IsKnownToCallLater(call.TargetMethod) || BackgroundDelegates.KeepsCancellationCallback(call) => true,
+        _ => BackgroundDelegates.NameOf(operation) is not null,
+    };
+
+    static bool HasThreads(ITypeSymbol type) => Array.Exists(TypesWithThreads, name => SymbolRules.IsAssignableTo(type, name));
+
     static bool IsDisposedInScope(IOperation registration) => GrainCode.AncestorsOf(registration)
         .TakeWhile(outer => outer is not (IBlockOperation or IExpressionStatementOperation))
         .Any(outer => outer is IUsingOperation or IUsingDeclarationOperation);
@@ -54,8 +64,7 @@ sealed class ForeignCallbacks(GrainCode code)
     {
         if (BackgroundDelegates.NameOf(receiver) is { } name) return name;
         if (receiver is not IInvocationOperation { TargetMethod: var method } call) return null;
-        var callsLater = IsKnownToCallLater(method) || BackgroundDelegates.KeepsCancellationCallback(call)
-            || (Subscribes(method) && TargetOf(call) is { } target && IsService(target));
+        var callsLater = HasOwnThread(call) || (Subscribes(method) && TargetOf(call) is { } target && IsService(target));
         return callsLater ? GrainSymbols.Display(method) : null;
     }
 
@@ -64,7 +73,7 @@ sealed class ForeignCallbacks(GrainCode code)
     /// <summary>Returns whether a value is injected, static or known to have threads, or comes from such a value.</summary>
     bool IsService(IOperation value, HashSet<IOperation> visited) => visited.Add(value) && code.SourcesOf(value).Any(source => source switch
     {
-        { Type: { } type } when Array.Exists(TypesWithThreads, name => SymbolRules.IsAssignableTo(type, name)) => true,
+        { Type: { } type } when HasThreads(type) => true,
         IParameterReferenceOperation { Parameter.ContainingSymbol: IMethodSymbol { MethodKind: MethodKind.Constructor } } => true,
         IMemberReferenceOperation { Instance: var owner } => owner is null || IsService(owner, visited),
         IAwaitOperation wait => IsService(wait.Operation, visited),

@@ -70,12 +70,8 @@ sealed class GrainCode(INamedTypeSymbol grain, List<IOperation> operations, Sour
         }
     }
 
-    static bool RunsElsewhere(IOperation use) => use is IEventAssignmentOperation || (use is IArgumentOperation { Parent: { } receiver }
-        && (BackgroundDelegates.NameOf(receiver) is not null
-            || (receiver is IInvocationOperation { TargetMethod: { Name: "StartTimer" or "RunTurnAsync" } method }
-                && StateChanges.IsInherited(method))));
-
-    static IMethodSymbol? HelperOf(IOperation use) => use switch
+    /// <summary>Returns the function of the grain that an operation calls or passes on, or null.</summary>
+    public static IMethodSymbol? HelperOf(IOperation use) => use switch
     {
         IInvocationOperation call when IsOwn(call.TargetMethod, call.Instance) => call.TargetMethod,
         IMethodReferenceOperation group when IsOwn(group.Method, group.Instance) => group.Method,
@@ -83,6 +79,11 @@ sealed class GrainCode(INamedTypeSymbol grain, List<IOperation> operations, Sour
             use.Parent is IAssignmentOperation assignment && assignment.Target == use ? property.SetMethod : property.GetMethod,
         _ => null,
     };
+
+    static bool RunsElsewhere(IOperation use) => use is IEventAssignmentOperation || (use is IArgumentOperation { Parent: { } receiver }
+        && (BackgroundDelegates.NameOf(receiver) is not null
+            || (receiver is IInvocationOperation { TargetMethod: { Name: "StartTimer" or "RunTurnAsync" } method }
+                && StateChanges.IsInherited(method))));
 
     static bool IsOwn(IMethodSymbol method, IOperation? instance) => method.MethodKind == MethodKind.LocalFunction || IsThis(instance);
 
