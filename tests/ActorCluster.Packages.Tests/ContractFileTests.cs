@@ -3,28 +3,68 @@ using ActorCluster.Testing.Commands;
 
 namespace ActorCluster.Packages.Tests;
 
+/// <summary>A project that only references the package gets a contract file.</summary>
 [Collection(InstallationCollection.Name)]
 public class ContractFileTests(Installation installed)
 {
-    [Fact]
-    public async Task One_command_creates_a_contract_file_that_fails_the_build_after_a_rename()
-    {
-        var folder = installed.Folder("Checked contracts");
-        var (source, contract) = (Path.Combine(folder, "ICart.cs"), Path.Combine(folder, "GrainContracts.txt"));
-        var project = installed.LibraryProject;
-        await File.WriteAllTextAsync(Path.Combine(folder, "Checked.csproj"), project);
-        await File.WriteAllTextAsync(source, "public interface ICart : ActorCluster.IGrain { Task<int?> Add(string[] skus); }");
+    const string Account = """
+        public class Account { public long Cents { get; set; } }
+        [ActorCluster.Grain("account")] public class AccountGrain : ActorCluster.Grains.Grain<Account>;
+        """;
 
-        await Command.RunAsync(folder, "dotnet", "build", "-p:GrainContracts=update", $"-p:ActorClusterVersion={Build.Version}");
-        var text = await File.ReadAllTextAsync(contract);
-        Assert.Contains("\n\ninterface ICart kind=cart\n  method Add: int?\n    parameter skus: list<string>", text, StringComparison.Ordinal);
+    static readonly string Renamed = Account.Replace("Cents", "BalanceCents", StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_rename_fails_the_next_build_until_it_is_accepted()
+    {
+        var folder = await CreateAsync("Default contracts");
+        await AssertBuildsAsync(folder, Account);
+        var text = await File.ReadAllTextAsync(ContractOf(folder));
+        Assert.Contains("member Cents: long", text, StringComparison.Ordinal);
 
         // Windows PowerShell saves files in this way.
-        await File.WriteAllTextAsync(contract, text.ReplaceLineEndings("\r\n"), Encoding.Unicode);
-        await File.WriteAllTextAsync(source, "public interface ICart : ActorCluster.IGrain { Task<int?> Put(string[] skus); }");
-        var (code, output) = await Command.TryAsync(folder, "dotnet", "build", "--no-restore");
-        Assert.Equal(1, code);
-        Assert.Matches("""error ACTOR015: .*\[WireName\("Add"\)\]""", output);
+        await File.WriteAllTextAsync(ContractOf(folder), text.ReplaceLineEndings("\r\n"), Encoding.Unicode);
+        foreach (var server in new[] { "-p:CI=false", "-p:CI=true" })
+        {
+            var (code, output) = await BuildAsync(folder, Renamed, server);
+            Assert.Equal(1, code);
+            Assert.Matches("""error ACTOR015: .*\[JsonPropertyName\("Cents"\)\]""", output);
+        }
+
+        await AssertBuildsAsync(folder, Renamed, "-p:GrainContracts=off");
+        await AssertBuildsAsync(folder, Renamed, "-p:GrainContracts=accept");
+        await AssertBuildsAsync(folder, Renamed);
+
+        // No source file changes, so only the missing file can cause a compilation.
+        File.Delete(ContractOf(folder));
+        await AssertBuildsAsync(folder, Renamed);
+        Assert.Contains("member BalanceCents: long", await File.ReadAllTextAsync(ContractOf(folder)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Only_a_local_build_of_an_application_with_stored_types_writes_the_file()
+    {
+        var folder = await CreateAsync("No contracts");
+        await AssertBuildsAsync(folder, "public class Plain;");
+        await AssertBuildsAsync(folder, Account, "-p:IsTestProject=true");
+
+        var (code, output) = await BuildAsync(folder, Account, "-p:TF_BUILD=True");
+        Assert.True(code == 0, output);
+        Assert.Contains("warning ACTOR016: The project has no GrainContracts.txt", output, StringComparison.Ordinal);
+        Assert.False(File.Exists(ContractOf(folder)));
+    }
+
+    [Fact]
+    public async Task A_checkout_in_which_the_file_cannot_be_written_still_builds()
+    {
+        var folder = await CreateAsync("Read-only contracts");
+
+        // Permissions would not stop the root user of a container, but no user can overwrite a folder.
+        Directory.CreateDirectory(ContractOf(folder));
+        var (code, output) = await BuildAsync(folder, Account, "-p:TreatWarningsAsErrors=true");
+        Assert.True(code == 0, output);
+        Assert.Matches("warning ACTOR016: .*cannot be written", output);
+        Assert.Equal(1, (await BuildAsync(folder, Account, "-p:GrainContracts=update")).Code);
     }
 
     [Fact]
@@ -45,5 +85,29 @@ public class ContractFileTests(Installation installed)
             var (_, output) = await Command.TryAsync(folder, "dotnet", "build", $"-p:{property}");
             return output;
         }
+    }
+
+    static string ContractOf(string folder) => Path.Combine(folder, "GrainContracts.txt");
+
+    static async Task AssertBuildsAsync(string folder, string source, params string[] options)
+    {
+        var (code, output) = await BuildAsync(folder, source, options);
+        Assert.True(code == 0 && !output.Contains("ACTOR0", StringComparison.Ordinal), output);
+    }
+
+    static async Task<(int Code, string Output)> BuildAsync(string folder, string source, params string[] options)
+    {
+        var file = Path.Combine(folder, "Account.cs");
+        if (!File.Exists(file) || await File.ReadAllTextAsync(file) != source) await File.WriteAllTextAsync(file, source);
+
+        // CI runs these tests too, but the builds stand for local ones.
+        return await Command.TryAsync(folder, "dotnet", ["build", "-p:CI=false", .. options]);
+    }
+
+    async Task<string> CreateAsync(string name)
+    {
+        var folder = installed.Folder(name);
+        await File.WriteAllTextAsync(Path.Combine(folder, "Checked.csproj"), installed.LibraryProject);
+        return folder;
     }
 }

@@ -81,7 +81,9 @@ public sealed class MarketCluster(Installation installed) : IAsyncLifetime
         }
 
         File.Copy(Path.Combine(Build.RepositoryRoot, "Directory.Packages.props"), Path.Combine(_folder, "Directory.Packages.props"));
-        await Command.RunAsync(_folder, "dotnet", "build", "-c", "Release", $"-p:ActorClusterVersion={Build.Version}");
+
+        // A local build writes the contract files, which a build server would report as missing.
+        await Command.RunAsync(_folder, "dotnet", "build", "-c", "Release", "-p:CI=false", $"-p:ActorClusterVersion={Build.Version}");
     }
 
     string AssemblyOf(string project) => Path.Combine(_folder, project, "bin", "Release", "net10.0", $"{project}.dll");

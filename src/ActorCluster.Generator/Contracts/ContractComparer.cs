@@ -14,6 +14,7 @@ sealed class ContractComparer(Entry recorded, Entry current)
         foreach (var old in recorded.All("interface")) CompareInterface(old);
         foreach (var old in recorded.All("grain")) CompareGrain(old);
         foreach (var old in recorded.All("event")) CompareEvent(old);
+        foreach (var old in recorded.All("item")) CompareItem(old);
         return [.. _breaks.Concat(_types.Breaks).GroupBy(found => found.Change, (_, same) => same.First())];
     }
 
@@ -139,6 +140,16 @@ sealed class ContractComparer(Entry recorded, Entry current)
 
         CompareAliases(old, now, $"the event {old.Name}");
         _types.Compare(old, now, $"the event {old.Name}", Usage.Event);
+    }
+
+    /// <summary>The name of an item's class is not stored, so a new class can be the renamed one.</summary>
+    void CompareItem(Entry old)
+    {
+        var added = current.All("item").Where(other => recorded.Find("item", other.Name) is null).ToList();
+        var isOnlyRemoved = recorded.All("item").Count(other => current.Find("item", other.Name) is null) == 1;
+        var now = current.Find("item", old.Name) ?? added.Find(other => Accepts(other, old.Name))
+            ?? (isOnlyRemoved && added.Count == 1 ? added[0] : null);
+        if (now is not null) _types.Compare(old, now, $"the table item {old.Name}", Usage.TableItem);
     }
 
     void Report(Entry at, string change, string fix) => _breaks.Add(new Break(at.Location, change, fix));

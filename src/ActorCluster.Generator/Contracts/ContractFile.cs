@@ -8,7 +8,7 @@ namespace ActorCluster.Generator.Contracts;
 static class ContractFile
 {
     public const string Name = "GrainContracts.txt";
-    public const string Version = "2";
+    public const string Version = "3";
 
     static readonly Regex Line = new(@"^(?<keyword>\w+)\s+(?<name>[^\s:]+)(\s*:\s*(?<value>[^\s:]+))?(\s+(?<tag>[^\s:]+))*$");
 
@@ -18,7 +18,7 @@ static class ContractFile
         ("format", "", false),
         ("interface", "", false), ("method", "interface", false), ("parameter", "method", true),
         ("grain", "", true), ("collection", "grain", true), ("history", "grain", true),
-        ("event", "", true),
+        ("event", "", true), ("item", "", true),
         ("type", "", false), ("member", "type", true), ("ignored", "type", false), ("removed", "type", true), ("derived", "type", true),
         ("case", "type", true),
         ("enum", "", false), ("value", "enum", true),
@@ -43,7 +43,7 @@ static class ContractFile
     public static IEnumerable<string> Format(Entry root) =>
     [
         "# The grain interfaces and stored types that this project must stay compatible with.",
-        $"# Check this file in. To update it, run: {ContractRules.Update}",
+        "# Check this file in. A local build records compatible changes in it, and rejects other changes.",
         $"format {Version}",
         .. Sorted(root).SelectMany(entry => Format(entry, "").Prepend("")),
     ];
@@ -76,8 +76,10 @@ static class ContractFile
         var rule = Grammar.Find(known => known.Keyword == entry.Keyword);
         if (rule.Keyword is null || (rule.NeedsValue && entry.Value.Length == 0))
             return "is not an entry such as 'member Count: int'. Correct it, or restore the file from version control";
-        if (entry.Keyword == "format" && entry.Name != Version)
-            return $"names the format {entry.Name}; expected {Version}. Upgrade the ActorCluster packages";
+
+        // Format 2 only lacks the items of tables.
+        if (entry.Keyword == "format" && entry.Name is not ("2" or Version))
+            return $"names the format {entry.Name}; expected at most {Version}. Upgrade the ActorCluster packages";
         var depth = open.FindIndex(outer => outer.Keyword == rule.Parent) + 1;
         if (depth == 0) return $"must follow a line that begins with '{rule.Parent}'. Move it, or restore the file from version control";
         open.RemoveRange(depth, open.Count - depth);

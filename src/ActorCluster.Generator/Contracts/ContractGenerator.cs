@@ -8,9 +8,11 @@ public sealed class ContractGenerator : IIncrementalGenerator
 {
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        var files = context.AdditionalTextsProvider.Where(static text => Path.GetFileName(text.Path) == ContractFile.Name).Collect();
+        var files = context.AdditionalTextsProvider.Where(static text => text.Path.EndsWith(ContractFile.Name, StringComparison.Ordinal)).Collect();
+
+        // The package's targets choose the mode. A project that references only the generator has none.
         var mode = context.AnalyzerConfigOptionsProvider.Select(static (options, _) =>
-            options.GlobalOptions.TryGetValue("build_property.GrainContracts", out var value) ? value.ToLowerInvariant() : "");
+            options.GlobalOptions.TryGetValue("build_property._GrainContractsMode", out var value) ? value.ToLowerInvariant() : "off");
         context.RegisterImplementationSourceOutput(
             files.Combine(mode).Combine(context.CompilationProvider),
             static (output, given) => Run(output, given.Left.Left.FirstOrDefault(), given.Left.Right, given.Right));
@@ -18,8 +20,17 @@ public sealed class ContractGenerator : IIncrementalGenerator
 
     static void Run(SourceProductionContext output, AdditionalText? file, string mode, Compilation compilation)
     {
-        if (file is null && mode.Length == 0) return;
-        if (ReadRecorded(output, file, mode) is not { } recorded) return;
+        if (mode == "off") return;
+        var lines = Compare(output, file, mode, compilation);
+
+        // The WriteGrainContracts target removes the prefixes. An empty text leaves the file as it is, and replaces that of an earlier build.
+        if (mode is "update" or "accept") output.AddSource("GrainContracts.g.cs", string.Concat(lines.Select(line => $"//|{line}\n")));
+    }
+
+    /// <summary>Returns the new lines of the file, or none if it must stay as it is.</summary>
+    static IEnumerable<string> Compare(SourceProductionContext output, AdditionalText? file, string mode, Compilation compilation)
+    {
+        if (ReadRecorded(output, file, mode) is not { } recorded) return [];
         var current = new ContractReader(compilation, output.CancellationToken).Read(recorded);
         var isFirstFormat = recorded.Children.RemoveAll(entry => entry.Keyword == "format") == 0;
         if (isFirstFormat) FirstFormat.RenameFields(recorded, current);
@@ -28,34 +39,23 @@ public sealed class ContractGenerator : IIncrementalGenerator
         {
             foreach (var (location, change, fix) in breaks)
                 output.ReportDiagnostic(Diagnostic.Create(ContractRules.Incompatible, Detached(location), change, fix));
-            return;
+            return [];
         }
 
-        var difference = Difference(recorded, current);
-        if (mode.Length > 0)
-        {
-            // The WriteGrainContracts target removes the prefixes. An empty text leaves the file as it is.
-            var lines = difference.Length == 0 ? [] : ContractFile.Format(current);
-            output.AddSource("GrainContracts.g.cs", string.Concat(lines.Select(line => $"//|{line}\n")));
-        }
-        else if (difference.Length > 0)
-        {
-            // Many builds make the first warning an error, so upgrading the package must not cause it.
-            var changed = isFirstFormat
-                ? Difference(FirstFormat.CommonPart(recorded, current), FirstFormat.CommonPart(current, recorded))
-                : difference;
-            var location = Location.Create(file!.Path, default, default);
-            output.ReportDiagnostic(changed.Length > 0
-                ? Diagnostic.Create(ContractRules.Outdated, location, changed)
-                : Diagnostic.Create(ContractRules.OldFormat, location, difference));
-        }
+        if (Difference(recorded, current) is not { Length: > 0 } difference) return [];
+        if (mode != "check") return ContractFile.Format(current);
+        output.ReportDiagnostic(file is null
+            ? Diagnostic.Create(ContractRules.Missing, Location.None)
+            : Diagnostic.Create(ContractRules.Outdated, Location.Create(file.Path, default, default), difference));
+        return [];
     }
 
     static string Difference(Entry recorded, Entry current) => string.Join(", ", ContractFile.Differences(recorded, current).Distinct());
 
     static Entry? ReadRecorded(SourceProductionContext output, AdditionalText? file, string mode)
     {
-        if (mode is not ("" or "update" or "accept")) return Fail($"The property GrainContracts is '{mode}'; expected 'update' or 'accept'");
+        if (mode is not ("update" or "accept" or "check"))
+            return Fail($"The property GrainContracts is '{mode}'; expected 'update', 'accept', 'check' or 'off'");
         if (file is null) return Entry.Root();
         return file.GetText(output.CancellationToken) is { } text
             ? ContractFile.Parse(file.Path, text, output.ReportDiagnostic)

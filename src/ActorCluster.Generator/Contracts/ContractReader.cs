@@ -25,6 +25,7 @@ sealed class ContractReader(Compilation compilation, CancellationToken ct)
             .With(declared.Where(InterfaceReader.IsGrainInterface).Concat(constructed).Select(ReadInterface))
             .With(classes.SelectMany(type => ReadGrain(type, registrations)))
             .With(new TopicEvents(compilation, _types, ct).Read(recorded))
+            .With(new TableItems(compilation, _types, ct).Read())
             .With(_types.Entries);
     }
 

@@ -5,7 +5,7 @@ namespace ActorCluster.Generator.Contracts;
 /// <summary>The diagnostics for contract files.</summary>
 static class ContractRules
 {
-    public const string Update = "dotnet build -p:GrainContracts=update";
+    const string Update = "dotnet build -p:GrainContracts=update";
 
     public static readonly DiagnosticDescriptor Incompatible = Rule(
         "ACTOR015", DiagnosticSeverity.Error, "A change is incompatible with the contract file",
@@ -17,9 +17,9 @@ static class ContractRules
 
     public static readonly DiagnosticDescriptor Invalid = Rule("ACTOR017", DiagnosticSeverity.Error, "The contract cannot be checked", "{0}");
 
-    public static readonly DiagnosticDescriptor OldFormat = Rule(
-        "ACTOR019", DiagnosticSeverity.Warning, "The contract file has an earlier format",
-        ContractFile.Name + " has an earlier format, and does not record {0}. Run '" + Update + "', and check the file in.");
+    public static readonly DiagnosticDescriptor Missing = Rule(
+        Outdated.Id, DiagnosticSeverity.Warning, "The contract file is missing",
+        "The project has no " + ContractFile.Name + ", so a rename can lose stored data. Run '" + Update + "', and check the file in.");
 
     static DiagnosticDescriptor Rule(string id, DiagnosticSeverity severity, string title, string text) =>
         new(id, title, text, "ActorCluster", severity, isEnabledByDefault: true);

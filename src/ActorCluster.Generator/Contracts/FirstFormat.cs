@@ -18,15 +18,6 @@ static class FirstFormat
         }
     }
 
-    /// <summary>Returns the part of a contract that both formats describe alike.</summary>
-    /// <param name="contract">The recorded or the current contract.</param>
-    /// <param name="other">The other one.</param>
-    public static Entry CommonPart(Entry contract, Entry other) => Entry.Root().With(
-        from entry in contract.Children
-        let same = other.Find(entry.Keyword, entry.Name)
-        where entry.Keyword is "interface" or "grain" || same is not null
-        select CommonLines(entry, same));
-
     static Entry Renamed(Entry member, List<Entry> current)
     {
         if (member.Keyword != "member" || member.Names.LastOrDefault(IsFieldName) is not { } fieldName) return member;
@@ -38,16 +29,6 @@ static class FirstFormat
         var value = field?.Keyword == "member" && IsConverted(member) != IsConverted(field) ? field.Value : member.Value;
         var renamed = new Entry("member", field?.Name ?? fieldName, value) { Location = member.Location };
         return renamed.With("required", member.Tags.Contains("required")).With("getter", member.Name == fieldName ? null : member.Name);
-    }
-
-    static Entry CommonLines(Entry entry, Entry? other)
-    {
-        var fields = entry.Children.Concat(other?.Children ?? []).Where(line => line.FieldName is not null).Select(line => line.Name).ToList();
-        var common = new Entry(entry.Keyword, entry.Name, entry.Value);
-
-        // The first format also lacks a version that only MigrateFrom gives.
-        common.Tags.UnionWith(entry.Tags.Where(tag => tag != "key" && !tag.StartsWith("version=", StringComparison.Ordinal)));
-        return common.With(entry.Children.Where(line => line.Keyword is not ("history" or "case" or "removed") && !fields.Contains(line.Name)));
     }
 
     static bool IsFieldName(string name) => name.StartsWith("_", StringComparison.Ordinal);

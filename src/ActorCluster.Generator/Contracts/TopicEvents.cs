@@ -77,7 +77,7 @@ sealed class TopicEvents(Compilation compilation, TypeCatalog types, Cancellatio
 
     static bool IsRecordedAs(INamedTypeSymbol type, Entry old) => old.Value.Split('~')[0] == TypeCatalog.FullName(type);
 
-    static bool IsApplicationType(INamedTypeSymbol type) => type.TypeKind != TypeKind.Error && !type.IsAnonymousType
+    public static bool IsApplicationType(INamedTypeSymbol type) => type.TypeKind != TypeKind.Error && !type.IsAnonymousType
         && !SymbolRules.IsFramework(type) && !ArgumentRules.IsOfRuntime(type) && !SymbolRules.IsEnumerable(type)
         && !SymbolRules.IsAssignableTo(type, "Google.Protobuf.IMessage");
 

@@ -35,7 +35,7 @@ sealed record ContractBuild(IReadOnlyList<Diagnostic> Diagnostics, string Writte
         return error.GetMessage();
     }
 
-    public static ContractBuild Run(string source, string? file, string mode = "", params MetadataReference[] libraries)
+    public static ContractBuild Run(string source, string? file, string mode = "check", params MetadataReference[] libraries)
     {
         var compilation = Compile(source).AddReferences(libraries);
         Assert.Empty(compilation.GetDiagnostics().Where(d => d.Severity == DiagnosticSeverity.Error));
@@ -64,6 +64,6 @@ sealed record ContractBuild(IReadOnlyList<Diagnostic> Diagnostics, string Writte
     sealed class Options(string mode) : AnalyzerConfigOptions
     {
         public override bool TryGetValue(string key, [NotNullWhen(true)] out string? value) =>
-            (value = key == "build_property.GrainContracts" ? mode : null) is not null;
+            (value = key == "build_property._GrainContractsMode" ? mode : null) is not null;
     }
 }

@@ -22,12 +22,23 @@ public class ContractFileTests
     }
 
     [Fact]
-    public void A_project_gets_a_file_only_on_request_and_only_if_it_has_grains()
+    public void Only_a_project_with_stored_types_needs_a_file()
     {
-        Assert.True(ContractBuild.Run(Source, file: null) is { Diagnostics: [], Written: "" });
+        Assert.Contains("has no GrainContracts.txt", Assert.Single(ContractBuild.Run(Source, file: null).Diagnostics).GetMessage());
+        Assert.Empty(ContractBuild.Run("class Other;", file: null).Diagnostics);
+        Assert.True(ContractBuild.Run("class Other;", Recorded, "off") is { Diagnostics: [], Written: "" });
         Assert.Empty(ContractBuild.Record("class Other;"));
         Assert.Equal("ACTOR016", Assert.Single(ContractBuild.Run(Source, file: "").Diagnostics).Id);
         Assert.Equal("ACTOR017", Assert.Single(ContractBuild.Run(Source, Recorded, "true").Diagnostics).Id);
+    }
+
+    [Fact]
+    public void A_file_of_format_2_protects_its_types_and_needs_no_update()
+    {
+        var released = Recorded.Replace("format 3", "format 2", StringComparison.Ordinal);
+        Assert.NotEqual(Recorded, released);
+        Assert.True(ContractBuild.Run(Source, released, "update") is { Diagnostics: [], Written: "" });
+        Assert.Contains("Items was removed", ContractBuild.Error(Source.Replace("Items", "Lines", StringComparison.Ordinal), released));
     }
 
     [Theory]
@@ -47,7 +58,7 @@ public class ContractFileTests
 
     [Theory]
     [InlineData("<<<<<<< HEAD", "is a merge conflict marker")]
-    [InlineData("format 3", "names the format 3")]
+    [InlineData("format 4", "names the format 4")]
     [InlineData("membr Count: int", "is not an entry")]
     [InlineData("member Count", "is not an entry")]
     [InlineData("parameter count: int", "must follow a line that begins with 'method'")]
@@ -74,7 +85,7 @@ public class ContractFileTests
         Assert.Equal("ACTOR015", Assert.Single(Check(Library.Replace("Count", "Total", StringComparison.Ordinal))).Id);
 
         IReadOnlyList<Diagnostic> Check(string library) =>
-            ContractBuild.Run(Grain, file, "", ContractBuild.Compile(library, "library").ToMetadataReference()).Diagnostics;
+            ContractBuild.Run(Grain, file, "check", ContractBuild.Compile(library, "library").ToMetadataReference()).Diagnostics;
     }
 
     [Fact]

@@ -56,16 +56,16 @@ public sealed class FirstFormatTests
         """;
 
     [Theory]
-    [InlineData("Bill", "Bill", "ACTOR019")]
-    [InlineData("=> _orderItems", "=> [.. _orderItems]", "ACTOR019")]
-    [InlineData("=> _balance", "=> Math.Max(0, _balance)", "ACTOR019")]
+    [InlineData("Bill", "Bill", "ACTOR016")]
+    [InlineData("=> _orderItems", "=> [.. _orderItems]", "ACTOR016")]
+    [InlineData("=> _balance", "=> Math.Max(0, _balance)", "ACTOR016")]
     [InlineData("Parts;", "Parts, Tips;", "ACTOR016")]
     [InlineData("Bill", "Invoice", "ACTOR016")]
     [InlineData("_orderItems", "_lines", "ACTOR015")]
     [InlineData("> Items", "> Lines", "ACTOR015")]
     [InlineData("_hidden", "_secret", "ACTOR015")]
     [InlineData("List<int>", "List<string>", "ACTOR015")]
-    public void Only_a_changed_declaration_causes_a_diagnostic_that_can_fail_the_build(string from, string to, string id) =>
+    public void Only_an_incompatible_declaration_is_an_error(string from, string to, string id) =>
         Assert.Equal(id, Assert.Single(ContractBuild.Run(Source.Replace(from, to), Released).Diagnostics).Id);
 
     [Fact]
