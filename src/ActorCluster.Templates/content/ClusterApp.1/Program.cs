@@ -1,9 +1,5 @@
 using ActorCluster;
-using ActorCluster.Grains;
 using ClusterApp._1;
-
-// The delegates of ContinueWith and Task.Factory.StartNew run one at a time with the rest of their grain's code.
-[assembly: UseGrainScheduler]
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddActorCluster(builder.Configuration.GetSection("ActorCluster")).AddGrains();

@@ -1,6 +1,5 @@
 namespace Market.Grains;
 
-[UseGrainScheduler]
 public sealed class CollectorGrain : Grain<Tally>, ICollector
 {
     public async Task<int> Collect(int carts)

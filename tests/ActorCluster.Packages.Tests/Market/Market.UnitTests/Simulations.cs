@@ -56,7 +56,7 @@ static class Simulations
     }, seeds: 1, new() { Faults = [] });
 }
 
-[Workflow("shipping", StaysCanceled = true)]
+[Workflow("shipping")]
 public sealed class UnpatchedShipping : Workflow<string, string>
 {
     public override async Task<string> RunAsync(WorkflowContext flow, string parcel)

@@ -1,6 +1,6 @@
 namespace Market.Workflows;
 
-[Workflow("checkout", StaysCanceled = true)]
+[Workflow("checkout")]
 public sealed class Checkout(Cards cards) : Workflow<Purchase, string>
 {
     public override async Task<string> RunAsync(WorkflowContext flow, Purchase purchase)

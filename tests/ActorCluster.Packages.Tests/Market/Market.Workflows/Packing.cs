@@ -4,7 +4,7 @@ public sealed record GetLines : IWorkflowQuery<string[]>;
 
 public sealed record AddLine(string Sku) : IWorkflowUpdate<int>;
 
-[Workflow("packing", StaysCanceled = true)]
+[Workflow("packing")]
 public sealed class Packing : Workflow<int, Address[]>
 {
     public override async Task<Address[]> RunAsync(WorkflowContext flow, int size)
@@ -24,7 +24,7 @@ public sealed class Packing : Workflow<int, Address[]>
     }
 }
 
-[Workflow("routing", StaysCanceled = true)]
+[Workflow("routing")]
 public sealed class Routing : Workflow<string, Address>
 {
     public override Task<Address> RunAsync(WorkflowContext flow, string sku) => flow.Step("route", _ => Task.FromResult(new Address($"{sku} town")));

@@ -1,6 +1,6 @@
 namespace Market.Workflows;
 
-[Workflow("review", StaysCanceled = true)]
+[Workflow("review")]
 public sealed class Review : Workflow<string[], string[]>
 {
     public override Task<string[]> RunAsync(WorkflowContext flow, string[] teams) =>

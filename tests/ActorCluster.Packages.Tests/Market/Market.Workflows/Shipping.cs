@@ -1,7 +1,7 @@
 namespace Market.Workflows;
 
 /// <summary>Version 1 after a patch. Market.UnitTests has the code before that patch.</summary>
-[Workflow("shipping", StaysCanceled = true)]
+[Workflow("shipping")]
 public sealed class Shipping : Workflow<string, string>
 {
     public override async Task<string> RunAsync(WorkflowContext flow, string parcel)
@@ -14,7 +14,7 @@ public sealed class Shipping : Workflow<string, string>
     }
 }
 
-[Workflow("shipping", Version = 2, StaysCanceled = true)]
+[Workflow("shipping", Version = 2)]
 public sealed class AirShipping : Workflow<string, string>
 {
     public override async Task<string> RunAsync(WorkflowContext flow, string parcel)

@@ -1,6 +1,6 @@
 namespace Market.Workflows;
 
-[Workflow("upload", StaysCanceled = true)]
+[Workflow("upload")]
 public sealed class Upload : Workflow<string, string>
 {
     public override Task<string> RunAsync(WorkflowContext flow, string file)
