@@ -55,14 +55,14 @@ public class DiagnosticTests
     [Theory]
     [InlineData("public Action Done { get; set; }", "ACTOR010 Error 'S.Done' cannot be serialized: Action is not serializable data.*JsonIgnore")]
     [InlineData("public record Inner(System.IO.Stream Body); public List<Inner> All { get; set; }", "ACTOR010 Error 'Inner.Body'")]
-    [InlineData("int _n; [JsonIgnore] public int N => _n; public void Add() => _n++;", @"ACTOR012 Warning 'S._n'.*'N', which has \[JsonIgnore\]")]
+    [InlineData("int _n; [JsonIgnore] public int N => _n; public void Add() => _n++;", @"ACTOR012 Error 'S._n'.*'N', which has \[JsonIgnore\]")]
     [InlineData("readonly object _value; public S(int n) => _value = n;", "ACTOR013 Info 'S._value'")]
     [InlineData("readonly Random _dice = new(1);", "ACTOR011 Warning 'S._dice' is not stored")]
-    [InlineData("public int N; List<int> _all; public List<int> All => _all ??= [N];", @"ACTOR012 Warning 'S._all'.*\[JsonInclude\]")]
-    [InlineData("public int Price; int? _first; int First => _first ??= Price;", @"ACTOR012 Warning 'S._first'.*\[JsonInclude\]")]
+    [InlineData("public int N; List<int> _all; public List<int> All => _all ??= [N];", @"ACTOR012 Error 'S._all'.*\[JsonInclude\]")]
+    [InlineData("public int Price; int? _first; int First => _first ??= Price;", @"ACTOR012 Error 'S._first'.*\[JsonInclude\]")]
     [InlineData("readonly Lazy<List<int>> _all = new(() => []);", "ACTOR011 Warning 'S._all' is not stored")]
     [InlineData("public object Any { get; set; }", "ACTOR013 Info 'S.Any'")]
-    [InlineData("public class Page : List<int> { public int Total { get; set; } } public Page P { get; set; }", "ACTOR014 Warning 'Page.Total'")]
+    [InlineData("public class Page : List<int> { public int Total { get; set; } } public Page P { get; set; }", "ACTOR014 Error 'Page.Total'")]
     public void A_diagnostic_names_the_member_and_the_fix(string members, string expected)
     {
         var diagnostic = Assert.Single(Diagnose($"class G : ActorCluster.Grains.Grain<S>;\npublic class S {{ {members} }}"));

@@ -25,7 +25,7 @@ public sealed class Bidding(Approvals approvals) : Workflow<int, int>
         }
         catch (OperationCanceledException)
         {
-            return await flow.Step("release", _ => Task.FromResult(lot));
+            return await flow.Step("release", _ => Task.FromResult(lot), cancellation: CancellationToken.None);
         }
     }
 }
